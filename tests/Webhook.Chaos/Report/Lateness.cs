@@ -43,7 +43,7 @@ internal static class Lateness
                 var attempt = ordered[i];
                 if (attempt.Delivered || attempt.Refused)
                 {
-                    deliveredAt = attempt.Delivered ? attempt.At : deliveredAt;
+                    deliveredAt = attempt.Delivered ? KnownAt(i) : deliveredAt;
                     failures = 0;
                     firstFailureAt = null;
                     continue;
@@ -62,7 +62,7 @@ internal static class Lateness
                     i++;
                     if (ordered[i].Delivered || ordered[i].Refused)
                     {
-                        deliveredAt = ordered[i].Delivered ? ordered[i].At : deliveredAt;
+                        deliveredAt = ordered[i].Delivered ? KnownAt(i) : deliveredAt;
                         // The endpoint works, so the failure was the event's.
                         failures = 0;
                         firstFailureAt = null;
@@ -78,6 +78,9 @@ internal static class Lateness
 
                 firstFailureAt = null;
             }
+
+            // A busy node reads an answer seconds after it was given, but before it makes the next attempt.
+            DateTimeOffset KnownAt(int place) => ordered[Math.Min(place + 1, ordered.Count - 1)].At;
         }
 
         return found;

@@ -64,6 +64,14 @@ public sealed class ReconciliationTests
     }
 
     [Fact]
+    public void A_short_wait_is_not_early_where_a_busy_node_learned_late_of_the_delivery_before()
+    {
+        var witness = new EvidenceBuilder().Arrives(1, Failing, 0).Arrives(9, Failing, 1, status: 500).Arrives(11, Failing, 1, status: 500);
+        Assert.Empty(witness.Arrives(15, Failing, 1, status: 500).Findings.Early);
+        Assert.Single(witness.Arrives(20, Failing, 1, status: 500).Arrives(22, Failing, 1).Findings.Early);
+    }
+
+    [Fact]
     public void A_fault_that_struck_nobody_and_a_bar_without_anything_to_judge_prove_nothing()
     {
         Assert.Single(new EvidenceBuilder().Receipt(Well, 0).Arrives(1, Well, 0).Fault(FaultKind.Kill, 1, 1, healed: 2, []).Broken());

@@ -20,5 +20,7 @@ internal enum DatabaseKind
 /// <param name="InFlight">How many events may wait for their receipt, where as many are sent as receipts allow; null for the scenario's own number.</param>
 /// <param name="Output">A file for the figures of all rounds; null for none.</param>
 /// <param name="Settings">Further settings of the nodes.</param>
+/// <param name="ReferenceSeconds">How long plain POSTs are made for each measurement of the reference.</param>
 internal sealed record BenchSettings(
-    string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight, string? Output, IReadOnlyList<string> Settings);
+    string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight, string? Output, IReadOnlyList<string> Settings,
+    double ReferenceSeconds = 3);

@@ -51,6 +51,8 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     public RoleProcess Plain { get; private set; } = null!;
 
+    public double ReferenceSeconds { get; private set; }
+
     /// <summary>When each event was first answered with 200.</summary>
     public TimesFile Arrivals { get; }
 
@@ -186,6 +188,7 @@ internal sealed class BenchCluster : IAsyncDisposable
         _endpoint = RoleProcess.Start(
             EndpointRole.Name, _environment, "--arrivals", ArrivalsPath, "--failures", FailuresPath, "--certificate", CertificatePath);
         _endpointPorts = (await _endpoint.LineAsync(cancellation)).Split(' ');
+        ReferenceSeconds = settings.ReferenceSeconds;
         Plain = RoleProcess.Start(PlainRole.Name, _environment);
         NodeDatabase? database = null;
         if (settings.Database == DatabaseKind.PostgreSql)

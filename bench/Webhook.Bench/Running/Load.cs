@@ -64,10 +64,10 @@ internal static class Load
         return lateness;
     }
 
-    /// <summary>The reference: plain POSTs per second, over <paramref name="seconds"/>.</summary>
-    public static async Task<double> PlainAsync(BenchCluster cluster, CancellationToken cancellation, double seconds = 3)
+    /// <summary>The reference: plain POSTs per second.</summary>
+    public static async Task<double> PlainAsync(BenchCluster cluster, CancellationToken cancellation)
     {
-        var plain = await cluster.Plain.AskAsync<PlainOrder, PlainAnswer>(new PlainOrder(cluster.UrlOf(EndpointPaths.Plain), seconds), cancellation);
+        var plain = await cluster.Plain.AskAsync<PlainOrder, PlainAnswer>(new PlainOrder(cluster.UrlOf(EndpointPaths.Plain), cluster.ReferenceSeconds), cancellation);
         return plain.Posts / plain.Seconds;
     }
 }

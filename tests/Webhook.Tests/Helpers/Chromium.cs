@@ -5,7 +5,8 @@ namespace Webhook.Tests;
 /// <summary>The system's own Chromium, driven by Playwright; nothing is downloaded. All tests share one, and have windows of their own.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
-    private const string Program = "/usr/bin/chromium";
+    /// <summary>The first is the same engine without tabs and toolbars, and opens a window for far less processor time.</summary>
+    private static readonly string[] Programs = ["chromium-headless-shell", "chromium"];
 
     private static readonly Lazy<Task<Running>> Shared = TestRun.Share(StartAsync);
 
@@ -31,15 +32,14 @@ public sealed class Chromium : IAsyncLifetime
     }
     private static async Task<Running> StartAsync()
     {
-        if (!File.Exists(Program))
-        {
-            throw new FileNotFoundException($"{Program} is missing; install the Debian package chromium, as ./test does.", Program);
-        }
+        var folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator);
+        var program = Programs.SelectMany(name => folders.Select(folder => Path.Combine(folder, name))).FirstOrDefault(File.Exists)
+            ?? throw new FileNotFoundException($"chromium is missing; install the Debian package {Programs[0]}, as ./test does.");
 
         // Five seconds by default, which a browser beside other tests may need.
         Assertions.SetDefaultExpectTimeout(20_000);
         var playwright = await Playwright.CreateAsync();
-        return new Running(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = Program }));
+        return new Running(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = program }));
     }
 
     private sealed record Running(IPlaywright Playwright, IBrowser Browser) : IAsyncDisposable

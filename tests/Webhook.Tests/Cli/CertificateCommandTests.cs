@@ -33,7 +33,7 @@ public sealed class CertificateCommandTests : IDisposable
     [Fact]
     public void No_certificate_outlives_its_authority_and_one_that_has_ended_issues_none()
     {
-        using var authority = DevelopmentCertificates.Open(_folder.Path);
+        using var authority = ShortKeys.Open(_folder.Path);
         using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(18)), null);
         Assert.InRange(late.NotAfter, DateTime.Now.AddMonths(23), DateTime.Now.AddMonths(25));
         Assert.Contains("make another one", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(3))).Message, StringComparison.Ordinal);

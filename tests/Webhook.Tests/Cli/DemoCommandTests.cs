@@ -1,14 +1,17 @@
 using Webhook.Cluster.Hosting;
-using Webhook.Harness.Databases;
 
 namespace Webhook.Tests.Cli;
 
 public sealed class DemoCommandTests
 {
     [Fact]
-    public async Task It_shows_by_itself_that_every_event_arrives()
+    public async Task It_shows_by_itself_that_every_event_arrives_also_where_a_node_is_set_up_otherwise()
     {
-        var output = await ToolRun.OfAsync("dotnet", typeof(Node).Assembly.Location, "demo");
+        var (code, output, error) = await CommandRunner.RunProgramAsync(
+            "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],
+            ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
+            ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"));
+        Assert.True(code == 0, output + error);
         Assert.EndsWith("13 accepted, 13 delivered, 0 lost", output.TrimEnd(), StringComparison.Ordinal);
     }
 }

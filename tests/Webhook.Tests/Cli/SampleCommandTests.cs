@@ -85,30 +85,6 @@ public sealed class SampleCommandTests
         Assert.Equal(0, await SampleSender.RunAsync(options, outboxFile: null, "sample-1", TimeSpan.FromHours(1), count: 1, CancellationToken.None).WaitAsync(TimeSpan.FromMinutes(1)));
     }
 
-    [Fact]
-    public async Task The_demo_runs_also_where_a_node_is_set_up_otherwise()
-    {
-        var start = new ProcessStartInfo("dotnet", [typeof(Node).Assembly.Location, "demo"]) { RedirectStandardOutput = true };
-        using var folder = new TempFolder();
-        start.Environment["TMPDIR"] = folder.Path;
-        start.Environment["Webhook__Persistence__Provider"] = "PostgreSQL.15";
-        start.Environment["Webhook__ApiKeys__0__Name"] = "operations";
-        start.Environment["Webhook__ApiKeys__0__Role"] = "operator";
-        start.Environment["Webhook__ApiKeys__0__Key"] = "operator-key-0123456789abcdef0123456789";
-        using var demo = Process.Start(start)!;
-        try
-        {
-            while (!(await LineAsync(demo)).Contains(": Accepted", StringComparison.Ordinal))
-            {
-            }
-        }
-        finally
-        {
-            demo.Kill(entireProcessTree: true);
-            await demo.WaitForExitAsync();
-        }
-    }
-
     private static async Task<string> LineAsync(Process process) =>
         await process.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(30)) ?? throw new InvalidOperationException("The process ended.");
 }

@@ -11,6 +11,7 @@ internal sealed partial class Rules(TestSubscription subscription)
 
     private readonly HashSet<long> _startedPlaces = [];
     private long _completeUntil;
+    private (int Records, string Text) _replayed = (-1, "");
     private ((long RetryEpoch, int RandomLife) Wait, TimeSpan At)? _waiting;
 
     /// <summary>How often the process died.</summary>
@@ -68,10 +69,23 @@ internal sealed partial class Rules(TestSubscription subscription)
         Assert.True(subscription.Unanswered == 0 || subscription.Unconfirmed.Any(), "A command is never answered.");
         Assert.True(subscription.CoalescesUntil is null || subscription.CoalescesUntil - subscription.Elapsed <= TimeSpan.FromMilliseconds(80), "A success waits too long for its record.");
         Assert.True(subscription.Waiting == 0 || subscription.CoalescesUntil is not null || subscription.Unconfirmed.Any(), "A success is never recorded.");
-        Assert.Equal(Dump.Of(subscription.Durable), Dump.Of(TestSubscription.Replayed(subscription.Journal)));
-        Assert.Equal(Dump.Of(subscription.Ahead), Dump.Of(TestSubscription.Replayed(subscription.Journal.Concat(subscription.Unconfirmed))));
+        CheckReplay();
         Assert.True(subscription.Durable.Held.Count <= subscription.Policy.EventLimit, "More is held than allowed.");
         Assert.Equal(subscription.Durable.Held.Count, subscription.Durable.Held.Outbox.Count + subscription.Durable.Held.Parked.Count);
+    }
+
+    /// <summary>The records give the state that was lived. The journal only grows, so its text is made once for each length.</summary>
+    private void CheckReplay()
+    {
+        if (_replayed.Records != subscription.Journal.Count)
+        {
+            _replayed = (subscription.Journal.Count, Dump.Of(TestSubscription.Replayed(subscription.Journal)));
+        }
+
+        Assert.Equal(_replayed.Text, Dump.Of(subscription.Durable));
+        Assert.Equal(
+            subscription.Unconfirmed.Any() ? Dump.Of(TestSubscription.Replayed(subscription.Journal.Concat(subscription.Unconfirmed))) : _replayed.Text,
+            Dump.Of(subscription.Ahead));
     }
 
     private void CheckNothingIsStuck()

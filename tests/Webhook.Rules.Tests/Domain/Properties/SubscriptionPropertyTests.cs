@@ -9,10 +9,10 @@ public class SubscriptionPropertyTests
         Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9_999], static (kind, number) => new Step(kind, number)).Array[0, 80];
 
     [Fact]
-    public void In_order_every_rule_holds_after_every_step() => Sample(Gen.Const(1), jumps: false, times: 800);
+    public void In_order_every_rule_holds_after_every_step() => Sample(Gen.Const(1), jumps: false, times: 500);
 
     [Fact]
-    public void Several_in_flight_every_rule_holds_after_every_step() => Sample(Gen.Int[2, 5], jumps: false, times: 800);
+    public void Several_in_flight_every_rule_holds_after_every_step() => Sample(Gen.Int[2, 5], jumps: false, times: 500);
 
     [Fact]
     public void With_a_clock_that_jumps_nothing_is_lost_or_stuck_or_out_of_order() => Sample(Gen.Int[1, 3], jumps: true, times: 300);

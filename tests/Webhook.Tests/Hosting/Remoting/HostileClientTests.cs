@@ -38,7 +38,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
     };
 
     [Theory]
-    [MemberData(nameof(Messages))]
+    [MemberData(nameof(Messages), DisableDiscoveryEnumeration = true)]
     public async Task A_message_of_any_serializer_and_manifest_creates_nothing_and_brings_nothing_down(int serializer, string manifest, byte[] bytes)
     {
         var before = Gadget.Created;
@@ -100,7 +100,8 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
     }
 
     [Theory]
-    [MemberData(nameof(Frames))]
+    // To list these rows beforehand, xunit would write each byte as text, for many seconds.
+    [MemberData(nameof(Frames), DisableDiscoveryEnumeration = true)]
     public async Task Bytes_that_are_no_frames_and_connections_left_open_bring_nothing_down(byte[] bytes)
     {
         var connections = new List<TcpClient>();

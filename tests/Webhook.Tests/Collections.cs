@@ -1,10 +1,6 @@
 namespace Webhook.Tests;
 
-/// <summary>Tests that start several nodes of their own: one after the other, so that nodes wait neither for each other nor for a processor.</summary>
-[CollectionDefinition(nameof(Processes))]
-public sealed class Processes : ICollectionFixture<SharedPostgres>, ICollectionFixture<SharedMariaDb>;
-
-/// <summary>Tests that start or kill nodes of their own again and again: one after the other, beside <see cref="Processes"/> and all others.</summary>
+/// <summary>Tests that start or kill nodes of their own again and again: one after the other, beside all others.</summary>
 [CollectionDefinition(nameof(Crashes))]
 public sealed class Crashes;
 
@@ -12,9 +8,9 @@ public sealed class Crashes;
 [CollectionDefinition(nameof(Consoles))]
 public sealed class Consoles;
 
-/// <summary>Tests that measure: last and alone, so that it is not the machine's share that other tests leave.</summary>
-[CollectionDefinition(nameof(Measurements))]
-public sealed class Measurements;
+/// <summary>Tests that turn tracing on for this whole process, or take thousands of its sockets: before those that would notice.</summary>
+[CollectionDefinition(nameof(WholeProcess))]
+public sealed class WholeProcess;
 
 /// <summary>Tests that stop, kill and freeze three node processes: one after the other, beside all others.</summary>
 [CollectionDefinition(nameof(SharedCluster))]

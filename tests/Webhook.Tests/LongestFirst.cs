@@ -1,5 +1,7 @@
+using System.Collections.Concurrent;
 using Xunit.Abstractions;
 using Xunit.Sdk;
+using Collection = System.Tuple<Xunit.Abstractions.ITestCollection, System.Collections.Generic.List<Xunit.Sdk.IXunitTestCase>>;
 
 namespace Webhook.Tests;
 
@@ -10,40 +12,51 @@ internal sealed class LongestFirst(
     ITestAssembly assembly, IEnumerable<IXunitTestCase> cases, IMessageSink diagnostics, IMessageSink results,
     ITestFrameworkExecutionOptions options) : XunitTestAssemblyRunner(assembly, cases, diagnostics, results, options)
 {
-    /// <summary>Each takes a minute or more, most of it waiting: the last ones would leave the processors idle.</summary>
+    /// <summary>
+    /// Clusters under traffic, one after the other. They use processor time for as long as they run, so two at once need far more.
+    /// </summary>
+    private static readonly string[] UnderTraffic = [nameof(Released.RollingUpdateTests), nameof(SharedCluster), nameof(Chaos.ChaosRunTests)];
+
+    /// <summary>Before the rest, while little else runs in this process: the released nodes are still being built then.</summary>
+    private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests), nameof(WholeProcess)];
+
+    /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
-        nameof(Processes), nameof(Browsers), nameof(SharedCluster), nameof(Released.RollingUpdateTests), nameof(Chaos.ChaosRunTests),
-        nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Outbox.LessonOutboxTests), nameof(Mail.MailSweepTests),
-        nameof(Subscriptions.Actor.LostRecordsTests),
+        nameof(Browsers), nameof(Clustering.FoundingTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.LessonOutboxTests),
+        nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
+        nameof(Messages.SenderTests), nameof(Messages.SenderLifetimeTests), nameof(Consoles), nameof(Telemetry.NodeLogTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)
     {
         var summary = new RunSummary();
-        var collections = OrderTestCollections().OrderBy(c => Place(c.Item1)).ToLookup(c => c.Item1.DisplayName == nameof(Measurements));
-        await Parallel.ForEachAsync(
-            collections[false],
-            // Most tests wait more than they compute.
-            new ParallelOptions { MaxDegreeOfParallelism = (3 * Environment.ProcessorCount + 1) / 2 },
-            async (collection, _) => await RunAsync(collection));
-        foreach (var collection in collections[true])
+        var all = OrderTestCollections();
+        var rest = new ConcurrentQueue<Collection>(Named(Longest).Union(all).Except(Named([.. UnderTraffic, .. Undisturbed])));
+        var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
+        var underTraffic = RunAsync(new(Named(UnderTraffic)));
+        // Most tests wait more than they compute.
+        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 1).Append(Task.WhenAll(undisturbed, underTraffic));
+        await Task.WhenAll(workers.Select(async before =>
         {
-            await RunAsync(collection);
-        }
-
+            await before;
+            await RunAsync(rest);
+        }));
         return summary;
 
-        async Task RunAsync(Tuple<ITestCollection, List<IXunitTestCase>> collection)
+        IEnumerable<Collection> Named(string[] names) =>
+            names.SelectMany(name => all.Where(collection => collection.Item1.DisplayName.Split('.')[^1] == name));
+
+        async Task RunAsync(ConcurrentQueue<Collection> queue)
         {
-            var part = await RunTestCollectionAsync(messages, collection.Item1, collection.Item2, cancellation);
-            lock (summary)
+            while (queue.TryDequeue(out var next))
             {
-                summary.Aggregate(part);
+                var part = await Task.Run(() => RunTestCollectionAsync(messages, next.Item1, next.Item2, cancellation));
+                lock (summary)
+                {
+                    summary.Aggregate(part);
+                }
             }
         }
     }
-
-    private static int Place(ITestCollection collection) =>
-        Array.FindIndex(Longest, name => collection.DisplayName.EndsWith(name, StringComparison.Ordinal)) is >= 0 and var place ? place : Longest.Length;
 }

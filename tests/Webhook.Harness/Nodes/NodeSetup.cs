@@ -57,11 +57,14 @@ public sealed record NodeSetup
         return client;
     }
 
+    /// <summary>The database that is given, or else a SQLite file in <paramref name="folder"/>.</summary>
+    public NodeDatabase DatabaseIn(string folder) => Database ?? NodeDatabase.Sqlite(Path.Combine(folder, "webhook.db"));
+
     /// <summary>The arguments of the node's program.</summary>
     /// <param name="folder">Where the SQLite file goes when no database is given.</param>
     public IEnumerable<string> Arguments(string folder)
     {
-        var database = Database ?? NodeDatabase.Sqlite(Path.Combine(folder, "webhook.db"));
+        var database = DatabaseIn(folder);
         string[] own =
         [
             $"--Webhook:Http:Url={Url.GetLeftPart(UriPartial.Authority)}",

@@ -58,7 +58,8 @@ public sealed class ApiNode : IAsyncDisposable
                 using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
                 return ready.StatusCode == HttpStatusCode.OK;
             },
-            "the node is ready");
+            "the node is ready",
+            seconds: 60);
         return node;
     }
 

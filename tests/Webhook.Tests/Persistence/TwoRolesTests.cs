@@ -19,7 +19,7 @@ public sealed class TwoRolesTests(SharedPostgres postgres) : IClassFixture<Share
         }
 
         var node = As("webhook_app", "second-secret");
-        using (var early = new NodeProcess(new NodeSetup { Database = node }))
+        await using (var early = new LocalNode(new NodeSetup { Database = node }))
         {
             var starting = early.StartAsync();
             await Eventually.TrueAsync(() => early.Output.Contains("permission denied for schema public", StringComparison.Ordinal), "the log says which right is missing");

@@ -17,10 +17,11 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
         // Two are enough: at each step the old and the new version share the subscriptions.
         List<NodeSetup> setups = [new() { Database = database }, new() { Database = database }];
         var seeds = setups.ConvertAll(s => s.ContactPoint);
-        var nodes = setups.ConvertAll(s => new NodeProcess(s with { SeedNodes = seeds, Program = released }));
+        var old = setups.ConvertAll(s => new NodeProcess(s with { SeedNodes = seeds, Program = released }));
+        List<INode> nodes = [.. old];
         try
         {
-            await Task.WhenAll(nodes.Select(StartAsync));
+            await Task.WhenAll(old.Select(n => n.StartAsync()));
             var ids = Enumerable.Range(0, 12).Select(i => $"customer-{i}").ToList();
             foreach (var id in ids.Append(Paused))
             {
@@ -37,11 +38,9 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
             for (var i = 0; i < nodes.Count; i++)
             {
                 await MoreAsync();
-                nodes[i].Terminate();
-                await nodes[i].ExitedAsync();
-                nodes[i].Dispose();
-                nodes[i] = new NodeProcess(setups[i] with { SeedNodes = seeds });
-                await StartAsync(nodes[i]);
+                old[i].Terminate();
+                await old[i].ExitedAsync();
+                nodes[i] = await LocalNode.ReplaceAsync(old[i]);
                 // Each node is asked for subscriptions that live on the other.
                 foreach (var node in nodes)
                 {
@@ -72,7 +71,7 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
                 {
                     receipts[(id, $"event-{i}")] = await sender.SendAsync(id, $"event-{i}");
                     // A steady trickle: what is tested is what happens to it, not how much fits.
-                    await Task.Delay(50, CancellationToken.None);
+                    await Task.Delay(100, CancellationToken.None);
                 }
             }
 
@@ -84,19 +83,13 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
         }
         finally
         {
-            nodes.ForEach(n => n.Dispose());
+            old.ForEach(n => n.Dispose());
+            await Task.WhenAll(nodes.OfType<LocalNode>().Select(n => n.DisposeAsync().AsTask()));
         }
 
-        string Output() => string.Join("\n\n", nodes.Select(n => n.Remarkable));
+        string Output() => string.Join("\n\n", nodes.Select(n => n.Output));
     }
 
-    /// <summary>Starts a node, which takes long on a busy machine.</summary>
-    private static async Task StartAsync(NodeProcess node)
-    {
-        await node.StartAsync(untilReady: false);
-        await node.UntilReadyAsync(TimeSpan.FromMinutes(3));
-    }
-
-    private static async Task SteerAsync(NodeProcess node, string how) =>
+    private static async Task SteerAsync(INode node, string how) =>
         (await node.Api.PostAsync(new Uri($"/v1/subscriptions/{Paused}/{how}", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
 }

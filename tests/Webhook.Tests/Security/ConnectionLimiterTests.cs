@@ -6,7 +6,7 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
-[Collection(nameof(Measurements))]
+[Collection(nameof(WholeProcess))]
 public sealed class ConnectionLimiterTests
 {
     private const int Beyond = 10;

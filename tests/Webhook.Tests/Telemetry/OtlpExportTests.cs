@@ -13,6 +13,7 @@ using Webhook.Messages;
 namespace Webhook.Tests.Telemetry;
 
 /// <summary>Which signals leave a node, by the standard environment variables.</summary>
+[Collection(nameof(WholeProcess))]
 public sealed class OtlpExportTests
 {
     [Theory]

@@ -5,6 +5,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Telemetry;
 
+[Collection(nameof(WholeProcess))]
 public sealed class TraceTests
 {
     [Fact]

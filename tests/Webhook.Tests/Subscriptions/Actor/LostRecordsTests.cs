@@ -14,8 +14,8 @@ namespace Webhook.Tests.Subscriptions.Actor;
 /// <summary>
 /// Records vanish behind the back of a running node, as they do when the database fails over to a standby that lagged behind.
 /// </summary>
-[Collection(nameof(Processes))]
-public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable
+public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mariaDb)
+    : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private const string Id = "customer";
 

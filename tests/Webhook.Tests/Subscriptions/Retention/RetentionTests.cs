@@ -154,10 +154,10 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         await Record.ExceptionAsync(() => CallAsync(node, HttpMethod.Delete, "/events/dropped"));
         await node.ExitedAsync();
         Assert.Equal(["Learner a dropped", "Learner a kept"], await NamesAsync());
-        await node.StartAsync();
-        await CallAsync(node, HttpMethod.Get, "");
+        await using var next = await LocalNode.ReplaceAsync(node);
+        await CallAsync(next, HttpMethod.Get, "");
         await Eventually.TrueAsync(async () => (await NamesAsync()) is ["Learner a kept"], "the dropped one goes when the subscription wakes");
-        await CallAsync(node, HttpMethod.Post, "/resume");
+        await CallAsync(next, HttpMethod.Post, "/resume");
         await endpoint.CountAsync(1);
     }
 
@@ -225,7 +225,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             .Order(StringComparer.Ordinal);
     }
 
-    private static async Task CallAsync(NodeProcess node, HttpMethod method, string path, string? json = null, string? eventId = null)
+    private static async Task CallAsync(INode node, HttpMethod method, string path, string? json = null, string? eventId = null)
     {
         using var request = new HttpRequestMessage(method, $"/v1/subscriptions/a{path}");
         request.Content = json is null ? null : new StringContent(json, Encoding.UTF8, "application/json");

@@ -5,8 +5,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Clustering;
 
-[Collection(nameof(Processes))]
-public sealed class FoundingTests(SharedPostgres postgres)
+public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     /// <summary>No port that a process of the system's own could have: nobody listens there.</summary>
     private const string Silent = "127.0.0.1:1";
@@ -18,8 +17,8 @@ public sealed class FoundingTests(SharedPostgres postgres)
         using var seen = new CancellationTokenSource();
         var seeing = SeeOlderAsync(shared, $"akka.tcp://webhook@{Silent}", seen.Token);
         var setup = new NodeSetup { Database = shared };
-        using var node = new NodeProcess(setup with { SeedNodes = [setup.ContactPoint, "127.0.0.1:2"] });
-        await node.StartAsync(untilReady: false);
+        await using var node = new LocalNode(setup with { SeedNodes = [setup.ContactPoint, "127.0.0.1:2"] });
+        var starting = node.StartAsync();
 
         // Akka says so each time that nobody answered for as long as a first seed node waits before it founds.
         await Eventually.TrueAsync(() => node.Output.Contains("after [2] attempts", StringComparison.Ordinal), () => $"nobody let it in twice; {node.Output}", seconds: 60);
@@ -27,7 +26,7 @@ public sealed class FoundingTests(SharedPostgres postgres)
 
         await seen.CancelAsync();
         await seeing;
-        await node.UntilReadyAsync(TimeSpan.FromMinutes(3));
+        await starting;
     }
 
     [Fact]
@@ -35,16 +34,15 @@ public sealed class FoundingTests(SharedPostgres postgres)
     {
         var shared = await postgres.NewDatabaseAsync();
         NodeSetup[] setups = [new() { Database = shared }, new() { Database = shared }];
-        var nodes = setups.Select(s => new NodeProcess(s with { SeedNodes = [Silent, .. setups.Select(o => o.ContactPoint)] })).ToList();
+        var nodes = setups.Select(s => new LocalNode(s with { SeedNodes = [Silent, .. setups.Select(o => o.ContactPoint)] })).ToList();
         try
         {
-            await Task.WhenAll(nodes.Select(n => n.StartAsync(untilReady: false)));
-            await Task.WhenAll(nodes.Select(n => n.UntilReadyAsync(TimeSpan.FromMinutes(3))));
+            await Task.WhenAll(nodes.Select(n => n.StartAsync()));
             Assert.Single(nodes, n => n.Output.Contains("forming a new cluster", StringComparison.Ordinal));
         }
         finally
         {
-            nodes.ForEach(n => n.Dispose());
+            await Task.WhenAll(nodes.Select(n => n.DisposeAsync().AsTask()));
         }
     }
 

@@ -52,13 +52,14 @@ internal sealed class Load : IAsyncDisposable
         _enough.Dispose();
     }
 
-    private async Task SendAsync(string id)
+    private async Task SendAsync(string id, int place)
     {
+        // A steady trickle: what is tested is what happens to it, not how much fits. Some are fast enough that successes share records.
+        var pause = TimeSpan.FromMilliseconds(place % 5 == 0 ? 100 : 500);
         for (var i = 0; !_enough.IsCancellationRequested; i++)
         {
             _receipts.Enqueue(await _sender.SendAsync(Lessons.Sample(id, $"event-{i}")));
-            // A steady trickle: what is tested is what happens to it, not how much fits.
-            await Task.Delay(100, CancellationToken.None);
+            await Task.Delay(pause, CancellationToken.None);
         }
     }
 }

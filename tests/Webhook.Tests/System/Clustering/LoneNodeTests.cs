@@ -3,8 +3,7 @@ using Webhook.Harness.Nodes;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>Nodes without seed nodes on one database.</summary>
-[Collection(nameof(Processes))]
-public sealed class LoneNodeTests(SharedPostgres postgres)
+public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
     public Task A_second_one_never_becomes_ready_and_ends_with_what_to_do_also_in_a_container_with_the_same_address() =>
@@ -15,7 +14,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres)
     {
         var shared = await postgres.NewDatabaseAsync();
         using var first = NodeOn(shared);
-        using var second = NodeOn(shared);
+        await using var second = LocalNodeOn(shared);
         await first.StartAsync();
         first.Kill();
         await first.ExitedAsync();
@@ -27,19 +26,18 @@ public sealed class LoneNodeTests(SharedPostgres postgres)
         await second.StartAsync();
         Assert.Contains("This one takes over", second.Output, StringComparison.Ordinal);
 
-        using var third = NodeOn(shared);
-        await third.StartAsync(untilReady: false);
+        await using var third = LocalNodeOn(shared);
+        var starting = third.StartAsync();
         await Eventually.TrueAsync(() => third.Output.Contains("Another node works on the same database", StringComparison.Ordinal), () => $"the third waits; {third.Output}", seconds: 60);
         Assert.False(await third.IsReadyAsync());
-        second.Terminate();
-        Assert.Equal(0, await second.ExitedAsync());
-        await third.UntilReadyAsync(TimeSpan.FromMinutes(3));
+        await second.StopAsync();
+        await starting;
     }
 
     private async Task EndsOnAnotherPortAsync()
     {
         var shared = await postgres.NewDatabaseAsync();
-        using var first = NodeOn(shared);
+        await using var first = LocalNodeOn(shared);
         using var second = NodeOn(shared);
         await first.StartAsync();
         await EndsUnreadyAsync(second);
@@ -64,6 +62,8 @@ public sealed class LoneNodeTests(SharedPostgres postgres)
     }
 
     private static NodeProcess NodeOn(NodeDatabase shared) => new(new NodeSetup { Database = shared });
+
+    private static LocalNode LocalNodeOn(NodeDatabase shared) => new(new NodeSetup { Database = shared });
 
     private static async Task EndsUnreadyAsync(NodeProcess second)
     {

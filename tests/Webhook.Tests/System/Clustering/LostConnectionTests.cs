@@ -17,38 +17,27 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
         var database = await postgres.NewDatabaseAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var answers = new ConcurrentQueue<HttpStatusCode>();
-        var log = Path.GetTempFileName();
-        try
+        await using var node = new LocalNode(new NodeSetup { Database = database });
+        await node.StartAsync();
+        using var enough = new CancellationTokenSource();
+        var sending = Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => SendAsync(sender, enough.Token)));
+        for (var round = 0; round < Rounds; round++)
         {
-            using (var node = new NodeProcess(new NodeSetup { Database = database, LogFile = log }))
-            {
-                await node.StartAsync();
-                using var enough = new CancellationTokenSource();
-                var sending = Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => SendAsync(node, sender, enough.Token)));
-                for (var round = 0; round < Rounds; round++)
-                {
-                    // Some of them idle, some at work.
-                    var target = answers.Count + 300;
-                    await EndAllAsync(database);
-                    await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"300 more answers; the node printed:\n{node.Output}", seconds: 60);
-                }
-
-                await enough.CancelAsync();
-                await sending;
-                Assert.All(answers, code => Assert.Equal(HttpStatusCode.Accepted, code));
-                await Eventually.TrueAsync(() => endpoint.Distinct == answers.Count, () => $"{answers.Count} events arrive; the node printed:\n{node.Output}", seconds: 60);
-                Assert.Equal(0, endpoint.Duplicates);
-            }
-
-            Assert.DoesNotContain(await File.ReadAllLinesAsync(log), line => line.Contains("shard", StringComparison.OrdinalIgnoreCase) && line.Contains("restart", StringComparison.OrdinalIgnoreCase));
+            // Some of them idle, some at work.
+            var target = answers.Count + 300;
+            await EndAllAsync(database);
+            await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"300 more answers; the node printed:\n{node.Output}", seconds: 60);
         }
-        finally
-        {
-            File.Delete(log);
-        }
+
+        await enough.CancelAsync();
+        await sending;
+        Assert.All(answers, code => Assert.Equal(HttpStatusCode.Accepted, code));
+        await Eventually.TrueAsync(() => endpoint.Distinct == answers.Count, () => $"{answers.Count} events arrive; the node printed:\n{node.Output}", seconds: 60);
+        Assert.Equal(0, endpoint.Duplicates);
+        Assert.DoesNotContain(node.Output.Split('\n'), line => line.Contains("shard", StringComparison.OrdinalIgnoreCase) && line.Contains("restart", StringComparison.OrdinalIgnoreCase));
 
         // A new subscription for every few events: each is a write to what its shard remembers.
-        async Task SendAsync(NodeProcess node, int sender, CancellationToken enough)
+        async Task SendAsync(int sender, CancellationToken enough)
         {
             for (var i = 0; !enough.IsCancellationRequested; i++)
             {

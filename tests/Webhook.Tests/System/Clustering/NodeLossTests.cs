@@ -18,7 +18,7 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
         var orphans = await cluster.HeldByAsync(victim, ids);
         Assert.NotEmpty(orphans);
         await using var load = Load.Start(cluster, ids);
-        await load.MoreAsync(300, cluster);
+        await Eventually.TrueAsync(() => orphans.TrueForAll(id => cluster.Endpoint.OrderOf(id).Count >= 10), "each has delivered ten", seconds: 90);
         victim.Kill();
         Assert.Equal(137, await victim.ExitedAsync());
         var watch = System.Diagnostics.Stopwatch.StartNew();
@@ -27,7 +27,7 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
             () => orphans.TrueForAll(id => cluster.Endpoint.OrderOf(id).Count > before[id]), () => $"orphans deliver again; {cluster.Output}", seconds: 90);
         output.WriteLine($"all {orphans.Count} subscriptions of the killed node delivered again after {watch.Elapsed.TotalSeconds:0.0} s");
         await load.SettleAsync(cluster);
-        // Each had about ten delivered before the kill; a few of those can have been without a record.
+        // Each had ten delivered before the kill; a few of those can have been without a record.
         Assert.InRange(cluster.Endpoint.Duplicates, 0, orphans.Count * 4);
     }
 

@@ -8,8 +8,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>Nodes that reach PostgreSQL through PgBouncer, with no setting for it.</summary>
-[Collection(nameof(Processes))]
-public sealed class PoolerTests(SharedPostgres postgres)
+public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     private const int Subscriptions = 40;
     private const int EventsEach = 5;

@@ -21,7 +21,7 @@ public sealed class RestoreTests : IDisposable
     {
         await using var server = await PostgresServer.StartNewAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        using var node = new NodeProcess(new NodeSetup { Database = server.Database, Settings = ["--Webhook:Delivery:Interval=00:00:05"] });
+        await using var node = new LocalNode(new NodeSetup { Database = server.Database, Settings = ["--Webhook:Delivery:Interval=00:00:05"] });
         await node.StartAsync();
         await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] });
         await HoldTwoEventsAsync(node, endpoint, sender);
@@ -29,8 +29,7 @@ public sealed class RestoreTests : IDisposable
         var backup = Path.Combine(_folder.Path, "backup");
         await server.BackUpAsync(backup);
         await DeliverEverythingAsync(node, endpoint, sender);
-        node.Terminate();
-        await node.ExitedAsync();
+        await node.StopAsync();
         await server.RestoreAsync(backup);
         await node.StartAsync();
 
@@ -44,7 +43,7 @@ public sealed class RestoreTests : IDisposable
         Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await SendAsync(sender, Later, "event-1")).Reason);
     }
 
-    private static async Task HoldTwoEventsAsync(NodeProcess node, ScriptedEndpoint endpoint, LessonEventSender sender)
+    private static async Task HoldTwoEventsAsync(LocalNode node, ScriptedEndpoint endpoint, LessonEventSender sender)
     {
         await node.CreateSubscriptionAsync(Paused, endpoint.UrlOf(Paused));
         await PostAsync(node, $"/v1/subscriptions/{Paused}/pause");
@@ -58,7 +57,7 @@ public sealed class RestoreTests : IDisposable
         await Eventually.TrueAsync(async () => await LookAsync(node, Waiting) == ("Waiting", 1), "the first attempt failed");
     }
 
-    private static async Task DeliverEverythingAsync(NodeProcess node, ScriptedEndpoint endpoint, LessonEventSender sender)
+    private static async Task DeliverEverythingAsync(LocalNode node, ScriptedEndpoint endpoint, LessonEventSender sender)
     {
         endpoint.Answer = _ => 200;
         await PostAsync(node, $"/v1/subscriptions/{Paused}/resume");
@@ -71,10 +70,10 @@ public sealed class RestoreTests : IDisposable
     private static Task<Receipt> SendAsync(LessonEventSender sender, string subscription, string eventId) =>
         sender.SendAsync(Lessons.Sample(subscription, eventId)).WaitAsync(TimeSpan.FromSeconds(30));
 
-    private static async Task PostAsync(NodeProcess node, string path) =>
+    private static async Task PostAsync(LocalNode node, string path) =>
         (await node.Api.PostAsync(new Uri(path, UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
 
-    private static async Task<(string Phase, int Undelivered)> LookAsync(NodeProcess node, string id)
+    private static async Task<(string Phase, int Undelivered)> LookAsync(LocalNode node, string id)
     {
         var view = await node.Api.GetFromJsonAsync<JsonElement>($"/v1/subscriptions/{id}");
         return (view.GetProperty("phase").GetString()!, view.GetProperty("undelivered").GetInt32());

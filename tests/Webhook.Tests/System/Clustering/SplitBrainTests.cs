@@ -11,7 +11,6 @@ namespace Webhook.Tests.Clustering;
 /// The network between five members fails, who wait half as long as in production. All cases run at the same time, each on members
 /// of its own: they hardly do anything but wait.
 /// </summary>
-[Collection(nameof(Measurements))]
 public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture<SplitBrainTests.Cases>
 {
     private static readonly TimeSpan StableAfter = PeerFailure.StableAfter / 2;

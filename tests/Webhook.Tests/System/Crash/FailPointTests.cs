@@ -30,10 +30,10 @@ public sealed class FailPointTests
             await node.ExitedAsync();
         }
 
-        await node.StartAsync();
+        await using var next = await LocalNode.ReplaceAsync(node);
         var receipts = await Task.WhenAll(sending).WaitAsync(WaitTimeout);
         Assert.All(receipts, r => Assert.True(r is Accepted or Duplicate, r.ToString()));
-        await ArrivedAsync(endpoint, node, sending.Count);
+        await ArrivedAsync(endpoint, next, sending.Count);
     }
 
     [Fact]
@@ -48,11 +48,11 @@ public sealed class FailPointTests
         // A sender that was slow to connect finds the node dead already, so its end is not waited for before the node's.
         var first = sender.SendAsync(Lessons.Sample(Id, "event-0"));
         await node.ExitedAsync();
-        await node.StartAsync();
+        await using var next = await LocalNode.ReplaceAsync(node);
         Assert.IsType<Accepted>(await first.WaitAsync(WaitTimeout));
         Assert.IsType<Duplicate>(await sender.SendAsync(Lessons.Sample(Id, "event-0")).WaitAsync(WaitTimeout));
         Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample(Id, "event-1")).WaitAsync(WaitTimeout));
-        await ArrivedAsync(endpoint, node, 2);
+        await ArrivedAsync(endpoint, next, 2);
     }
 
     [Fact]
@@ -99,9 +99,9 @@ public sealed class FailPointTests
         await node.ExitedAsync();
         await node.StartAsync($"{FailPoint.DuringRecovery}:20", untilReady: false);
         await node.ExitedAsync();
-        await node.StartAsync();
-        (await node.Api.PostAsync(new Uri($"/v1/subscriptions/{Id}/resume", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
-        await ArrivedAsync(endpoint, node, events);
+        await using var next = await LocalNode.ReplaceAsync(node);
+        (await next.Api.PostAsync(new Uri($"/v1/subscriptions/{Id}/resume", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
+        await ArrivedAsync(endpoint, next, events);
         Assert.Equal(0, endpoint.Duplicates);
     }
 
@@ -112,6 +112,6 @@ public sealed class FailPointTests
         LongestWait = firstWait ?? TimeSpan.FromSeconds(2),
     });
 
-    private static Task ArrivedAsync(ScriptedEndpoint endpoint, INode node, int events) => Eventually.TrueAsync(
+    private static Task ArrivedAsync(ScriptedEndpoint endpoint, LocalNode node, int events) => Eventually.TrueAsync(
         () => endpoint.Distinct == events, () => $"{events} events arrived; the node printed:\n{node.Output}", seconds: 60);
 }

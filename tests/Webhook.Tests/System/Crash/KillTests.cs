@@ -41,14 +41,18 @@ public sealed class KillTests(ITestOutputHelper output)
             await Task.Delay(random.Next(50));
             node.Kill();
             await node.ExitedAsync();
-            await node.StartAsync();
+            if (kill < Kills)
+            {
+                await node.StartAsync();
+            }
         }
 
+        await using var next = await LocalNode.ReplaceAsync(node);
         await sending.WaitAsync(TimeSpan.FromSeconds(120));
         Assert.All(receipts, r => Assert.True(r is Accepted or Duplicate, r.ToString()));
         await Eventually.TrueAsync(
             () => receipts.All(r => endpoint.Has(r.SubscriptionId, r.EventId)),
-            () => $"all {receipts.Count} events arrived; {endpoint.Distinct} did; the node printed:\n{node.Output}",
+            () => $"all {receipts.Count} events arrived; {endpoint.Distinct} did; the node printed:\n{next.Output}",
             seconds: 120);
         output.WriteLine($"{receipts.Count} receipts, {endpoint.Distinct} delivered, {endpoint.Duplicates} duplicates, {Kills} kills");
         Assert.Equal(Subscriptions * EventsEach, receipts.Count);

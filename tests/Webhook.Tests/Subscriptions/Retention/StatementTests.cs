@@ -54,6 +54,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
             "5,=\"1E5\",undelivered",
         ];
         await Eventually.TrueAsync(async () => expected.SequenceEqual(await LinesAsync()), "what was dropped is removed");
+        await Eventually.TrueAsync(async () => (await ReadAsync()).Contains("\n4,,,,removed", StringComparison.Ordinal), "only its number is left");
 
         await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/resume");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 3, "the last is delivered");

@@ -6,6 +6,7 @@ using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
+using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Persistence.MySql;
@@ -13,11 +14,11 @@ using Webhook.Persistence.MySql;
 namespace Webhook.Tests.Persistence;
 
 /// <summary>What is MySQL's own, against a real MariaDB server, whose databases do not tell ids apart that differ by case.</summary>
-public sealed class MySqlTests(SharedMariaDb mariaDb) : IAsyncLifetime, IClassFixture<SharedMariaDb>
+public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, IClassFixture<MySqlTests.OwnServer>
 {
     private NodeDatabase _own = null!;
 
-    public async Task InitializeAsync() => _own = await mariaDb.NewDatabaseAsync();
+    public async Task InitializeAsync() => _own = await mariaDb.Server.NewDatabaseAsync();
 
     public Task DisposeAsync() => Task.CompletedTask;
 
@@ -258,6 +259,22 @@ public sealed class MySqlTests(SharedMariaDb mariaDb) : IAsyncLifetime, IClassFi
             }
 
             return ids;
+        }
+    }
+
+    /// <summary>Not the shared server: these tests change global settings, which other tests' connections would get too.</summary>
+    public sealed class OwnServer : IAsyncLifetime
+    {
+        public MariaDbServer Server { get; private set; } = null!;
+
+        public async Task InitializeAsync() => Server = await MariaDbServer.StartNewAsync();
+
+        public async Task DisposeAsync()
+        {
+            if (Server is not null)
+            {
+                await Server.DisposeAsync();
+            }
         }
     }
 }

@@ -101,9 +101,14 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         await Eventually.TrueAsync(() => Undelivered(subscriptions, Operators).All(id => endpoint.All.Any(post => post.WebhookId == id)), "operators get what waited for them");
     }
 
-    /// <summary>A node on a copy of the database.</summary>
+    /// <summary>
+    /// A node on a copy of the database, a minute after its retry was due. By today's clock, what it holds would expire one day.
+    /// </summary>
     private async Task<ApiNode> OpenAsync(ReleasedState released, string name, Action<IServiceCollection> replace)
     {
+        var waiting = released.ContentsOf(name).GetProperty("subscriptions").GetProperty("waiting").GetProperty("view");
+        var then = waiting.GetProperty("next_due_at").GetDateTimeOffset().AddMinutes(1);
+        replace += new LaterClock(then - DateTimeOffset.UtcNow).AddTo;
         if (name == "sqlite")
         {
             released.CopySqlite(_folder);
@@ -168,10 +173,8 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             return;
         }
 
-        // A secret that was replaced signs beside its successor for a day only.
-        var signatures = WebhookSignature.Sign(secrets, post.WebhookId, long.Parse(post.Headers["webhook-timestamp"]), post.Body).Split(' ');
-        var signed = post.Headers["webhook-signature"].Split(' ');
-        Assert.Equal(signatures.Take(signed.Length), signed);
+        var signatures = WebhookSignature.Sign(secrets, post.WebhookId, long.Parse(post.Headers["webhook-timestamp"]), post.Body);
+        Assert.Equal(signatures, post.Headers["webhook-signature"]);
     }
 
     private static string Line(string id, string what, IEnumerable<string> events) => $"{id} {what}: {string.Join(' ', events)}";

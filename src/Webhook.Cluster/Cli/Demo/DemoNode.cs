@@ -36,8 +36,9 @@ internal sealed class DemoNode : IAsyncDisposable
             $"--Webhook:Delivery:Interval={Interval}",
             "--Webhook:Delivery:AllowHttp=true",
             "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8",
-            // Keys in clear and senders that leave are no news here.
+            // Keys in clear and senders that leave are no news here. Akka's level does not follow the default.
             "--Logging:LogLevel:Default=Error",
+            "--Logging:LogLevel:Akka=Error",
         ], areAll: true), folder);
         await node._node.StartAsync(cancellation);
         var up = new TaskCompletionSource();

@@ -26,6 +26,8 @@ internal sealed class LongestFirst(
         nameof(Browsers), nameof(Clustering.FoundingTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.LessonOutboxTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Messages.SenderTests), nameof(Messages.SenderLifetimeTests), nameof(Consoles), nameof(Telemetry.NodeLogTests),
+        nameof(Cli.DemoCommandTests), nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
+        nameof(Cli.SubscriptionCommandTests), nameof(Api.ClusterApiTests), nameof(Hosting.StartupErrorTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)
@@ -36,7 +38,7 @@ internal sealed class LongestFirst(
         var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
         var underTraffic = RunAsync(new(Named(UnderTraffic)));
         // Most tests wait more than they compute.
-        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 1).Append(Task.WhenAll(undisturbed, underTraffic));
+        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 2).Append(Task.WhenAll(undisturbed, underTraffic));
         await Task.WhenAll(workers.Select(async before =>
         {
             await before;

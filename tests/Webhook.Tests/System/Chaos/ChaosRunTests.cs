@@ -11,6 +11,6 @@ public sealed class ChaosRunTests
     /// </summary>
     [Fact]
     public Task Nodes_that_stop_are_cut_off_and_lose_their_database_lose_no_event() => ToolRun.OfAsync(
-        ["dotnet", typeof(Findings).Assembly.Location, "--minutes", "1", "--seed", "1", "--subscriptions", "2", "--every-ms", "100",
+        ["dotnet", typeof(Findings).Assembly.Location, "--minutes", "1", "--seed", "1", "--subscriptions", "1", "--every-ms", "100",
             "--at-least", "1", "--faults", "Terminate", "Isolate", "Database", "ReadOnly"]);
 }

@@ -409,7 +409,8 @@ public sealed class SubscriptionMachine
     }
 
     /// <summary>Whether nothing is under way and nothing becomes due by itself.</summary>
-    public bool IsIdle(DateTimeOffset now) => IsQuiet && !HasDueWork(DeliveryPlanner.Next(Durable, Ahead, InFlight, now));
+    public bool IsIdle(DateTimeOffset now) =>
+        IsQuiet && !_snapshots.IsBusy && !HasDueWork(DeliveryPlanner.Next(Durable, Ahead, InFlight, now));
 
     /// <summary>The subscription is about to leave memory: its row in the list must hold without it.</summary>
     public void Passivating(DateTimeOffset now) => _list.Report(Durable, now, always: Durable.Generation > 0);

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Actor;
 using Akka.Persistence.TestKit;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -92,6 +93,22 @@ public sealed class RetentionTests : ActorSpec
             Time.Advance(TimeSpan.FromMinutes(1));
             Assert.Single(_deletions);
         });
+    }
+
+    [Fact]
+    public void An_actor_stays_in_memory_until_a_slow_deletion_has_ended()
+    {
+        var slow = new TaskCompletionSource();
+        DeleteBy(_ => slow.Task);
+        var actor = StartSubscription();
+        actor.Tell(new DeleteExpired(Id, Time.Now), TestActor);
+        actor.Tell(ReceiveTimeout.Instance);
+        View(actor);
+        Parent.ExpectNoMsg(TimeSpan.Zero);
+
+        slow.SetResult();
+        ExpectMsg<ExpiredDeleted>();
+        ExpectSleep();
     }
 
     private void DeleteBy(Func<PayloadDeletion, Task> delete) => Services = Services with { DeletePayloads = delete };

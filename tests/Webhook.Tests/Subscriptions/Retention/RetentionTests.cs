@@ -55,12 +55,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             await endpoint.CountAsync(203);
             await node.AwaitAsync("quiet", v => v.GetProperty("undelivered").GetInt32() == 0, "it is delivered again");
 
-            // On a busy machine a subscription may not answer in time. The next sweep asks it again.
-            for (var later = Retention + TimeSpan.FromDays(1); !await SweepAsync(node, later) && later < Retention + TimeSpan.FromDays(2);)
-            {
-                later += RetentionSweep.Interval;
-            }
-
+            await SweepAsync(node, Retention + TimeSpan.FromDays(1));
             Assert.Equal(["Learner shared stuck"], await NamesAsync());
         }
 
@@ -247,8 +242,8 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             : await ApiNode.StartAsync(_folder, [$"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_server.ConnectionString}", .. settings]);
     }
 
-    /// <summary>What a node does when so much time has passed; whether all subscriptions answered in time.</summary>
-    internal static async Task<bool> SweepAsync(ApiNode node, TimeSpan later)
+    /// <summary>What a node does when so much time has passed.</summary>
+    internal static async Task SweepAsync(ApiNode node, TimeSpan later)
     {
         using var warnings = new LogLines();
         using var logging = new LoggerFactory([warnings]);
@@ -261,7 +256,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             new LaterClock(later),
             logging.CreateLogger<RetentionSweep>());
         await sweep.RunOnceAsync(CancellationToken.None);
-        return warnings.IsEmpty;
+        Assert.Empty(warnings);
     }
 
     private static Task<JsonElement> SendAsync(ApiNode node, string id, string eventId) => node.OkAsync(

@@ -65,13 +65,12 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
             await SteerAsync(nodes[0], "resume");
             await Eventually.TrueAsync(() => endpoint.Has(Paused, "event-0"), "what a released node accepted before the update arrives after it");
 
-            async Task SendOnAsync(string id)
+            async Task SendOnAsync(string id, int place)
             {
                 for (var i = 0; !enough.IsCancellationRequested; i++)
                 {
                     receipts[(id, $"event-{i}")] = await sender.SendAsync(id, $"event-{i}");
-                    // A steady trickle: what is tested is what happens to it, not how much fits.
-                    await Task.Delay(100, CancellationToken.None);
+                    await Task.Delay(Clustering.Load.PauseOf(place), CancellationToken.None);
                 }
             }
 

@@ -25,6 +25,12 @@ internal sealed class Load : IAsyncDisposable
 
     public static Load Start(ThreeNodes cluster, IReadOnlyList<string> ids) => new(cluster, ids);
 
+    /// <summary>
+    /// Between two events of a subscription. A trickle is enough to see what happens to traffic; some are fast enough that successes
+    /// share records.
+    /// </summary>
+    public static TimeSpan PauseOf(int place) => TimeSpan.FromMilliseconds(place % 10 == 0 ? 100 : 500);
+
     /// <summary>Waits until this many more events have their receipt.</summary>
     public Task MoreAsync(int events, ThreeNodes cluster)
     {
@@ -54,12 +60,10 @@ internal sealed class Load : IAsyncDisposable
 
     private async Task SendAsync(string id, int place)
     {
-        // A steady trickle: what is tested is what happens to it, not how much fits. Some are fast enough that successes share records.
-        var pause = TimeSpan.FromMilliseconds(place % 5 == 0 ? 100 : 500);
         for (var i = 0; !_enough.IsCancellationRequested; i++)
         {
             _receipts.Enqueue(await _sender.SendAsync(Lessons.Sample(id, $"event-{i}")));
-            await Task.Delay(pause, CancellationToken.None);
+            await Task.Delay(PauseOf(place), CancellationToken.None);
         }
     }
 }

@@ -140,7 +140,8 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
 
         public Task DisposeAsync()
         {
-            Server.Dispose();
+            // There is none where Node.js is missing.
+            Server?.Dispose();
             return Task.CompletedTask;
         }
     }

@@ -112,6 +112,8 @@ internal sealed class EximServer : IAsyncDisposable
 
     private string Configuration(bool signsIn) => $$"""
         primary_hostname = mail.example.com
+        # Only root and Exim's own user may start the daemon.
+        exim_user = {{(Environment.IsPrivilegedProcess ? "Debian-exim" : Environment.UserName)}}
         spool_directory = {{_folder}}/spool
         log_file_path = {{_folder}}/log/%s
         pid_file_path = {{_folder}}/spool/pid

@@ -34,7 +34,13 @@ public static class Signals
     public static void Send(this Process process, Signal signal)
     {
         ArgumentNullException.ThrowIfNull(process);
-        if (!process.HasExited && Kill(process.Id, (int)signal) != 0 && !process.HasExited)
+        var number = (OperatingSystem.IsMacOS(), signal) switch
+        {
+            (true, Signal.Stop) => 17,
+            (true, Signal.Continue) => 19,
+            _ => (int)signal,
+        };
+        if (!process.HasExited && Kill(process.Id, number) != 0 && !process.HasExited)
         {
             throw new Win32Exception(Marshal.GetLastPInvokeError());
         }

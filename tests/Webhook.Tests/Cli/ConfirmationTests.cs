@@ -67,6 +67,7 @@ public sealed class ConfirmationTests : IDisposable
 
     private static async Task<(int Code, string Screen)> OnTerminalAsync(string typed, params string[] arguments)
     {
+        Linux.Require("its program script");
         var command = string.Join(' ', new[] { "dotnet", typeof(Node).Assembly.Location }.Concat(arguments).Select(a => $"'{a}'"));
         var (code, screen, _) = await CommandRunner.RunProgramAsync("script", Environment.CurrentDirectory, typed, ["--quiet", "--return", "--command", command, "/dev/null"]);
         return (code, screen);

@@ -9,6 +9,7 @@ public sealed class ProcessIdentityTests
     [Fact]
     public void A_process_replaces_the_one_that_had_its_port_on_this_machine()
     {
+        Linux.Require("/proc");
         Assert.True(_process.Replaces(ProcessIdentity.ListeningOn("127.0.0.1", 4053).Text));
         Assert.False(_process.Replaces(_process.Text));
     }

@@ -90,6 +90,7 @@ public sealed class ReusedConnectionTests
     [Fact]
     public async Task A_connection_is_used_as_long_as_the_hosts_name_leads_to_it()
     {
+        Linux.Require("several loopback addresses");
         await using var endpoint = new RawEndpoint(Ok);
         var clock = new FakeTimeProvider();
         var (here, elsewhere) = (IPAddress.Loopback, IPAddress.Parse("127.0.0.2"));

@@ -235,6 +235,7 @@ public sealed class TrustingNode : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        Linux.Require("SSL_CERT_FILE");
         var trusted = Path.Combine(Home.Path, "trusted.pem");
         await File.WriteAllTextAsync(trusted, Authority.Pem);
         var environment = new Dictionary<string, string> { ["SSL_CERT_FILE"] = trusted, ["HOME"] = Home.Path };
@@ -249,7 +250,7 @@ public sealed class TrustingNode : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        Node.Dispose();
+        Node?.Dispose();
         await Proxy.DisposeAsync();
         Authority.Dispose();
         Home.Dispose();

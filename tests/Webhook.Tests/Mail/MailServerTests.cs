@@ -19,6 +19,7 @@ public sealed class MailServerTests : IDisposable
     [Fact]
     public async Task A_test_message_shows_whether_the_settings_work_and_never_the_password()
     {
+        Linux.Require("SSL_CERT_FILE");
         await using var server = await EximServer.StartAsync(_authority);
         using (var node = await StartAsync(server.Port, "StartTls"))
         {

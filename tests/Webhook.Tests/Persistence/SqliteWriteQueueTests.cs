@@ -258,8 +258,11 @@ public sealed class SqliteWriteQueueTests : IDisposable
         return found!;
     }
 
-    private static IEnumerable<string> OpenFiles() =>
-        Directory.EnumerateFileSystemEntries("/proc/self/fd").Select(descriptor => new FileInfo(descriptor).LinkTarget ?? "");
+    private static IEnumerable<string> OpenFiles()
+    {
+        Linux.Require("/proc");
+        return Directory.EnumerateFileSystemEntries("/proc/self/fd").Select(descriptor => new FileInfo(descriptor).LinkTarget ?? "");
+    }
 
     private static void StoreWith(SqliteWriter writer, long number) => writer.Store("a", new SerializedSnapshot(number, 1, [1], "m", 1));
 

@@ -14,6 +14,7 @@ public sealed class ConnectionLimiterTests
     [Fact]
     public async Task A_stranger_who_opens_all_the_connections_he_can_leaves_room_for_the_probes()
     {
+        Linux.Require("several loopback addresses");
         await using var node = await ApiNode.StartAsync();
         var port = node.Http.BaseAddress!.Port;
         var sockets = new List<Socket>();

@@ -36,6 +36,7 @@ public sealed partial class NodeLogTests
     [Fact]
     public async Task A_node_under_nohup_whose_log_nobody_reads_takes_events_and_ends_by_SIGTERM_but_not_by_SIGHUP()
     {
+        Linux.Require("/proc");
         using var folder = new TempFolder();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         // Opened for reading, too, so that the pipe has a reader, which never reads.

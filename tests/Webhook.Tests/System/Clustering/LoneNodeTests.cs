@@ -12,6 +12,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
     [Fact]
     public async Task After_a_crash_the_same_one_starts_at_once_another_when_the_row_of_the_dead_one_stands_still_and_a_third_when_that_has_ended()
     {
+        Linux.Require("/proc");
         var shared = await postgres.NewDatabaseAsync();
         using var first = NodeOn(shared);
         await using var second = LocalNodeOn(shared);

@@ -10,7 +10,11 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
 {
     private readonly TempFolder _folder = new();
 
-    public Task InitializeAsync() => ToolRun.OfAsync("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", _folder.Path);
+    public Task InitializeAsync()
+    {
+        Linux.Require("a small tmpfs");
+        return ToolRun.OfAsync("mount", "-t", "tmpfs", "-o", "size=16m", "tmpfs", _folder.Path);
+    }
 
     public Task DisposeAsync() => ToolRun.OfAsync("umount", "--lazy", _folder.Path);
 

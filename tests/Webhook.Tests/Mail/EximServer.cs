@@ -17,6 +17,9 @@ internal sealed class EximServer : IAsyncDisposable
     /// <summary>The user's password.</summary>
     public const string Password = "mail-password-1";
 
+    /// <summary>Whom the daemon runs as. Only that user and root may start it.</summary>
+    private static readonly string Owner = Environment.IsPrivilegedProcess ? "Debian-exim" : Environment.UserName;
+
     private readonly string _folder = Directory.CreateTempSubdirectory("webhook-mail-").FullName;
     private Process? _process;
 
@@ -52,10 +55,11 @@ internal sealed class EximServer : IAsyncDisposable
         await server.OfferAsync("STARTTLS", "PLAIN");
         if (Environment.IsPrivilegedProcess)
         {
-            await ToolRun.OfAsync("chown", "-R", "Debian-exim:", server._folder);
+            await ToolRun.OfAsync("chown", "-R", $"{Owner}:", server._folder);
         }
 
-        await File.WriteAllTextAsync(Path.Combine(server._folder, "exim.conf"), server.Configuration(authority is not null));
+        var group = await ToolRun.OfAsync("id", "-g", Owner);
+        await File.WriteAllTextAsync(Path.Combine(server._folder, "exim.conf"), server.Configuration(authority is not null, group.Trim()));
         await server.RunAsync();
         return server;
     }
@@ -110,10 +114,10 @@ internal sealed class EximServer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private string Configuration(bool signsIn) => $$"""
+    private string Configuration(bool signsIn, string group) => $$"""
         primary_hostname = mail.example.com
-        # Only root and Exim's own user may start the daemon.
-        exim_user = {{(Environment.IsPrivilegedProcess ? "Debian-exim" : Environment.UserName)}}
+        exim_user = {{Owner}}
+        exim_group = {{group}}
         spool_directory = {{_folder}}/spool
         log_file_path = {{_folder}}/log/%s
         pid_file_path = {{_folder}}/spool/pid

@@ -46,14 +46,20 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         {
             // All have recovered before.
             await AddAsync(first, 1);
-            var ending = EndConnectionsAsync(200);
-            while (!ending.IsCompleted)
+            await using var killer = new MySqlConnection($"{_own.ConnectionString};Pooling=false");
+            await killer.OpenAsync();
+            for (var ended = 0; ended < 200; written += 5)
             {
-                await AddAsync(first, 5);
-                written += 5;
-            }
+                var adding = AddAsync(first, 5);
+                // Only a few times for each write: on a busy machine every try may be ended, until the write gives up.
+                for (var i = 0; i < 3 && !adding.IsCompleted; i++)
+                {
+                    await Task.Delay(Random.Shared.Next(10));
+                    ended += await EndConnectionsAsync(killer);
+                }
 
-            await ending;
+                await adding;
+            }
         }
 
         await using var second = await TestNode.StartAsync(database);
@@ -224,42 +230,33 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         Assert.Equal(expected, DatabaseFault.TextOf(failure));
     }
 
-    /// <summary>Ends so many connections to the database, whatever they do.</summary>
-    private async Task EndConnectionsAsync(int count)
+    /// <summary>Ends all other connections to the database, whatever they do; returns their number.</summary>
+    private static async Task<int> EndConnectionsAsync(MySqlConnection connection)
     {
-        await using var connection = new MySqlConnection(new MySqlConnectionStringBuilder(_own.ConnectionString) { Pooling = false }.ConnectionString);
-        await connection.OpenAsync();
-        while (count > 0)
+        var ids = new List<long>();
+        await using (var list = new MySqlCommand("SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND id <> CONNECTION_ID()", connection))
+        await using (var reader = await list.ExecuteReaderAsync())
         {
-            foreach (var id in await IdsAsync())
-            {
-                try
-                {
-                    await using var kill = new MySqlCommand($"KILL {id}", connection);
-                    await kill.ExecuteNonQueryAsync();
-                    count--;
-                }
-                catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.NoSuchThread)
-                {
-                    // It has ended by itself.
-                }
-            }
-
-            await Task.Delay(TimeSpan.FromMilliseconds(20));
-        }
-
-        async Task<List<long>> IdsAsync()
-        {
-            var ids = new List<long>();
-            await using var list = new MySqlCommand("SELECT id FROM information_schema.processlist WHERE db = DATABASE() AND id <> CONNECTION_ID()", connection);
-            await using var reader = await list.ExecuteReaderAsync();
             while (await reader.ReadAsync())
             {
                 ids.Add(reader.GetInt64(0));
             }
-
-            return ids;
         }
+
+        foreach (var id in ids)
+        {
+            try
+            {
+                await using var kill = new MySqlCommand($"KILL {id}", connection);
+                await kill.ExecuteNonQueryAsync();
+            }
+            catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.NoSuchThread)
+            {
+                // It has ended by itself.
+            }
+        }
+
+        return ids.Count;
     }
 
     /// <summary>Not the shared server: these tests change global settings, which other tests' connections would get too.</summary>

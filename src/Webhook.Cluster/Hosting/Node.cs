@@ -162,7 +162,16 @@ public static partial class Node
         node.MapWebhookDashboard();
         node.MapWebhookHealth();
         node.MapWebhookMetrics();
+        BuildEndpointsOnce(node);
         return node;
+    }
+
+    /// <summary>Routing and authorization would each compile all handlers. A composite source keeps what it has built.</summary>
+    private static void BuildEndpointsOnce(IEndpointRouteBuilder routes)
+    {
+        var all = new CompositeEndpointDataSource([.. routes.DataSources]);
+        routes.DataSources.Clear();
+        routes.DataSources.Add(all);
     }
 
     private static (WebhookOptions Options, IReadOnlyList<string> Notes) ReadOptions(

@@ -30,15 +30,8 @@ public sealed partial class TestRun(IMessageSink diagnostics) : XunitTestFramewo
         });
 
     /// <inheritdoc />
-    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName)
-    {
-        // Most nodes that tests start live for seconds: none of their code is optimised until none was new for two seconds. The number
-        // is of milliseconds, and hexadecimal.
-        Environment.SetEnvironmentVariable("DOTNET_TC_CallCountingDelayMs", "7D0");
-        // A build process that stays for later builds holds the output of the command that started it open, for a quarter of an hour.
-        Environment.SetEnvironmentVariable("MSBUILDDISABLENODEREUSE", "1");
-        return new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
-    }
+    protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
+        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
 
     /// <summary>The program, or the right to use it, that this error says is missing.</summary>
     [GeneratedRegex(

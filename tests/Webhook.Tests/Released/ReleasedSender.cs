@@ -17,9 +17,9 @@ internal sealed class ReleasedSender : IAsyncDisposable
         _reading = ReadAsync();
     }
 
-    /// <summary>Builds the program if need be, and starts it.</summary>
+    /// <summary>Starts the program, which is built with the tests.</summary>
     public static ReleasedSender Start(string version, params IEnumerable<string> contactPoints) => new(Process.Start(new ProcessStartInfo(
-        "dotnet", ["run", "--project", Repository.PathOf("tests", "Webhook.ReleasedSender", version), "--configuration", Repository.Configuration, "--", .. contactPoints])
+        "dotnet", [ProgramOf(version), .. contactPoints])
     {
         RedirectStandardInput = true,
         RedirectStandardOutput = true,
@@ -55,6 +55,9 @@ internal sealed class ReleasedSender : IAsyncDisposable
         await _reading;
         _process.Dispose();
     }
+
+    private static string ProgramOf(string version) => Repository.PathOf(
+        "tests", "Webhook.ReleasedSender", version, "bin", Repository.Configuration, "net10.0", $"Webhook.ReleasedSender.{version}.dll");
 
     private async Task ReadAsync()
     {

@@ -52,7 +52,7 @@ public sealed class CertificateCommandTests : IDisposable
     [Fact]
     public async Task An_authority_with_another_password_issues_nothing()
     {
-        Assert.Equal(0, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-1", "--password", "trial"], Node.Create));
+        ShortKeys.Open(_folder.Path, "trial").Dispose();
         Assert.Equal(1, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-2", "--password", "other"], Node.Create));
         Assert.False(File.Exists(Path.Combine(_folder.Path, "node-2.pfx")));
     }

@@ -14,7 +14,7 @@ internal sealed class EximServer : IAsyncDisposable
     /// <summary>Who may send where signing in is needed.</summary>
     public const string User = "webhook";
 
-    /// <summary>The user's password.</summary>
+    /// <summary>The user's password at the start.</summary>
     public const string Password = "mail-password-1";
 
     /// <summary>Whom the daemon runs as. Only that user and root may start it.</summary>
@@ -36,6 +36,8 @@ internal sealed class EximServer : IAsyncDisposable
 
     private string OffersFile => Path.Combine(_folder, "offers");
 
+    private string PasswordFile => Path.Combine(_folder, "password");
+
     /// <summary>Starts a server; with a <paramref name="authority"/> it takes mails only by TLS and from those who have signed in.</summary>
     public static async Task<EximServer> StartAsync(EndpointAuthority? authority = null)
     {
@@ -53,6 +55,7 @@ internal sealed class EximServer : IAsyncDisposable
         }
 
         await server.OfferAsync("STARTTLS", "PLAIN");
+        await server.SetPasswordAsync(Password);
         if (Environment.IsPrivilegedProcess)
         {
             await ToolRun.OfAsync("chown", "-R", $"{Owner}:", server._folder);
@@ -86,6 +89,8 @@ internal sealed class EximServer : IAsyncDisposable
 
     /// <summary>Has a server that asks people to sign in offer just this from now on: <c>STARTTLS</c>, and ways to sign in.</summary>
     public Task OfferAsync(params string[] offers) => File.WriteAllLinesAsync(OffersFile, offers);
+
+    public Task SetPasswordAsync(string password) => File.WriteAllTextAsync(PasswordFile, password);
 
     public async Task StopAsync()
     {
@@ -171,7 +176,7 @@ internal sealed class EximServer : IAsyncDisposable
           public_name = PLAIN
           server_advertise_condition = {{IfOffered("PLAIN", "${if def:tls_in_cipher {yes}}")}}
           server_prompts = :
-          server_condition = ${if eq{$auth2:$auth3}{{{User}}:{{Password}}} }
+          server_condition = ${if eq{$auth2:$auth3}{{{User}}:{{TextOf(PasswordFile)}}} }
           server_set_id = $auth2
         oauth:
           driver = plaintext
@@ -182,5 +187,8 @@ internal sealed class EximServer : IAsyncDisposable
         """;
 
     /// <summary>What Exim reads as <paramref name="value"/> while it offers this, and else as nothing.</summary>
-    private string IfOffered(string offer, string value) => "${if match {${readfile {" + OffersFile + "}}} {" + offer + "} {" + value + "}}";
+    private string IfOffered(string offer, string value) => "${if match {" + TextOf(OffersFile) + "} {" + offer + "} {" + value + "}}";
+
+    /// <summary>What Exim reads as the present text of a file.</summary>
+    private static string TextOf(string file) => "${readfile {" + file + "}}";
 }

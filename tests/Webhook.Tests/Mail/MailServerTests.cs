@@ -21,32 +21,26 @@ public sealed class MailServerTests : IDisposable
     {
         Linux.Require("SSL_CERT_FILE");
         await using var server = await EximServer.StartAsync(_authority);
-        using (var node = await StartAsync(server.Port, "StartTls"))
-        {
-            var (code, output, error) = await CommandRunner.RunAsync("mail", "test", "operator@example.com", "--url", $"{node.Setup.Url}");
-            Assert.True(code == 0, $"{output}{error}");
-            var mail = Assert.Single(await server.MailsAsync());
-            Assert.Equal(("Test message", "operator@example.com"), (mail.Subject, mail.To.ToString()));
-            // Exim's word for SMTP by TLS after signing in.
-            Assert.Contains("with esmtpsa", mail.Headers["Received"], StringComparison.Ordinal);
-            Assert.Equal("auto-generated", mail.Headers["Auto-Submitted"]);
+        using var node = await StartAsync(server.Port, "StartTls");
+        var (code, output, error) = await CommandRunner.RunAsync("mail", "test", "operator@example.com", "--url", $"{node.Setup.Url}");
+        Assert.True(code == 0, $"{output}{error}");
+        var mail = Assert.Single(await server.MailsAsync());
+        Assert.Equal(("Test message", "operator@example.com"), (mail.Subject, mail.To.ToString()));
+        // Exim's word for SMTP by TLS after signing in.
+        Assert.Contains("with esmtpsa", mail.Headers["Received"], StringComparison.Ordinal);
+        Assert.Equal("auto-generated", mail.Headers["Auto-Submitted"]);
 
-            var (refused, said, _) = await CommandRunner.RunAsync("mail", "test", "unknown@example.com", "--url", $"{node.Setup.Url}");
-            Assert.Equal(1, refused);
-            Assert.Contains("550 nobody of this name here", said, StringComparison.Ordinal);
+        var (refused, said, _) = await CommandRunner.RunAsync("mail", "test", "unknown@example.com", "--url", $"{node.Setup.Url}");
+        Assert.Equal(1, refused);
+        Assert.Contains("550 nobody of this name here", said, StringComparison.Ordinal);
+
+        // This port speaks only TLS, so the server's answer also shows that TLS from the first byte works.
+        using (var anonymous = await StartAsync(server.TlsPort, "Always", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
+        {
+            Assert.Contains("wants a user and password", (await TestAsync(anonymous)).GetProperty("answer").GetString(), StringComparison.Ordinal);
         }
 
-        using (var node = await StartAsync(server.TlsPort, "Always"))
-        {
-            Assert.True((await TestAsync(node)).GetProperty("sent").GetBoolean());
-        }
-
-        using (var node = await StartAsync(server.Port, "StartTls", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
-        {
-            Assert.Contains("wants a user and password", (await TestAsync(node)).GetProperty("answer").GetString(), StringComparison.Ordinal);
-        }
-
-        using var wrong = await StartAsync(server.Port, "StartTls", "--Webhook:Mail:Password=another-password");
+        await server.SetPasswordAsync("another-password");
         await FailsAsync("does not accept the user and password; look at Webhook:Mail:User and Password.", "STARTTLS", "PLAIN");
         await FailsAsync("asks for no user and password; leave out Webhook:Mail:User and Password.", "STARTTLS");
         await FailsAsync("takes no password, only XOAUTH2; use a mail server that takes passwords.", "STARTTLS", "XOAUTH2");
@@ -55,7 +49,7 @@ public sealed class MailServerTests : IDisposable
         async Task FailsAsync(string fault, params string[] offers)
         {
             await server.OfferAsync(offers);
-            var outcome = await TestAsync(wrong);
+            var outcome = await TestAsync(node);
             Assert.False(outcome.GetProperty("sent").GetBoolean());
             Assert.Equal($"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString());
         }

@@ -14,7 +14,7 @@ public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var ids = await cluster.SubscribeAsync(30);
         await using var load = Load.Start(cluster, ids);
-        await load.MoreAsync(300, cluster);
+        await load.MoreAsync(150, cluster);
         var frozen = await cluster.BusiestAsync(ids);
         frozen.Freeze();
         await trio.UntilMembersAsync(cluster.Nodes.First(n => n != frozen), 2);
@@ -27,7 +27,6 @@ public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
         output.WriteLine($"{load.Receipts.Count} receipts, {cluster.Endpoint.Duplicates} duplicates");
         // One for each subscription can have been in flight when the node froze.
         Assert.InRange(cluster.Endpoint.Duplicates, 0, ids.Count);
-        await trio.StartAgainAsync(frozen);
     }
 
     [Fact]

@@ -29,7 +29,7 @@ internal sealed class Load : IAsyncDisposable
     /// Between two events of a subscription. A trickle is enough to see what happens to traffic; some are fast enough that successes
     /// share records.
     /// </summary>
-    public static TimeSpan PauseOf(int place) => TimeSpan.FromMilliseconds(place % 10 == 0 ? 100 : 500);
+    public static TimeSpan PauseOf(int place) => TimeSpan.FromMilliseconds(place % 15 == 0 ? 100 : 1_000);
 
     /// <summary>Waits until this many more events have their receipt.</summary>
     public Task MoreAsync(int events, ThreeNodes cluster)

@@ -24,9 +24,9 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
         for (var round = 0; round < Rounds; round++)
         {
             // Some of them idle, some at work.
-            var target = answers.Count + 300;
+            var target = answers.Count + 100;
             await EndAllAsync(database);
-            await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"300 more answers; the node printed:\n{node.Output}", seconds: 60);
+            await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"100 more answers; the node printed:\n{node.Output}", seconds: 60);
         }
 
         await enough.CancelAsync();

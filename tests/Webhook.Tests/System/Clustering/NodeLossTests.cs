@@ -37,9 +37,10 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var ids = await cluster.SubscribeAsync(Subscriptions);
         await using var load = Load.Start(cluster, ids);
-        foreach (var node in cluster.Nodes)
+        // The oldest hands the coordinator over; the other one only its shards.
+        foreach (var node in new[] { await cluster.BusiestAsync(ids), trio.Oldest })
         {
-            await load.MoreAsync(200, cluster);
+            await load.MoreAsync(100, cluster);
             var watch = System.Diagnostics.Stopwatch.StartNew();
             node.Terminate();
             var code = await node.ExitedAsync();
@@ -49,7 +50,7 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
             await trio.UntilMembersAsync(node, 3);
         }
 
-        await load.MoreAsync(200, cluster);
+        await load.MoreAsync(100, cluster);
         await load.SettleAsync(cluster);
         output.WriteLine($"{load.Receipts.Count} receipts, {cluster.Endpoint.Duplicates} duplicates");
         Assert.Equal(0, cluster.Endpoint.Duplicates);

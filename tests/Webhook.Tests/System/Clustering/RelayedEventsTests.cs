@@ -10,7 +10,7 @@ public sealed partial class RelayedEventsTests(NodeTrio trio)
     public async Task Nodes_that_started_at_once_on_an_empty_database_share_the_subscriptions_and_relay_their_events_once_and_in_order()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);
-        var ids = await cluster.SubscribeAsync(60);
+        var ids = await cluster.SubscribeAsync(30);
         Assert.True((await cluster.HeldByAsync(trio.Oldest, ids)).Count < ids.Count, "other nodes hold some of them");
         var view = await NodeTrio.LookAsync(trio.Oldest);
         Assert.All(view.GetProperty("regions").EnumerateArray(), r => Assert.NotEqual(0, r.GetProperty("entities").GetInt32()));

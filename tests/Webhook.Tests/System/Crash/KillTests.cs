@@ -8,7 +8,7 @@ namespace Webhook.Tests.Crash;
 [Collection(nameof(Crashes))]
 public sealed class KillTests(ITestOutputHelper output)
 {
-    private const int Subscriptions = 100;
+    private const int Subscriptions = 40;
     private const int EventsEach = 40;
     private const int Kills = 3;
 

@@ -1,5 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
 using Webhook.Harness.Databases;
 
 namespace Webhook.Tests.Released;
@@ -33,13 +35,41 @@ internal static class ReleasedNode
                 await TarFile.ExtractToDirectoryAsync(archive, Directory.CreateDirectory(Path.Combine(sources, version)).FullName, overwriteFiles: false);
             }
 
-            await ToolRun.OfAsync("dotnet", "build", Repository.PathOf("tests", "Webhook.Tests", "Released", "Nodes.proj"), $"-p:Sources={sources}", "-nodeReuse:false");
-            // Whole or not at all: a run that is ended half-way leaves nothing that looks finished.
-            missing.ForEach(version => Directory.Move(Path.Combine(sources, version, "src", "Webhook.Cluster", "bin", "Release", "net10.0"), FolderOf(version)));
+            // It may start the compiler's server, which stays for later builds and would be slow with the settings of tests.
+            await ToolRun.OfAsync(
+                "env", "-u", "DOTNET_TieredCompilation", "-u", "DOTNET_JITMinOpts",
+                "dotnet", "build", Repository.PathOf("tests", "Webhook.Tests", "Released", "Nodes.proj"), $"-p:Sources={sources}");
+            foreach (var version in missing)
+            {
+                var built = Path.Combine(sources, version, "src", "Webhook.Cluster", "bin", "Release", "net10.0");
+                UseCompiledLibraries(built);
+                // Whole or not at all: a run that is ended half-way leaves nothing that looks finished.
+                Directory.Move(built, FolderOf(version));
+            }
         }
         finally
         {
             Directory.Delete(sources, recursive: true);
+        }
+    }
+
+    /// <summary>Where the tests have the very same library, takes theirs, which may be compiled ahead of time.</summary>
+    private static void UseCompiledLibraries(string folder)
+    {
+        foreach (var file in Directory.GetFiles(folder, "*.dll"))
+        {
+            var ours = Path.Combine(AppContext.BaseDirectory, Path.GetFileName(file));
+            if (File.Exists(ours) && ModuleIdOf(ours) == ModuleIdOf(file))
+            {
+                File.Copy(ours, file, overwrite: true);
+            }
+        }
+
+        static Guid ModuleIdOf(string file)
+        {
+            using var image = new PEReader(File.OpenRead(file));
+            var metadata = image.GetMetadataReader();
+            return metadata.GetGuid(metadata.GetModuleDefinition().Mvid);
         }
     }
 

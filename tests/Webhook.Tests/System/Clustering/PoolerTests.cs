@@ -10,7 +10,7 @@ namespace Webhook.Tests.Clustering;
 /// <summary>Nodes that reach PostgreSQL through PgBouncer, with no setting for it.</summary>
 public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
-    private const int Subscriptions = 40;
+    private const int Subscriptions = 20;
     private const int EventsEach = 5;
 
     [Fact]

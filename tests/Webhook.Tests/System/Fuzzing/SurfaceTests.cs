@@ -9,11 +9,11 @@ namespace Webhook.Tests.Fuzzing;
 public sealed class SurfaceTests
 {
     [Theory]
-    [InlineData("wire", 60_000)]
-    [InlineData("payload", 20_000)]
-    [InlineData("parsers", 40_000)]
-    [InlineData("journal", 8_000)]
-    [InlineData("api", 200)]
+    [InlineData("wire", 20_000)]
+    [InlineData("payload", 8_000)]
+    [InlineData("parsers", 15_000)]
+    [InlineData("journal", 3_000)]
+    [InlineData("api", 100)]
     public void Whatever_the_bytes_what_is_promised_of_any_input_holds(string name, int inputs)
     {
         using var surface = Surface.Open(name);

@@ -27,10 +27,14 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.By(AriaRole.Link, "besides-1").WaitForAsync();
         await Window.Labelled("Search by id or host").FillAsync("bulk-");
         await Expect(Window.By(AriaRole.Link, "besides-1")).ToHaveCountAsync(0);
+        await BothAreListedAsync("Idle");
         await ChangeAllAsync("Pause");
         Assert.Equal(("Paused", "Paused", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2"), await PhaseAsync("besides-1")));
-        await Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Phases" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" }).ClickAsync();
-        await Window.By(AriaRole.Link, "bulk-2").WaitForAsync();
+        var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Phases" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
+        await paused.ClickAsync();
+        // The rows were there before, so they do not tell that the page has changed.
+        await Expect(paused).ToHaveAttributeAsync("aria-current", "page");
+        await BothAreListedAsync("Paused");
         await ChangeAllAsync("Resume");
         Assert.Equal(("Idle", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2")));
 
@@ -40,6 +44,9 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Expect(Window.By(AriaRole.Table, "Changes").Locator("tbody tr").First).ToContainTextAsync("Resume");
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();
+
+        // The list follows a change within moments, and a change of all counts its rows.
+        Task BothAreListedAsync(string phase) => Expect(Window.Page.Locator("tbody tr").Filter(new() { HasText = phase })).ToHaveCountAsync(2);
     }
 
     [Fact]

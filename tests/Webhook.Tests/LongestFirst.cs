@@ -28,6 +28,10 @@ internal sealed class LongestFirst(
         nameof(Messages.SenderTests), nameof(Messages.SenderLifetimeTests), nameof(Consoles), nameof(Telemetry.NodeLogTests),
         nameof(Cli.DemoCommandTests), nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
         nameof(Cli.SubscriptionCommandTests), nameof(Api.ClusterApiTests), nameof(Hosting.StartupErrorTests),
+        nameof(Messages.BurstTests), nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
+        nameof(Security.RedactionTests), nameof(Security.SecretsAtRestTests), nameof(Persistence.MySqlTests),
+        nameof(Subscriptions.Actor.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
+        nameof(Delivery.OutcomeTests), nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)
@@ -38,7 +42,8 @@ internal sealed class LongestFirst(
         var undisturbed = Task.WhenAll(Named(Undisturbed).Select(collection => RunAsync(new([collection]))));
         var underTraffic = RunAsync(new(Named(UnderTraffic)));
         // Most tests wait more than they compute.
-        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 2).Append(Task.WhenAll(undisturbed, underTraffic));
+        var workers = Enumerable.Repeat(undisturbed, Environment.ProcessorCount + 2)
+            .Concat(Enumerable.Repeat(Task.WhenAll(undisturbed, underTraffic), 2));
         await Task.WhenAll(workers.Select(async before =>
         {
             await before;

@@ -23,7 +23,7 @@ public sealed class PageClosingTests(Chromium chromium) : IClassFixture<Chromium
         node.Terminate();
         Assert.Equal(0, await node.ExitedAsync(TimeSpan.FromSeconds(30)));
 
-        await node.StartAsync();
+        await using var next = await LocalNode.ReplaceAsync(node);
         foreach (var window in windows)
         {
             await Expect(window.Page.Locator("body[data-before]")).ToHaveCountAsync(0, new() { Timeout = 60_000 });

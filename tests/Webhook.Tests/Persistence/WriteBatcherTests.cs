@@ -190,8 +190,10 @@ public sealed class WriteBatcherTests
 
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
+            // Counted only when it runs: a timer that starts after the clock was advanced never fires.
+            var timer = base.CreateTimer(callback, state, dueTime, period);
             Interlocked.Increment(ref _waits);
-            return base.CreateTimer(callback, state, dueTime, period);
+            return timer;
         }
     }
 

@@ -67,7 +67,7 @@ public sealed class PostQueueTests
         var post = Posting.Begin(queue, Request, Posting.Now);
         for (var tries = 1; tries <= 2; tries++)
         {
-            await Eventually.TrueAsync(() => clock.Pauses == tries, "it is held back");
+            await Eventually.TrueAsync(() => PausesOf(clock) == tries, "it is held back");
             Assert.Equal((tries, "Events are accepted but not sent. It lacks something."), (poster.Made, await FaultOfAsync(queue)));
             // Each pause is longer than the one before.
             clock.Advance(TimeSpan.FromSeconds(tries) - TimeSpan.FromMilliseconds(1));
@@ -86,7 +86,7 @@ public sealed class PostQueueTests
         var poster = new ScriptedPoster(Lacking(ErrorKind.NoNameServer), Delivered, Lacking(ErrorKind.NoNameServer));
         using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, clock), clock);
         var post = Posting.Begin(queue, Request, Posting.Now);
-        await Eventually.TrueAsync(() => clock.Pauses == 1, "it is held back");
+        await Eventually.TrueAsync(() => PausesOf(clock) == 1, "it is held back");
         clock.Advance(TimeSpan.FromMilliseconds(500));
         await Posting.Begin(queue, Request, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(10));
         clock.Advance(TimeSpan.FromMilliseconds(500));
@@ -124,23 +124,10 @@ public sealed class PostQueueTests
 
     private static PostResult Lacking(ErrorKind kind) => new(Outcome.Failed, null, "It lacks something.", "", null, false, Posting.Now, TimeSpan.Zero) { ErrorKind = kind };
 
+    /// <summary>All timers but that of the limiter.</summary>
+    private static int PausesOf(CountingClock clock) => clock.Timers - 1;
+
     private static async Task<string?> FaultOfAsync(PostQueue queue) => (await queue.CheckHealthAsync(new HealthCheckContext())).Description;
-
-    /// <summary>Knows when a pause has begun: time that passes before does not count for it.</summary>
-    private sealed class CountingClock : FakeTimeProvider
-    {
-        private int _timers;
-
-        /// <summary>All timers but that of the limiter.</summary>
-        public int Pauses => Volatile.Read(ref _timers) - 1;
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            Interlocked.Increment(ref _timers);
-            return timer;
-        }
-    }
 
     /// <summary>Ends each POST as the test says; the last end counts for all that follow.</summary>
     private sealed class ScriptedPoster(params PostResult[] results) : IWebhookPoster

@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Microsoft.Extensions.Time.Testing;
 using Npgsql;
 using Webhook.Persistence.Journal;
 
@@ -53,7 +52,7 @@ public sealed class WriteBatcherTests
     [Fact]
     public async Task While_many_rows_are_on_their_way_a_statement_waits_for_more_though_those_before_were_short()
     {
-        var clock = new WatchedClock();
+        var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         var half = WriteBatcher.BusyThreshold / 2;
         var first = WriteAsync(batches, Rows("a", half));
@@ -61,7 +60,7 @@ public sealed class WriteBatcherTests
         var second = Task.WhenAll(Enumerable.Range(0, half).Select(i => WriteAsync(batches, [Row($"b{i}", 1)])));
         _gate.SetResult();
         await first.WaitAsync(TimeSpan.FromSeconds(10));
-        await Eventually.TrueAsync(() => clock.Waits == 1, "the second waits");
+        await Eventually.TrueAsync(() => clock.Timers == 1, "the second waits");
         var third = WriteAsync(batches, Rows("c", 1));
         clock.Advance(WriteBatcher.BatchInterval - TimeSpan.FromTicks(1));
         Assert.False(second.IsCompleted);
@@ -73,14 +72,14 @@ public sealed class WriteBatcherTests
     [Fact]
     public async Task Behind_a_long_statement_one_waits_the_shorter_time()
     {
-        var clock = new WatchedClock();
+        var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         var first = WriteAsync(batches, Rows("a", WriteBatcher.BusyThreshold));
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
         clock.Advance(WriteBatcher.BatchInterval);
         var second = WriteAsync(batches, Rows("b", 1));
         _gate.SetResult();
-        await Eventually.TrueAsync(() => clock.Waits == 1, "the second waits");
+        await Eventually.TrueAsync(() => clock.Timers == 1, "the second waits");
         Assert.False(second.IsCompleted);
         clock.Advance(WriteBatcher.GatheringDelay);
         await Task.WhenAll(first, second).WaitAsync(TimeSpan.FromSeconds(10));
@@ -89,7 +88,7 @@ public sealed class WriteBatcherTests
     [Fact]
     public async Task With_few_rows_on_their_way_nothing_waits()
     {
-        var clock = new WatchedClock();
+        var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         _gate.SetResult();
         for (var i = 1; i < 100; i++)
@@ -97,7 +96,7 @@ public sealed class WriteBatcherTests
             await WriteAsync(batches, [Row("a", i)]).WaitAsync(TimeSpan.FromSeconds(10));
         }
 
-        Assert.Equal(0, clock.Waits);
+        Assert.Equal(0, clock.Timers);
     }
 
     [Theory]
@@ -180,22 +179,6 @@ public sealed class WriteBatcherTests
     }
 
     private static SerializedRecord Row(string id, long number, int bytes = 10) => new(id, number, 1, new byte[bytes], "m", 1, "writer");
-
-    /// <summary>Stands still, and tells how often somebody has begun to wait.</summary>
-    private sealed class WatchedClock : FakeTimeProvider
-    {
-        private int _waits;
-
-        public int Waits => Volatile.Read(ref _waits);
-
-        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
-        {
-            // Counted only when it runs: a timer that starts after the clock was advanced never fires.
-            var timer = base.CreateTimer(callback, state, dueTime, period);
-            Interlocked.Increment(ref _waits);
-            return timer;
-        }
-    }
 
     private sealed class BatchedWrite(IReadOnlyList<SerializedRecord> rows) : IBatchedWrite
     {

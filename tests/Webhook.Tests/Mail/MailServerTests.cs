@@ -34,8 +34,12 @@ public sealed class MailServerTests : IDisposable
         Assert.Equal(1, refused);
         Assert.Contains("550 nobody of this name here", said, StringComparison.Ordinal);
 
-        // This port speaks only TLS, so the server's answer also shows that TLS from the first byte works.
-        using (var anonymous = await StartAsync(server.TlsPort, "Always", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
+        using (var byTlsPort = await StartAsync(server.TlsPort, "Always"))
+        {
+            Assert.True((await TestAsync(byTlsPort)).GetProperty("sent").GetBoolean());
+        }
+
+        using (var anonymous = await StartAsync(server.Port, "StartTls", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
         {
             Assert.Contains("wants a user and password", (await TestAsync(anonymous)).GetProperty("answer").GetString(), StringComparison.Ordinal);
         }

@@ -41,6 +41,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     public async Task Each_record_is_written_once_though_the_server_ends_connections_all_the_time()
     {
         var database = Open(_own.ConnectionString);
+        // The moment is the subject: before, in and after a commit.
+        const int LatestMomentMs = 10;
         var written = 1;
         await using (var first = await TestNode.StartAsync(database))
         {
@@ -54,7 +56,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
                 // Only a few times for each write: on a busy machine every try may be ended, until the write gives up.
                 for (var i = 0; i < 3 && !adding.IsCompleted; i++)
                 {
-                    await Task.Delay(Random.Shared.Next(10));
+                    await Task.Delay(Random.Shared.Next(LatestMomentMs));
                     ended += await EndConnectionsAsync(killer);
                 }
 

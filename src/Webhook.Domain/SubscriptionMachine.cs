@@ -772,6 +772,12 @@ public sealed class SubscriptionMachine
 
                 return;
             }
+
+            if (_arrived is not null || Ahead.LastPosition > Durable.LastPosition)
+            {
+                // An event that is not durable yet will be the probe. Its record comes first, so it could not end a suspension.
+                return;
+            }
         }
 
         // It is settled without a probe, and each of the others is judged by itself.

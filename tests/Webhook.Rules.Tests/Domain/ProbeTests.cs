@@ -217,6 +217,46 @@ public class ProbeTests
         Assert.Equal(["c"], subscription.OpenIds);
     }
 
+    [Theory]
+    [InlineData(500, false)]
+    [InlineData(500, true)]
+    [InlineData(422, false)]
+    [InlineData(422, true)]
+    public void An_event_that_is_not_durable_yet_is_tried_before_the_subscription_is_suspended(int status, bool waitsForAnotherRecord)
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
+        subscription.AcceptAll("first", "a");
+        subscription.HoldsRecords = waitsForAnotherRecord;
+        subscription.Finish("first", End.Ok);
+        // Then the endpoint cannot just be busy.
+        subscription.Minutes(5);
+        subscription.HoldsRecords = true;
+
+        subscription.Accept("b");
+        subscription.Finish("a", status == 422 ? End.Refused : End.Broken);
+        subscription.HoldsRecords = false;
+        subscription.Confirm();
+        Assert.Equal(["b"], subscription.OpenIds);
+        subscription.Finish("b", End.Ok);
+        Assert.Equal(Phase.Idle, subscription.Phase);
+        Assert.Equal(["a"], subscription.ParkedIds);
+    }
+
+    [Fact]
+    public void A_move_to_another_node_repeats_a_failure_whose_probe_was_not_durable_yet()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.HoldsRecords = true;
+        subscription.Accept("b");
+        subscription.HandOff();
+        subscription.Finish("a", End.Broken);
+        subscription.Confirm();
+        Assert.True(subscription.HasStopped);
+        subscription.Restart();
+        Assert.Equal(["a"], subscription.OpenIds);
+    }
+
     [Fact]
     public void Failure_and_probe_are_recorded_together()
     {

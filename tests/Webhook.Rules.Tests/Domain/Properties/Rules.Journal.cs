@@ -111,6 +111,29 @@ internal sealed partial class Rules
         }
     }
 
+    /// <summary>An endpoint that answers is not given up over one event while another could tell whether it works.</summary>
+    private void CheckProbes()
+    {
+        if (ClockJumped)
+        {
+            return;
+        }
+
+        var state = SubscriptionState.Initial;
+        foreach (var happened in subscription.Journal)
+        {
+            if (happened is AttemptFailed { Consequence: FailureConsequence.Suspend, Attempt: { Status: 422 or 500 } failed })
+            {
+                var others = state.Held.Outbox.Values.Where(e => e.EventId != failed.EventId && e.Deferral is null);
+                Assert.True(
+                    WasWide || !others.Any() || subscription.Posts.Any(p => p.Attempt.IsProbe && p.StartedAt >= failed.StartedAt),
+                    "A subscription is suspended without a probe.");
+            }
+
+            state = SubscriptionRules.Apply(state, happened);
+        }
+    }
+
     /// <summary>Whether a wait may use up no retry: the endpoint worked shortly before, or asked for time.</summary>
     private bool MayBeShort(SubscriptionState before, AttemptFailed failed) =>
         failed.At - before.DeliveredAt < subscription.Policy.Interval || before.Retry is { ShortWaits: > 0 } || failed.Attempt.Status == 429 || (before.Retry is not null && failed.Attempt.Status == RandomLife.Busy);

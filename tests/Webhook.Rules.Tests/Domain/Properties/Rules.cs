@@ -63,6 +63,7 @@ internal sealed partial class Rules(TestSubscription subscription)
         CheckNothingIsLost();
         CheckNumbers();
         CheckBudget();
+        CheckProbes();
         CheckDueTimes();
         CheckNothingIsStuck();
         CheckNoWaitIsTooLong();

@@ -12,7 +12,7 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Hosting;
 
-public sealed class ProductionWiringTests : IDisposable
+public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, IClassFixture<SharedNode>
 {
     private readonly TempFolder _folder = new();
 
@@ -33,17 +33,13 @@ public sealed class ProductionWiringTests : IDisposable
     }
 
     [Fact]
-    public async Task The_transport_does_not_search_for_lost_buffers()
-    {
-        await using var node = await TestNode.StartAsync(_folder.Path);
+    public void The_transport_does_not_search_for_lost_buffers() =>
         Assert.Equal(ResourceLeakDetector.DetectionLevel.Disabled, ResourceLeakDetector.Level);
-    }
 
     [Fact]
-    public async Task The_newtonsoft_serializer_is_refused_both_ways()
+    public void The_newtonsoft_serializer_is_refused_both_ways()
     {
-        await using var node = await TestNode.StartAsync(_folder.Path);
-        var serialization = node.System.Serialization;
+        var serialization = shared.Node.System.Serialization;
         var refused = serialization.FindSerializerForType(typeof(Exception));
         Assert.IsType<RefusedJsonSerializer>(refused);
         Assert.ThrowsAny<Exception>(() => { refused.ToBinary(new { A = 1 }); });
@@ -53,7 +49,7 @@ public sealed class ProductionWiringTests : IDisposable
     [Fact]
     public async Task A_cluster_client_reaches_a_registered_service()
     {
-        await using var node = await TestNode.StartAsync(_folder.Path);
+        var node = shared.Node;
         var echo = node.System.ActorOf(Props.Create(() => new Echo()), "echo");
         ClusterClientReceptionist.Get(node.System).RegisterService(echo);
         var address = Akka.Cluster.Cluster.Get(node.System).SelfAddress;

@@ -99,24 +99,30 @@ public abstract class PluginSpec : IAsyncLifetime
         }
     }
 
-    [Theory]
-    [InlineData(1, long.MaxValue, long.MaxValue, new long[] { 1, 2, 3, 4, 5 })]
-    [InlineData(3, long.MaxValue, long.MaxValue, new long[] { 3, 4, 5 })]
-    [InlineData(1, 3, long.MaxValue, new long[] { 1, 2, 3 })]
-    [InlineData(1, long.MaxValue, 3, new long[] { 1, 2, 3 })]
-    [InlineData(2, 5, 2, new long[] { 2, 3 })]
-    [InlineData(3, 3, long.MaxValue, new long[] { 3 })]
-    [InlineData(3, 2, long.MaxValue, new long[0])]
-    [InlineData(1, long.MaxValue, 0, new long[0])]
-    [InlineData(6, long.MaxValue, long.MaxValue, new long[0])]
-    public async Task Records_are_replayed_in_order_within_their_bounds_and_limit(long from, long to, long max, long[] expected)
+    [Fact]
+    public async Task Records_are_replayed_in_order_within_their_bounds_and_limit()
     {
         await StartAsync();
         Write(Id, 1, 5);
         Write("Actor", 1, 1);
-        var (records, _) = Replay(from, to, max);
-        Assert.Equal(expected, records.Select(r => r.SequenceNr));
-        Assert.All(records, r => Assert.Equal((Id, $"event-{r.SequenceNr}", Writer, false), (r.PersistenceId, (string)r.Payload, r.WriterGuid, r.IsDeleted)));
+        (long From, long To, long Max, long[] Expected)[] replays =
+        [
+            (1, long.MaxValue, long.MaxValue, [1, 2, 3, 4, 5]),
+            (3, long.MaxValue, long.MaxValue, [3, 4, 5]),
+            (1, 3, long.MaxValue, [1, 2, 3]),
+            (1, long.MaxValue, 3, [1, 2, 3]),
+            (2, 5, 2, [2, 3]),
+            (3, 3, long.MaxValue, [3]),
+            (3, 2, long.MaxValue, []),
+            (1, long.MaxValue, 0, []),
+            (6, long.MaxValue, long.MaxValue, []),
+        ];
+        Assert.All(replays, replay =>
+        {
+            var (records, _) = Replay(replay.From, replay.To, replay.Max);
+            Assert.Equal(replay.Expected, records.Select(r => r.SequenceNr));
+            Assert.All(records, r => Assert.Equal((Id, $"event-{r.SequenceNr}", Writer, false), (r.PersistenceId, (string)r.Payload, r.WriterGuid, r.IsDeleted)));
+        });
     }
 
     [Fact]

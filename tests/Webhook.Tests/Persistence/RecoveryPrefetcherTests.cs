@@ -184,20 +184,18 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
         Assert.All(plans, p => Assert.True(p.Anew <= 5, $"Planned {p.Anew} times: {p.Statement}"));
     }
 
-    [Theory]
-    [InlineData(PrefetchedRecovery.RecordLimit - 1)]
-    [InlineData(PrefetchedRecovery.RecordLimit)]
-    [InlineData(PrefetchedRecovery.RecordLimit + 1)]
-    [InlineData((2 * PrefetchedRecovery.RecordLimit) + 1)]
-    public async Task An_actor_recovers_all_its_records_however_many_were_read_ahead(int records)
+    [Fact]
+    public async Task An_actor_recovers_all_its_records_however_many_were_read_ahead()
     {
+        const int Limit = PrefetchedRecovery.RecordLimit;
+        int[] counts = [Limit - 1, Limit, Limit + 1, (2 * Limit) + 1];
         await using (var first = await TestNode.StartAsync(_database))
         {
-            Assert.Equal(records, await first.AddAsync("a", records));
+            Assert.Equal(counts, await Task.WhenAll(counts.Select(count => first.AddAsync($"of-{count}", count))));
         }
 
         await using var second = await TestNode.StartAsync(_database);
-        Assert.Equal(records + 1, await second.AddAsync("a", 1));
+        Assert.Equal(counts.Select(count => count + 1), await Task.WhenAll(counts.Select(count => second.AddAsync($"of-{count}", 1))));
     }
 
     private Task WriteAsync(int from, int to, string id = Id) =>

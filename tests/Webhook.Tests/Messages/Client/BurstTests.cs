@@ -48,7 +48,6 @@ public class BurstTests
         await Eventually.TrueAsync(() => arrived.Keys.Count(id => id.StartsWith("other", StringComparison.Ordinal)) == 300, "the others' events arrive meanwhile");
         Assert.False(import.IsCompleted);
 
-        await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{Busy}", """{"max_in_flight":32}""");
         isFull.Set();
         Assert.All(await import.WaitAsync(WaitTimeout), receipt => Assert.IsNotType<Rejected>(receipt));
         await Eventually.TrueAsync(() => arrived.Keys.Count(id => id.StartsWith(Busy, StringComparison.Ordinal)) == Events, "all events of the import arrive", seconds: 300);

@@ -1,4 +1,5 @@
 using LinqToDB.Data;
+using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
@@ -25,10 +26,8 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
 
     public async Task InitializeAsync()
     {
-        await using var node = await TestNode.StartAsync(_folder.Path);
-        // Makes the tables.
-        await node.AddAsync("other", 1);
-        _database = node.Database;
+        _database = _folder.OpenDatabase();
+        await SchemaCreationService.CreateAsync(_database, CancellationToken.None);
         await WriteAsync(
             "a",
             from: 1,
@@ -54,7 +53,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             Delivered("event-9", 16, second: 18),
             // Event 10 was delivered so late that the record that accepted it is gone.
             new EventsDelivered([Delivered("event-10", 1, second: 19).Deliveries[0] with { Late = new LatePayload(At.AddDays(-4), "10"u8.ToArray()) }], At.AddSeconds(19)));
-        _journal = new JournalReader(node.Database);
+        _journal = new JournalReader(_database);
         _history = new EventHistory(_journal);
     }
 

@@ -55,6 +55,13 @@ public sealed class BrowserWindow : IAsyncDisposable
         await Assertions.Expect(Page.GetByRole(AriaRole.Progressbar)).ToHaveCountAsync(0, new LocatorAssertionsToHaveCountOptions { Timeout = 20_000 });
     }
 
+    /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
+    public async Task OpenDialogAsync(string button)
+    {
+        await By(AriaRole.Button, button).First.ClickAsync();
+        await Page.Locator("[role=dialog]:focus-within").WaitForAsync();
+    }
+
     /// <summary>Presses a button of the open dialog and waits until that is gone: it takes a moment, and its buttons have names that others have, too.</summary>
     public async Task LeaveDialogAsync(string button)
     {

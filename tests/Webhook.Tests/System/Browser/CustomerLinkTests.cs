@@ -24,7 +24,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Button, "Send a test").ClickAsync();
         await Window.SaysAsync("The test was delivered");
         await Window.LeaveDialogAsync("Close");
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Expect(Window.Labelled("POSTs at once")).ToHaveCountAsync(0);
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("refuses"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
@@ -50,7 +50,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Customers.CreateAsync("linked-4", Endpoint.UrlOf("well"), events: 1);
         await Customers.UntilAsync("linked-4", v => v.GetProperty("delivered").GetInt64() == 1, "there is a real event");
         await OpenAsync(await Customers.LinkAsync("linked-4"));
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.By(AriaRole.Button, "Add a header").ClickAsync();
         await Window.Labelled("Name of the header").FillAsync("X-Api-Key");
         await Window.Labelled("Value of the header").FillAsync("of-this-test");
@@ -68,10 +68,10 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         Assert.True(view.GetProperty("secret_set").GetBoolean());
         Assert.Equal("X-Api-Key", Assert.Single(view.GetProperty("headers_set").EnumerateArray()).GetString());
 
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Callback URL").PressAsync("Escape");
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Authorization value").FillAsync("Bearer of-this-test");
         await Window.Labelled("Authorization value").PressAsync("Enter");
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);

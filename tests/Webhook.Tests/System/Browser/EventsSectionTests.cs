@@ -62,7 +62,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("2 events queued again.");
         await Customers.UntilAsync("events-2", v => v.GetProperty("delivered").GetInt64() == 5, "both are delivered again");
 
-        await Window.By(AriaRole.Button, "Send a time range again …").ClickAsync();
+        await Window.OpenDialogAsync("Send a time range again …");
         await Window.SaysAsync("3 events in this time.");
         await Window.AssertAccessibleAsync();
         await Window.Labelled("From").FillAsync("2001-01-01T00:00");
@@ -101,7 +101,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
 
     private async Task OpenDialogAsync()
     {
-        await Window.By(AriaRole.Button, "Send a time range again …").ClickAsync();
+        await Window.OpenDialogAsync("Send a time range again …");
         await Window.Labelled("From").WaitForAsync();
     }
 

@@ -62,7 +62,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     public async Task A_subscription_is_created_linked_cancelled_and_created_again_with_what_it_held()
     {
         await Window.GoAsync("/subscriptions");
-        await Window.By(AriaRole.Button, "New subscription").First.ClickAsync();
+        await Window.OpenDialogAsync("New subscription");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
         await Window.SaysAsync("id: It is missing or empty");
@@ -81,7 +81,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await ChooseAsync("Cancel the subscription …");
         await Window.LeaveDialogAsync("Cancel the subscription");
         await Customers.FollowsAsync(Window, "made-1", "Cancelled");
-        await Window.By(AriaRole.Button, "Create it again").ClickAsync();
+        await Window.OpenDialogAsync("Create it again");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
         await Window.LeaveDialogAsync("Send them to this URL");

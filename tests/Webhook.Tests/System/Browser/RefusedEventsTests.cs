@@ -22,7 +22,7 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("strict-1", v => v.GetProperty("parked").GetInt32() == 2, "the others are parked");
         await Window.AssertAccessibleAsync();
 
-        await Window.By(AriaRole.Button, "Change what is sent …").ClickAsync();
+        await Window.OpenDialogAsync("Change what is sent …");
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"ext_uid\": \"8\"");
         await Window.SaysAsync("It works for all 2 events");
         await Window.Labelled("Transformation").FillAsync("{ext_uid: user.ext_uid || user.id, who: user.name, all: not_a_function(@)}");

@@ -127,7 +127,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Window.SaysAsync("Your link ends in 4 minutes.");
         await Window.AssertAccessibleAsync();
 
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Callback URL").FillAsync("https://example.com/half-typed");
         await IsKeptAsync(true);
         Assert.DoesNotContain("half-typed", await Window.Page.EvaluateAsync<string>("JSON.stringify(sessionStorage)"), StringComparison.Ordinal);

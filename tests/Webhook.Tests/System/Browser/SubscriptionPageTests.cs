@@ -70,7 +70,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
     {
         await Customers.CreateAsync("page-4", Endpoint.UrlOf("locked"), events: 1);
         await Window.GoAsync("/subscriptions/page-4");
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Authorization value").FillAsync("Bearer of-this-test");
         await Window.Labelled("POSTs at once").FillAsync("4");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
@@ -89,7 +89,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
 
     private async Task ChangeUrlAsync(string url)
     {
-        await Window.By(AriaRole.Button, "Settings").ClickAsync();
+        await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Callback URL").FillAsync(url);
         await Window.By(AriaRole.Button, "Save").ClickAsync();
     }

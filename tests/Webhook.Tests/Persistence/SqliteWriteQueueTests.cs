@@ -140,9 +140,10 @@ public sealed class SqliteWriteQueueTests : IDisposable
     public async Task A_log_that_grew_during_a_long_read_shrinks_again()
     {
         var log = new FileInfo($"{File}-wal");
-        using (var reader = _database.OpenSqlite())
+        // Open to the end: the writer closes its connection when it is idle, and the last one to close deletes the log.
+        using var reader = _database.OpenSqlite();
+        using (var reading = reader.BeginTransaction(deferred: true))
         {
-            using var reading = reader.BeginTransaction(deferred: true);
             using var command = reader.CreateCommand();
             (command.CommandText, command.Transaction) = ("SELECT count(*) FROM journal", reading);
             command.ExecuteScalar();

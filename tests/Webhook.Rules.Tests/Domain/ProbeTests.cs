@@ -1,4 +1,5 @@
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
@@ -225,12 +226,13 @@ public class ProbeTests
     public void An_event_that_is_not_durable_yet_is_tried_before_the_subscription_is_suspended(int status, bool waitsForAnotherRecord)
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
-        subscription.AcceptAll("first", "a");
-        subscription.HoldsRecords = waitsForAnotherRecord;
-        subscription.Finish("first", End.Ok);
-        // Then the endpoint cannot just be busy.
-        subscription.Minutes(5);
+        subscription.Accept("a");
         subscription.HoldsRecords = true;
+        if (waitsForAnotherRecord)
+        {
+            // One that holds no attempt back.
+            subscription.Do(new RecordNotified(TestSubscription.Id, 0));
+        }
 
         subscription.Accept("b");
         subscription.Finish("a", status == 422 ? End.Refused : End.Broken);

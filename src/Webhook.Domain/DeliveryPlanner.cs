@@ -78,7 +78,7 @@ public static class DeliveryPlanner
 
     /// <summary>
     /// The event that tells whether the endpoint works: the newest that is not deferred and has not failed so yet, or else the
-    /// newest. Null when there is no other than the one that failed.
+    /// newest. Null when no durable one is there but the one that failed.
     /// </summary>
     public static QueuedEvent? Probe(
         SubscriptionState durable, SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now)

@@ -775,7 +775,7 @@ public sealed class SubscriptionMachine
 
             if (_arrived is not null || Ahead.LastPosition > Durable.LastPosition)
             {
-                // An event that is not durable yet will be the probe. Its record comes first, so it could not end a suspension.
+                // Waits for the new event to be durable. A suspension recorded behind it would leave it untried.
                 return;
             }
         }

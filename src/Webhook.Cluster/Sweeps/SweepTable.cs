@@ -17,6 +17,9 @@ public enum Sweep
 
     /// <summary>The audit log, for entries that have had their time.</summary>
     Audit = 3,
+
+    /// <summary>The list of subscriptions, for subscriptions that have overdue work and are not running.</summary>
+    Wake = 4,
 }
 
 /// <summary>Progress of each sweep. Nodes claim the next part by updating its row, so no two do the same.</summary>

@@ -35,6 +35,7 @@ public sealed class WebhookMeter
     private readonly Histogram<double> _latency;
     private readonly Counter<long> _parked;
     private readonly Counter<long> _suspended;
+    private readonly Counter<long> _woken;
     private readonly Counter<long> _journalFailures;
 
     /// <summary>Creates the instruments.</summary>
@@ -59,6 +60,9 @@ public sealed class WebhookMeter
         _suspended = meter.CreateCounter<long>(
             "webhook.subscriptions.suspended", "{subscription}",
             "Suspensions: the last retry failed; first since the last delivery, or once more after new data");
+        _woken = meter.CreateCounter<long>(
+            "webhook.subscriptions.woken", "{subscription}",
+            "Subscriptions that the sweep woke because sharding had not restarted them");
         _journalFailures = meter.CreateCounter<long>(
             "webhook.journal.failures", "{failure}",
             "Records that could not be written, and subscriptions that could not be recovered");
@@ -67,7 +71,7 @@ public sealed class WebhookMeter
     /// <summary>Shows every counter from zero on: one that begins with its first count shows no increase for it.</summary>
     public void BeginAtZero()
     {
-        Array.ForEach([_accepted, _duplicate, _relayed, _parked, _journalFailures], counter => counter.Add(0));
+        Array.ForEach([_accepted, _duplicate, _relayed, _parked, _woken, _journalFailures], counter => counter.Add(0));
         Array.ForEach([First, Repeated], first => _suspended.Add(0, first));
         Array.ForEach(Reasons, reason => _rejected.Add(0, reason));
         Array.ForEach(Outcomes, outcome => _attempts.Add(0, outcome));
@@ -147,6 +151,9 @@ public sealed class WebhookMeter
                 break;
         }
     }
+
+    /// <summary>The sweep woke a subscription that was not running.</summary>
+    public void Woken() => _woken.Add(1);
 
     /// <summary>The journal did not take a record, or did not give a subscription's records back.</summary>
     public void JournalFailed() => _journalFailures.Add(1);

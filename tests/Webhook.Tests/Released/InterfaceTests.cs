@@ -88,7 +88,7 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     private static string PrometheusLineOf(Instrument instrument)
     {
         var kind = instrument.GetType().Name;
-        var type = kind.StartsWith("Counter", StringComparison.Ordinal) ? "counter" : kind.StartsWith("Histogram", StringComparison.Ordinal) ? "histogram" : "gauge";
+        var type = kind is "Counter`1" or "ObservableCounter`1" ? "counter" : kind.StartsWith("Histogram", StringComparison.Ordinal) ? "histogram" : "gauge";
         return $"{instrument.Name.Replace('.', '_')}{(instrument.Unit == "s" ? "_seconds" : "")}{(type == "counter" ? "_total" : "")} {type}";
     }
 }

@@ -16,6 +16,8 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     /// <summary>Longer than the files will be kept: what was delivered counts as young.</summary>
     private const string Retention = "--Webhook:Persistence:Retention=3650.00:00:00";
 
+    private const string StatementRetention = "--Webhook:Persistence:Statement=3650.00:00:00";
+
     private const string Operators = "_operations";
 
     private readonly TempFolder _folder = new();
@@ -69,11 +71,19 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var about = contents.GetProperty("about");
         var subscriptions = contents.GetProperty("subscriptions");
         await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var tokenServer = await ScriptedEndpoint.StartAsync(_ => new Reply(200, """{"access_token":"token-1"}"""));
         await using var node = await OpenAsync(released, database, static _ => { });
         foreach (var (id, listed) in OfCustomers(subscriptions))
         {
             var before = endpoint.All.Count;
             List<string> expected = [.. new[] { "undelivered", "parked" }.SelectMany(state => Texts(listed.GetProperty("events").GetProperty(state)))];
+            var view = listed.GetProperty("view");
+            var usesOAuth = view.TryGetProperty("oauth", out var oauth);
+            if (usesOAuth)
+            {
+                await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { oauth = new { token_url = tokenServer.UrlOf(id) } }));
+            }
+
             // Creates the cancelled one again, which goes on with what it holds, and changes the others.
             await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}?discard=false", JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/resume");
@@ -81,10 +91,17 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             await endpoint.CountAsync(before + expected.Count);
             var events = endpoint.All.Skip(before).ToList();
             Assert.Equal(Line(id, "sent", expected.Order()), Line(id, "sent", events.Select(e => e.WebhookId).Order()));
-            var view = listed.GetProperty("view");
             var transformation = view.TryGetProperty("transformation", out var expression) ? expression.GetString() : null;
-            // They are the first that have numbers.
-            Assert.Equal(Enumerable.Range(1, expected.Count), events.Select(e => int.Parse(e.Headers["webhook-sequence"])).Order());
+            if (listed.TryGetProperty("statement", out var statement))
+            {
+                Assert.All(events, e => Assert.Contains($"\n{e.Headers["webhook-sequence"]},\"=\"\"{e.WebhookId}\"\"\",", statement.GetString(), StringComparison.Ordinal));
+            }
+            else
+            {
+                // Versions before 0.5.0 stored no sequence numbers.
+                Assert.Equal(Enumerable.Range(1, expected.Count), events.Select(e => int.Parse(e.Headers["webhook-sequence"])).Order());
+            }
+
             Assert.All(events, e => Assert.Equal(BodyOf(released.EventOf(id, e.WebhookId), transformation), e.Body));
 
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/test");
@@ -92,6 +109,13 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
                 ? [about.GetProperty("secret").GetString(), about.TryGetProperty($"old_secret_of_{id}", out var old) ? old.GetString() : null]
                 : [];
             var authorization = view.GetProperty("authorization_set").GetBoolean() ? about.GetProperty("authorization").GetString() : null;
+            if (usesOAuth)
+            {
+                var client = Encoding.UTF8.GetBytes($"{oauth.GetProperty("client_id")}:{about.GetProperty($"client_secret_of_{id}")}");
+                Assert.Equal($"Basic {Convert.ToBase64String(client)}", tokenServer.All.First(post => post.Subscription == id).Headers["Authorization"]);
+                authorization = "Bearer token-1";
+            }
+
             var headers = view.TryGetProperty("headers_set", out var names) ? Texts(names) : [];
             Assert.All(endpoint.All.Skip(before), post => Assert.All(headers, name => Assert.Equal(about.GetProperty(name).GetString(), post.Headers[name])));
             Assert.All(endpoint.All.Skip(before), post => AssertHeaders(post, authorization, [.. secrets.OfType<string>().Select(s => new Secret(s))]));
@@ -99,6 +123,25 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
         await node.CreateAsync(Operators, endpoint.Url);
         await Eventually.TrueAsync(() => Undelivered(subscriptions, Operators).All(id => endpoint.All.Any(post => post.WebhookId == id)), "operators get what waited for them");
+    }
+
+    [Theory]
+    [EachReleased("sqlite", Since = "0.5.0")]
+    [EachReleased("postgresql", Since = "0.5.0")]
+    public async Task Delivery_statements_keep_every_line_that_the_released_version_returned(string version, string database)
+    {
+        var released = new ReleasedState(version);
+        var posts = new HeldPosts();
+        await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
+        foreach (var subscription in released.ContentsOf(database).GetProperty("subscriptions").EnumerateObject())
+        {
+            var csv = await node.Http.GetByteArrayAsync(new Uri($"/v1/subscriptions/{subscription.Name}/statement?since=2026-01-01T00:00:00Z", UriKind.Relative));
+            var lines = Encoding.UTF8.GetString(csv).Split("\r\n");
+            // There may be more: 0.5.0 wrongly omitted some events.
+            Assert.All(subscription.Value.GetProperty("statement").GetString()!.Split("\r\n"), line => Assert.Single(lines, today => today == line));
+        }
+
+        posts.Release();
     }
 
     /// <summary>
@@ -112,13 +155,14 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         if (name == "sqlite")
         {
             released.CopySqlite(_folder);
-            return await ApiNode.StartAsync(_folder, replace, Retention);
+            return await ApiNode.StartAsync(_folder, replace, Retention, StatementRetention);
         }
 
         var database = await postgres.NewDatabaseAsync();
         await released.RestoreAsync(database, _folder);
         return await ApiNode.StartAsync(
-            _folder, replace, Retention, $"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
+            _folder, replace, Retention, StatementRetention,
+            $"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
     }
 
     /// <summary>All but the operators' own subscription, which takes no lessons.</summary>

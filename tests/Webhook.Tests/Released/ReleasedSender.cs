@@ -25,6 +25,10 @@ internal sealed class ReleasedSender : IAsyncDisposable
         RedirectStandardOutput = true,
     })!);
 
+    /// <summary>Starts the program with an outbox in an SQLite file. <see cref="SendAsync"/> then returns "Committed".</summary>
+    public static ReleasedSender StartOutbox(string version, string file, params IEnumerable<string> contactPoints) =>
+        Start(version, ["--outbox", file, .. contactPoints]);
+
     /// <summary>Hands over <see cref="Lessons.Sample"/>; gives the receipt's type, or the reason of a rejection.</summary>
     public async Task<string> SendAsync(string subscription, string eventId)
     {

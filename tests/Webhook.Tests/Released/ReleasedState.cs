@@ -87,5 +87,9 @@ internal sealed record ReleasedState(string Version)
 [AttributeUsage(AttributeTargets.Method, AllowMultiple = true)]
 internal sealed class EachReleasedAttribute(params object[] others) : DataAttribute
 {
-    public override IEnumerable<object[]> GetData(MethodInfo testMethod) => ReleasedState.Versions.Select(version => (object[])[version, .. others]);
+    /// <summary>The first version that has the feature under test.</summary>
+    public string Since { get; set; } = "0.0";
+
+    public override IEnumerable<object[]> GetData(MethodInfo testMethod) =>
+        ReleasedState.Versions.Where(version => Version.Parse(version) >= Version.Parse(Since)).Select(version => (object[])[version, .. others]);
 }

@@ -15,6 +15,12 @@ namespace Webhook.Messages;
 public sealed record LessonCompleted(string SubscriptionId, string EventId, User User, Lesson Lesson, DateTimeOffset CompletedAt)
 {
     /// <summary>
+    /// The score as a fraction from 0 to 1, or null. It is not derived from <see cref="ScorePercent"/>. Nodes and outbox
+    /// instances older than 0.6.0 reject events that set it.
+    /// </summary>
+    public decimal? Score { get; init; }
+
+    /// <summary>
     /// 0–100, written as it is (<c>100.0</c> stays <c>100.0</c>); null when there is none. A rounding error beyond 0 or 100 is
     /// corrected.
     /// </summary>
@@ -22,6 +28,12 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
 
     /// <summary>When it was started; null or <c>default</c> when unknown.</summary>
     public DateTimeOffset? StartedAt { get; init; }
+
+    /// <summary>
+    /// The id of the learning path through which the lesson was taken; null or empty if there is none. Nodes and outbox instances
+    /// older than 0.6.0 reject events that set it.
+    /// </summary>
+    public string? ViaPathId { get; init; }
 
     /// <summary>When it was assigned; null or <c>default</c> when it was not.</summary>
     public DateTimeOffset? AssignedAt { get; init; }

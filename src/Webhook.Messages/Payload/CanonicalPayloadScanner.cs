@@ -131,7 +131,12 @@ internal static class CanonicalPayloadScanner
             : 0;
 
     /// <summary>A decimal number from 0 to 100.</summary>
-    public static int Percent(ReadOnlySpan<byte> from)
+    public static int Percent(ReadOnlySpan<byte> from) => Score(from, 100);
+
+    /// <summary>A decimal number from 0 to 1.</summary>
+    public static int Fraction(ReadOnlySpan<byte> from) => Score(from, 1);
+
+    private static int Score(ReadOnlySpan<byte> from, decimal max)
     {
         var length = Number(from);
         return
@@ -139,7 +144,7 @@ internal static class CanonicalPayloadScanner
             && Utf8Parser.TryParse(from[..length], out decimal number, out var read)
             && read == length
             && from[0] != (byte)'-'
-            && number <= 100
+            && number <= max
             ? length
             : 0;
     }

@@ -48,10 +48,16 @@ internal sealed record PayloadField(
         new("user", IfAbsent.Refuse, "write an object with the learner's id and name", null, null, OfUser),
         new("lesson", IfAbsent.Refuse, "write an object with the lesson's id and title", null, null, OfLesson),
         new(
+            "score", IfAbsent.LeaveOut, "write a number from 0 to 1, such as 0.975, or put a percentage in score_percent",
+            PayloadRules.Fraction, CanonicalPayloadScanner.Fraction),
+        new(
             "score_percent", IfAbsent.LeaveOut, "write a number from 0 to 100, such as 97.5, or leave it out",
             PayloadRules.Percent, CanonicalPayloadScanner.Percent),
         new("started_at", IfAbsent.LeaveOut, $"{DateRemedy}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
         new("completed_at", IfAbsent.Refuse, DateRemedy, PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new(
+            "via_path_id", IfAbsent.LeaveOut, "write the learning path's id as text, or leave it out", PayloadRules.Text,
+            CanonicalPayloadScanner.Text),
         new("assigned_at", IfAbsent.LeaveOut, $"{DateRemedy}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
         new(
             "report_card_url", IfAbsent.LeaveOut, "write it like https://example.com/report_cards/1, or leave it out",

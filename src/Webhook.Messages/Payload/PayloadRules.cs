@@ -9,8 +9,8 @@ namespace Webhook.Messages;
 /// </summary>
 internal static class PayloadRules
 {
-    /// <summary>How far a score may lie beside a bound or a whole number: sums of 32-bit numbers are off by less.</summary>
-    private const decimal RoundingError = 0.0001m;
+    /// <summary>Tolerance of a score, relative to its maximum. Sums of 32-bit floats are off by less.</summary>
+    private const decimal RoundingError = 0.000001m;
 
     /// <summary>Text that is not empty.</summary>
     public static RuleResult Text(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
@@ -74,7 +74,7 @@ internal static class PayloadRules
     public static RuleResult WholePercent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
-        if (!TryPercent(reader, out var percent) || Math.Abs(percent - Math.Round(percent)) > RoundingError)
+        if (!TryScore(reader, 100, out var percent) || Math.Abs(percent - Math.Round(percent)) > 100 * RoundingError)
         {
             return RuleResult.Wrong($"It is {ValueTexts.Shown(reader)}");
         }
@@ -84,27 +84,12 @@ internal static class PayloadRules
     }
 
     /// <summary>A decimal number from 0 to 100, its text kept.</summary>
-    public static RuleResult Percent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
-    {
-        var reader = PayloadJson.Open(value.Span);
-        if (reader.TokenType == JsonTokenType.Number
-            && !HasExponent(reader)
-            && reader.TryGetDecimal(out var number)
-            && number is >= 0 and <= 100)
-        {
-            writer.WritePropertyName(name);
-            writer.WriteRawValue(value.Span, skipInputValidation: true);
-            return RuleResult.Written;
-        }
+    public static RuleResult Percent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
+        Score(name, value, writer, 100);
 
-        if (!TryPercent(reader, out var percent))
-        {
-            return RuleResult.Wrong($"It is {ValueTexts.Shown(reader)}");
-        }
-
-        writer.WriteNumber(name, percent);
-        return RuleResult.Written;
-    }
+    /// <summary>A decimal number from 0 to 1, its text kept.</summary>
+    public static RuleResult Fraction(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
+        Score(name, value, writer, 1);
 
     /// <summary>A moment, written as UTC. One that was never set counts as absent.</summary>
     public static RuleResult Date(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
@@ -150,35 +135,63 @@ internal static class PayloadRules
         return RuleResult.Written;
     }
 
-    /// <summary>
-    /// A number from 0 to 100, also as text, with a decimal comma or a percent sign; what lies beside it by a rounding error
-    /// becomes 0 or 100.
-    /// </summary>
-    private static bool TryPercent(Utf8JsonReader value, out decimal percent)
+    private static RuleResult Score(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer, decimal max)
     {
-        percent = 0;
+        var reader = PayloadJson.Open(value.Span);
+        if (reader.TokenType == JsonTokenType.Number
+            && !HasExponent(reader)
+            && reader.TryGetDecimal(out var number)
+            && number >= 0
+            && number <= max)
+        {
+            writer.WritePropertyName(name);
+            writer.WriteRawValue(value.Span, skipInputValidation: true);
+            return RuleResult.Written;
+        }
+
+        if (!TryScore(reader, max, out var score))
+        {
+            return RuleResult.Wrong($"It is {ValueTexts.Shown(reader)}");
+        }
+
+        writer.WriteNumber(name, score);
+        return RuleResult.Written;
+    }
+
+    /// <summary>
+    /// Reads a number from 0 to <paramref name="max"/>, also as text with a decimal comma or a percent sign. A value that is out
+    /// of range by a rounding error is clamped.
+    /// </summary>
+    private static bool TryScore(Utf8JsonReader value, decimal max, out decimal score)
+    {
+        score = 0;
         if (ValueTexts.OfScalar(value) is not { } text)
         {
             return false;
         }
 
+        var isPercentage = text.EndsWith('%');
         text = text.TrimEnd('%').TrimEnd();
-        // Three digits behind a comma could be thousands.
-        if (text.IndexOf(',', StringComparison.Ordinal) is >= 0 and var comma && text.Length - comma != 4)
+        // Three digits after a comma could be thousands, except in a fraction such as 0,875.
+        var isFraction = max == 1 && !isPercentage;
+        if (text.IndexOf(',', StringComparison.Ordinal) is >= 0 and var comma && (isFraction || text.Length - comma != 4))
         {
             text = text.Replace(',', '.');
         }
 
         const NumberStyles styles = NumberStyles.AllowLeadingSign | NumberStyles.AllowDecimalPoint | NumberStyles.AllowExponent;
-        if (!decimal.TryParse(text, styles, CultureInfo.InvariantCulture, out var number)
-            || number < -RoundingError
-            || number > 100 + RoundingError)
+        if (!decimal.TryParse(text, styles, CultureInfo.InvariantCulture, out var number))
         {
             return false;
         }
 
-        percent = number < 0 ? 0 : number > 100 ? 100 : number;
-        return true;
+        if (isPercentage && max == 1)
+        {
+            number /= 100;
+        }
+
+        score = Math.Clamp(number, 0, max);
+        return Math.Abs(number - score) <= max * RoundingError;
     }
 
     private static bool HasExponent(Utf8JsonReader number) => number.ValueSpan.ContainsAny((byte)'e', (byte)'E');

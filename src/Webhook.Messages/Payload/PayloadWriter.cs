@@ -11,13 +11,20 @@ internal static class PayloadWriter
         writer.WriteStartObject();
         WriteUser(writer, lesson.User);
         WriteLesson(writer, lesson.Lesson);
-        if (lesson.ScorePercent is { } score)
+        if (lesson.Score is { } score)
         {
-            writer.WriteNumber("score_percent", score);
+            writer.WriteNumber("score", score);
+        }
+
+        if (lesson.ScorePercent is { } percent)
+        {
+            writer.WriteNumber("score_percent", percent);
         }
 
         WriteDate(writer, "started_at", lesson.StartedAt);
         WriteDate(writer, "completed_at", lesson.CompletedAt);
+        // compat: 0.5 rejects this field even if it is empty.
+        WriteText(writer, "via_path_id", string.IsNullOrWhiteSpace(lesson.ViaPathId) ? null : lesson.ViaPathId);
         WriteDate(writer, "assigned_at", lesson.AssignedAt);
         WriteText(writer, "report_card_url", lesson.ReportCardUrl);
         writer.WriteEndObject();

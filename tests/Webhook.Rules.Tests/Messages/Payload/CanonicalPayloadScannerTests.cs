@@ -18,7 +18,7 @@ public sealed class CanonicalPayloadScannerTests
     ];
 
     private static readonly string[] Numbers =
-        ["0", "85", "100", "101", "-1", "-0", "00", "085", "1.5", "99.999999999999999999999999999999", "100.00", "100.01", "100.", ".5", "1e1", "1E+1", "\"1\"", "null", "1 ", "+1"];
+        ["0", "85", "100", "101", "-1", "-0", "00", "085", "1.5", "99.999999999999999999999999999999", "100.00", "100.01", "100.", ".5", "1e1", "1E+1", "\"1\"", "null", "1 ", "+1", "1", "1.0", "0.875", "1.0000001", "1.01"];
 
     private static readonly string[] Dates =
     [
@@ -38,14 +38,14 @@ public sealed class CanonicalPayloadScannerTests
     private static readonly Gen<string> Payload = Gen.Select(
         Gen.Select(Field("ext_uid", Texts), Field("id", Texts), Field("name", Texts), Field("email", Texts), Field("custom_fields", Objects)),
         Gen.Select(Field("id", Texts), Field("title", Texts), Field("retake_score", Numbers)),
-        Gen.Select(Field("score_percent", Numbers), Field("started_at", Dates), Field("completed_at", Dates), Field("assigned_at", Dates), Field("report_card_url", Urls)),
+        Gen.Select(Field("score", Numbers), Field("score_percent", Numbers), Field("started_at", Dates), Field("completed_at", Dates), Field("via_path_id", Texts), Field("assigned_at", Dates), Field("report_card_url", Urls)),
         Gen.Int[0, 40])
         .Select((user, lesson, rest, odd) =>
         {
             var own = ObjectOf(
                 $"\"user\":{ObjectOf(user.Item1, user.Item2, user.Item3, user.Item4, user.Item5)}",
                 $"\"lesson\":{ObjectOf(lesson.Item1, lesson.Item2, lesson.Item3)}",
-                rest.Item1, rest.Item2, rest.Item3, rest.Item4, rest.Item5);
+                rest.Item1, rest.Item2, rest.Item3, rest.Item4, rest.Item5, rest.Item6, rest.Item7);
             return odd switch { 0 => own + " ", 1 => own[..^1], 2 => own + "}", 3 => own.Replace("\"lesson\"", "\"lessen\"", StringComparison.Ordinal), _ => own };
         });
 
@@ -88,6 +88,7 @@ public sealed class CanonicalPayloadScannerTests
         foreach (var of in new[]
         {
             lesson,
+            lesson with { Score = 0.875m, ViaPathId = "20" },
             lesson with { User = new User("1", "Zoë Müller-Łukasiewicz 山田", "") { CustomFields = fields }, CompletedAt = lesson.CompletedAt.AddTicks(1_234_567) },
             lesson with { ScorePercent = null, ReportCardUrl = null, StartedAt = null, AssignedAt = null },
         })

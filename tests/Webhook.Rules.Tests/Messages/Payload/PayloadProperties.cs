@@ -20,6 +20,8 @@ public sealed class PayloadProperties
             "customer-1", "event-1", new User(id, name, email) { ExtUid = full ? id : null, CustomFields = full ? new CustomFields().Add($"1{name}", email).Add($"2{title}", score) : null },
             new Lesson(id, title) { RetakeScore = full ? retake : null }, at)
         {
+            Score = full ? score / 100 : null,
+            ViaPathId = full ? id : null,
             ScorePercent = full ? score : null,
             StartedAt = full ? at : null,
         });

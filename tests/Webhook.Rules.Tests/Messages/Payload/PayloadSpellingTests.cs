@@ -30,8 +30,55 @@ public sealed class PayloadSpellingTests
     [InlineData("\"title\":\"T\"", "\"title\":\"T\",\"retake_score\":\"\"")]
     [InlineData("\"completed_at\"", "\"score_percent\":\"NaN\",\"started_at\":\"\",\"assigned_at\":\"null\",\"report_card_url\":\" \",\"completed_at\"")]
     [InlineData("\"completed_at\"", "\"score_percent\": NaN,\"completed_at\"")]
+    [InlineData("\"completed_at\"", "\"score\":null,\"via_path_id\":null,\"completed_at\"")]
+    [InlineData("\"completed_at\"", "\"score\":\"\",\"via_path_id\":\"\",\"completed_at\"")]
+    [InlineData("\"completed_at\"", "\"score\":NaN,\"via_path_id\":\"None\",\"completed_at\"")]
     [InlineData("24Z\"}", "24Z\",}")]
     public void Ids_as_numbers_and_fields_without_a_value_make_no_difference(string part, string instead) => Assert.Equal(Canonical, Sent(With(part, instead)));
+
+    [Theory]
+    [InlineData("0", "0")]
+    [InlineData("1", "1")]
+    [InlineData("0.50", "0.50")]
+    [InlineData("0.8333333333333334", "0.8333333333333334")]
+    [InlineData("1e-05", "0.00001")]
+    [InlineData("1.0000000000000002", "1")]
+    [InlineData("-1e-17", "0")]
+    [InlineData("\"0.875\"", "0.875")]
+    [InlineData("\"0,875\"", "0.875")]
+    [InlineData("\"87.5%\"", "0.875")]
+    [InlineData("\"1 %\"", "0.01")]
+    public void Score_is_delivered_as_a_number_from_0_to_1(string given, string delivered) => Assert.Equal(
+        With("\"completed_at\"", $"\"score\":{delivered},\"completed_at\""), Sent(With("{\"user\"", $"{{\"score\":{given},\"user\"")));
+
+    [Theory]
+    [InlineData("87.5")]
+    [InlineData("1.0001")]
+    [InlineData("-0.1")]
+    [InlineData("\"101%\"")]
+    [InlineData("79228162514264337593543950335")]
+    [InlineData("\"high\"")]
+    [InlineData("true")]
+    public void Invalid_score_is_rejected_with_a_hint_at_score_percent(string given)
+    {
+        var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("{\"user\"", $"{{\"score\":{given},\"user\"")), out _);
+        Assert.Equal("score", fault?.Field);
+        Assert.Contains("score_percent", fault!.Detail, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("\"20\"")]
+    [InlineData("20")]
+    [InlineData("20.0")]
+    public void Path_id_is_delivered_as_a_string(string given) =>
+        Assert.Equal(With("24Z\"}", "24Z\",\"via_path_id\":\"20\"}"), Sent(With("{\"user\"", $"{{\"via_path_id\":{given},\"user\"")));
+
+    [Fact]
+    public void Empty_path_id_is_not_rendered()
+    {
+        var lesson = Lessons.Sample("customer-1", "event-1");
+        Assert.Equal(LessonPayload.Render(lesson), LessonPayload.Render(lesson with { ViaPathId = "" }));
+    }
 
     [Theory]
     [InlineData("NaT")]

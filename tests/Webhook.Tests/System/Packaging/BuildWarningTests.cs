@@ -1,0 +1,64 @@
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+
+namespace Webhook.Tests.Packaging;
+
+/// <summary>Builds a tiny project with the repository's shared build settings.</summary>
+public sealed class BuildWarningTests : IDisposable
+{
+    /// <summary>Has no dependencies, and is in NuGet's cache because the product uses it.</summary>
+    private const string Package = "System.IO.Hashing";
+
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Restore_warnings_do_not_fail_a_build_but_compiler_warnings_do()
+    {
+        await using var feeds = await Feeds.StartAsync();
+        foreach (var file in new[] { "global.json", "Directory.Build.props", "Directory.Packages.props" })
+        {
+            Write(file, Repository.Read(file));
+        }
+
+        Write("nuget.config", $"<configuration><packageSources><clear />{feeds.Source("advisory")}{feeds.Source("broken")}</packageSources></configuration>");
+        Write("Sample.csproj", $"""<Project Sdk="Microsoft.NET.Sdk"><ItemGroup><PackageReference Include="{Package}" /></ItemGroup></Project>""");
+        Write("Sample.cs", "internal static class Sample;");
+        var (code, output, _) = await DotnetAsync("pack", "-p:RestoreNoHttpCache=true");
+        Assert.True(code == 0, output);
+        // A second feed, an unavailable list of advisories, and an advisory.
+        Assert.All(["NU1507", "NU1900", "NU1902"], warning => Assert.Contains($"warning {warning}", output, StringComparison.Ordinal));
+
+        Write("Sample.cs", "#warning Sample");
+        (code, output, _) = await DotnetAsync("build", "--no-restore");
+        Assert.NotEqual(0, code);
+        Assert.Contains("error CS1030", output, StringComparison.Ordinal);
+    }
+
+    private void Write(string file, string text) => File.WriteAllText(Path.Combine(_folder.Path, file), text);
+
+    private Task<(int Code, string Output, string Error)> DotnetAsync(params string[] arguments) =>
+        CommandRunner.RunProgramAsync("dotnet", _folder.Path, [.. arguments, "--disable-build-servers", "-p:RunAnalyzers=false"]);
+
+    /// <summary>NuGet feeds without packages. Only the feed "advisory" serves the list of advisories that it announces.</summary>
+    private sealed class Feeds : LoopbackServer
+    {
+        private Feeds()
+        {
+            Routes.MapGet("/{feed}/index.json", (string feed) => Json($$"""
+                {"version":"3.0.0","resources":[
+                  {"@id":"{{Address}}/{{feed}}/packages/","@type":"PackageBaseAddress/3.0.0"},
+                  {"@id":"{{Address}}/{{feed}}/advisories.json","@type":"VulnerabilityInfo/6.7.0"}]}
+                """));
+            Routes.MapGet("/advisory/advisories.json", () => Json($$"""[{"@name":"base","@id":"{{Address}}/base.json","@updated":"2026-01-01T00:00:00Z"}]"""));
+            Routes.MapGet("/base.json", () => Json($$"""{"{{Package.ToLowerInvariant()}}":[{"url":"https://example.com/advisory","severity":1,"versions":"(, 99.0.0)"}]}"""));
+        }
+
+        public static Task<Feeds> StartAsync() => StartAsync(new Feeds());
+
+        public string Source(string feed) => $"""<add key="{feed}" value="{Address}/{feed}/index.json" allowInsecureConnections="true" />""";
+
+        private static IResult Json(string json) => Results.Text(json, "application/json");
+    }
+}

@@ -53,7 +53,28 @@ internal static class ApiKeyRules
                 yield return $"{path}:Name is taken by an earlier key; give each key a name of its own.";
             }
         }
+
+        foreach (var (description, _) in FindDuplicates(keys).Where(duplicate => duplicate.RolesDiffer))
+        {
+            yield return $"{description}, but their roles differ; give each key its own value.";
+        }
     }
+
+    public static IEnumerable<string> WarningsFor(ApiKeyOptions[] keys) =>
+        FindDuplicates(keys).Where(duplicate => !duplicate.RolesDiffer).Select(duplicate =>
+            $"{duplicate.Description}, so the audit log cannot tell them apart, and removing one does not revoke access; give "
+                + "each key its own value.");
+
+    /// <summary>Compares hashes, since one entry may have the key and another its hash. Skips invalid entries.</summary>
+    private static IEnumerable<(string Description, bool RolesDiffer)> FindDuplicates(ApiKeyOptions[] keys) =>
+        from entry in keys.Select((key, index) => (Path: $"Webhook:ApiKeys:{index}", Key: key))
+        where !FaultsOf(entry.Path, entry.Key).Any()
+        group entry by Convert.ToHexString(ApiKeyRing.HashOf(entry.Key)) into same
+        let first = same.First()
+        from other in same.Skip(1)
+        select (
+            $"{other.Path} ({other.Key.Name}) has the same key as {first.Path} ({first.Key.Name})",
+            other.Key.Role != first.Key.Role);
 
     private static IEnumerable<string> FaultsOf(string path, ApiKeyOptions key)
     {

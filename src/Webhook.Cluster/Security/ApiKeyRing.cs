@@ -38,8 +38,8 @@ public sealed class ApiKeyRing
     /// </summary>
     public KnownKey? Recall(string mark) => _keys.Select(k => k.Key).FirstOrDefault(k => k.Mark == mark);
 
-    private static byte[] HashOf(ApiKeyOptions key) =>
-        key.KeyHash is { } hash ? Convert.FromHexString(hash) : SHA256.HashData(Encoding.UTF8.GetBytes(key.Key!));
+    internal static byte[] HashOf(ApiKeyOptions key) =>
+        key.KeyHash is { Length: > 0 } hash ? Convert.FromHexString(hash) : SHA256.HashData(Encoding.UTF8.GetBytes(key.Key!));
 
     private static string MarkOf(byte[] hash) => Convert.ToHexStringLower(SHA256.HashData(hash));
 }

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Api;
+using Webhook.Cluster.Security;
 
 namespace Webhook.Cluster.Hosting.Options;
 
@@ -44,6 +45,7 @@ public static class OptionsReader
                 .Select(k =>
                     $"{WebhookOptions.Section}:ApiKeys:{k.Index}:Key stands in quotes, which are part of the key; remove them "
                         + "unless callers send them too."));
+        notes.AddRange(ApiKeyRules.WarningsFor(options.ApiKeys));
         if (options.Delivery.ProxyLooksUpNames)
         {
             notes.Add(

@@ -8,7 +8,7 @@ namespace Webhook.Tests.Packaging;
 /// <summary>What <c>docker/compose.yaml</c> uses of the Compose Specification; any other key fails to be read.</summary>
 internal sealed partial class ComposeFile
 {
-    /// <summary>Stands for every value that <c>docker/.env</c> holds.</summary>
+    /// <summary>Each value from <c>docker/.env</c> is this prefix followed by its name.</summary>
     public const string Value = "0123456789abcdef01234567";
 
     public string? Name { get; set; }
@@ -32,7 +32,7 @@ internal sealed partial class ComposeFile
     public static ComposeFile Read()
     {
         var text = Repository.Read("docker", "compose.yaml");
-        var parser = new MergingParser(new Parser(new StringReader(Variable().Replace(text, Value))));
+        var parser = new MergingParser(new Parser(new StringReader(Variable().Replace(text, variable => Value + variable.Groups[1].Value))));
         var file = new DeserializerBuilder()
             .WithNamingConvention(UnderscoredNamingConvention.Instance)
             .WithDuplicateKeyChecking()

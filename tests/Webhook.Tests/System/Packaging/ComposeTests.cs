@@ -81,6 +81,6 @@ public sealed class ComposeTests
         Assert.Equal(File.Variables.Order(), loop.Split(' ').Order());
         var secrets = File.Services.SelectMany(s => s.Value.Environment)
             .Where(e => e.Key.EndsWith("__Key", StringComparison.Ordinal) || e.Key is "WEBHOOK_KEY" or "POSTGRES_PASSWORD");
-        Assert.All(secrets, s => Assert.Equal(ComposeFile.Value, s.Value));
+        Assert.All(secrets, s => Assert.StartsWith(ComposeFile.Value, s.Value, StringComparison.Ordinal));
     }
 }

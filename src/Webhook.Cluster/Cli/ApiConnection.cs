@@ -4,6 +4,7 @@ using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Webhook.Cluster.Problems;
 
 namespace Webhook.Cluster.Cli;
 
@@ -29,7 +30,24 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         Timeout = TimeSpan.FromMinutes(2),
     };
 
+    /// <summary>Whether the key is withheld until the server has asked for it the way a node does.</summary>
+    private bool _awaitsChallenge;
+
     public void Dispose() => _http.Dispose();
+
+    /// <summary>
+    /// Connects to the command's node. <c>--url</c> is easily mistaken for the customer's endpoint, which must not get the key,
+    /// so only the default URL and the one from the environment are trusted from the start.
+    /// </summary>
+    /// <exception cref="ApiException">The key is malformed.</exception>
+    public static ApiConnection From(ParseResult parsed)
+    {
+        var apiKey = CommandLine.KeyOf(parsed);
+        return new(parsed.GetRequiredValue(CommandLine.Url), apiKey)
+        {
+            _awaitsChallenge = apiKey is not null && parsed.GetResult(CommandLine.Url) is { Implicit: false },
+        };
+    }
 
     /// <summary>Whether the API's own JSON is wanted.</summary>
     public static bool PrintsJson(ParseResult parsed) => parsed.GetValue(Output) == OutputFormat.Json;
@@ -46,7 +64,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     {
         try
         {
-            using var api = new ApiConnection(parsed.GetValue(CommandLine.Url)!, CommandLine.KeyOf(parsed));
+            using var api = From(parsed);
             var answer = await call(api);
             if (answer.ValueKind != JsonValueKind.Undefined)
             {
@@ -70,7 +88,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
             // The JSON has no such field, or another value there.
             Console.Error.WriteLine(
                 $"{parsed.GetValue(CommandLine.Url)} answered, but not as a node of this version does. Check the address, and "
-                    + "that node and command have the same version.");
+                    + $"that node and command have the same version. {CommandLine.UrlHint}");
             return 1;
         }
     }
@@ -91,8 +109,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     /// <exception cref="ApiException">The node said no.</exception>
     public async Task DownloadAsync(string path, Stream to)
     {
-        using var request = RequestOf(HttpMethod.Get, path, null);
-        using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        using var response = await RequestAsync(HttpMethod.Get, path, null, [], HttpCompletionOption.ResponseHeadersRead);
         if (response.IsSuccessStatusCode)
         {
             await response.Content.CopyToAsync(to);
@@ -108,16 +125,52 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     public async Task<JsonElement> SendAsync(
         HttpMethod method, string path, HttpContent? content, params IEnumerable<(string Name, string Value)> headers)
     {
-        using var request = RequestOf(method, path, content, headers);
-        using var response = await _http.SendAsync(request);
+        using var response = await RequestAsync(method, path, content, headers, HttpCompletionOption.ResponseContentRead);
         return await ReadAsync(response);
     }
 
+    private async Task<HttpResponseMessage> RequestAsync(
+        HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers,
+        HttpCompletionOption completion)
+    {
+        using var request = RequestOf(method, path, content, headers);
+        var response = await _http.SendAsync(request, completion);
+        if (!_awaitsChallenge)
+        {
+            return response;
+        }
+
+        if (await IsChallengeAsync(response))
+        {
+            response.Dispose();
+            _awaitsChallenge = false;
+            return await RequestAsync(method, path, content, headers, completion);
+        }
+
+        if (response.StatusCode is HttpStatusCode.Unauthorized)
+        {
+            response.Dispose();
+            throw new ApiException(
+                $"401: {url} did not respond like a node, so the API key was not sent. {CommandLine.UrlHint} If a gateway in "
+                    + $"front of the node checks the key, set {CommandLine.UrlVariable} instead of --url.");
+        }
+
+        return response;
+    }
+
+    /// <summary>Whether a node rejected a request for lack of a key, or by its rate limit for requests without one.</summary>
+    private static async Task<bool> IsChallengeAsync(HttpResponseMessage response) =>
+        !response.IsSuccessStatusCode
+        && Parse(await response.Content.ReadAsByteArrayAsync()) is { } problem
+        && (response.StatusCode is HttpStatusCode.Unauthorized
+            ? TextOf(problem, "field") == "Authorization"
+            : TextOf(problem, "type") == ProblemType.TooManyCalls);
+
     private HttpRequestMessage RequestOf(
-        HttpMethod method, string path, HttpContent? content, params IEnumerable<(string Name, string Value)> headers)
+        HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers)
     {
         var request = new HttpRequestMessage(method, path.TrimStart('/')) { Content = content };
-        if (key is not null)
+        if (key is not null && !_awaitsChallenge)
         {
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key);
         }
@@ -145,10 +198,10 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
                 or HttpStatusCode.TooManyRequests
                 or HttpStatusCode.BadGateway
                 or HttpStatusCode.GatewayTimeout;
-        var answer = Parse(bytes)
+        var answer = (response.StatusCode is HttpStatusCode.NoContent ? JsonElement.Parse("{}"u8) : Parse(bytes))
             ?? throw new ApiException(
                 $"{(int)response.StatusCode}, and not as a node answers. Look whether {url} leads to a node, and whether the "
-                    + "node behind it runs.",
+                    + $"node behind it runs. {CommandLine.UrlHint}",
                 isTemporary);
         return response.IsSuccessStatusCode
             ? answer
@@ -160,7 +213,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     {
         try
         {
-            var element = JsonElement.Parse(answer.Length == 0 ? "{}"u8 : answer);
+            var element = JsonElement.Parse(answer);
             return element.ValueKind == JsonValueKind.Object ? element : null;
         }
         catch (JsonException)

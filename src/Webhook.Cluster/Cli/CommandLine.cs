@@ -10,10 +10,14 @@ namespace Webhook.Cluster.Cli;
 /// <summary>Every command but starting a node, which needs none.</summary>
 internal static class CommandLine
 {
+    public const string UrlHint = "--url is the URL of a node; to set a subscription's endpoint, use --callback-url.";
+
+    public const string UrlVariable = "WEBHOOK_URL";
+
     /// <summary>The node's HTTP address that commands talk to.</summary>
     public static readonly Option<Uri> Url = new("--url")
     {
-        Description = $"HTTP address of a node; by default the environment variable {UrlVariable}",
+        Description = $"URL of a node, not of an endpoint; by default the environment variable {UrlVariable}",
         Recursive = true,
         DefaultValueFactory = result => Environment.GetEnvironmentVariable(UrlVariable) is { Length: > 0 } text
             ? ParseUrl(result, text, $"The environment variable {UrlVariable}")
@@ -31,7 +35,6 @@ internal static class CommandLine
         Recursive = true,
     };
 
-    private const string UrlVariable = "WEBHOOK_URL";
     private const string KeyVariable = "WEBHOOK_KEY";
 
     /// <summary>Whether these arguments start a node: none at all, or settings as <c>--Section:Key=value</c>.</summary>

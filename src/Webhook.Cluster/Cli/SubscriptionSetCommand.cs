@@ -76,6 +76,13 @@ internal static class SubscriptionSetCommand
             discard,
             isNew,
         };
+        command.Validators.Add(result =>
+        {
+            if (!command.Options.Except([discard, isNew]).Any(option => result.GetResult(option) is { Implicit: false }))
+            {
+                result.AddError($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
+            }
+        });
         command.SetAction(parsed =>
         {
             if (!StdinSecret.TryRead(parsed, authorization, out var header)

@@ -20,7 +20,7 @@ internal static class SampleSubscription
             string problem;
             try
             {
-                using var api = new ApiConnection(url, CommandLine.KeyOf(parsed));
+                using var api = ApiConnection.From(parsed);
                 await api.PutAsync(ApiPath.OfSubscription(id), new { callback_url = callbackUrl });
                 return null;
             }

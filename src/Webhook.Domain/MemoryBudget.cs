@@ -1,182 +1,213 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// The memory that the waiting events of a node may take together. Subscriptions whose endpoints take nothing give way first:
-/// when half of it is used they take no events, and leave memory until their next retry. All others take events until it is used
-/// up.
+/// Bounds the memory of all queued events on a node. Once half of it is used, subscriptions with a large backlog get no new
+/// events, and are evicted while they have nothing due. All others are unaffected until the hard limit.
 /// </summary>
-/// <param name="limit">How many bytes that is.</param>
+/// <param name="limit">The hard limit, in bytes.</param>
 public sealed class MemoryBudget(long limit)
 {
     /// <summary>
-    /// The part of a process's memory that it is. Events need as much again while they are written, and a snapshot needs twice
-    /// what it holds.
+    /// The budget is a quarter of the process's memory: events need as much again while they are written, and a snapshot needs
+    /// twice what it holds.
     /// </summary>
-    private const int PartOfProcess = 4;
+    private const int ProcessMemoryDivisor = 4;
 
-    /// <summary>What a recovery may bring, as long as nobody knows how much it is.</summary>
-    private const long UnknownBytes = DeliveryPolicy.HeldBytes;
+    /// <summary>
+    /// A backlog is large if it exceeds 1/128 of the free budget. The threshold shrinks as the budget fills, so even thousands of
+    /// slow endpoints leave room for the others.
+    /// </summary>
+    private const int FreeBudgetDivisor = 128;
+
+    /// <summary>Reserved for each recovery, since its size is unknown until it ends.</summary>
+    private const long RecoveryBytes = DeliveryPolicy.HeldBytes;
 
     private readonly Lock _lock = new();
 
-    /// <summary>Subscriptions that wait for room to recover, the next one first.</summary>
+    /// <summary>Subscriptions that are waiting for memory to recover, in order.</summary>
     private readonly LinkedList<Share> _waiting = new();
 
-    /// <summary>Subscriptions that hold events and have nothing to do, the longest first.</summary>
-    private readonly LinkedList<Share> _quiet = new();
+    /// <summary>Evicted subscriptions with a large backlog. They recover after those in <see cref="_waiting"/>.</summary>
+    private readonly LinkedList<Share> _waitingLarge = new();
+
+    /// <summary>Subscriptions that hold events and have nothing due, by size.</summary>
+    private readonly SortedSet<Share> _evictable = new(Share.BySize);
     private long _held;
     private int _recovering;
+    private long _lastShareId;
 
-    /// <summary>How much of it is used: 1 for all.</summary>
+    /// <summary>The fraction in use; 1 is the hard limit.</summary>
     public double Used => (double)Volatile.Read(ref _held) / limit;
 
-    /// <summary>Whether subscriptions whose endpoints take nothing give way.</summary>
+    /// <summary>Whether large backlogs are being rejected and evicted.</summary>
     public bool IsScarce => Used >= 0.5;
 
-    /// <summary>Whether no subscription takes events.</summary>
+    /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
     public bool IsUsedUp => Used >= 1;
 
-    private bool HasRoom => _held + (_recovering * UnknownBytes) < limit;
+    /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
+    public static MemoryBudget OfProcess(long bytes) => new(bytes / ProcessMemoryDivisor);
 
-    /// <summary>The budget of a process that may use <paramref name="bytes"/> in all.</summary>
-    public static MemoryBudget OfProcess(long bytes) => new(bytes / PartOfProcess);
+    /// <summary>Whether a subscription that holds <paramref name="backlogBytes"/> may accept another event.</summary>
+    public bool Admits(long backlogBytes) => !IsUsedUp && !IsLarge(backlogBytes);
+
+    private bool IsLarge(long backlogBytes) =>
+        IsScarce && backlogBytes > Math.Max(0, limit - Volatile.Read(ref _held)) / FreeBudgetDivisor;
+
+    /// <summary>Large backlogs leave the last quarter alone, or their retries would take the node to its hard limit.</summary>
+    private bool CanRecoverFrom(LinkedList<Share> queue) =>
+        _held + (_recovering * RecoveryBytes) < (queue == _waitingLarge ? limit - (limit / 4) : limit);
 
     /// <summary>One subscription's part of a <see cref="MemoryBudget"/>.</summary>
-    public sealed class Share
+    /// <param name="budget">The node's budget.</param>
+    public sealed class Share(MemoryBudget budget)
     {
-        /// <summary>What an event takes beside its payload.</summary>
-        private const int EventBytes = 512;
+        internal static readonly Comparer<Share> BySize =
+            Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
 
-        private readonly MemoryBudget _budget;
+        /// <summary>What an event needs in addition to its payload.</summary>
+        private const int EventOverheadBytes = 512;
 
-        /// <summary>In one of the budget's lists, or in none; made when it is needed first.</summary>
-        private LinkedListNode<Share>? _place;
+        private readonly long _id = Interlocked.Increment(ref budget._lastShareId);
 
-        /// <summary>Called when that list is done with it.</summary>
-        private Action? _onTurn;
-        private long _held;
+        /// <summary>Its node in a recovery queue; allocated on first use.</summary>
+        private LinkedListNode<Share>? _queueNode;
+        private Action? _onAdmitted;
+
+        /// <summary>Not null exactly while the share is in <see cref="_evictable"/>.</summary>
+        private Action? _onEvictionRequested;
         private bool _isRecovering;
 
-        /// <summary>A share of a subscription that is not in memory.</summary>
-        public Share(MemoryBudget budget) => _budget = budget;
+        /// <summary>The memory that the subscription's events use.</summary>
+        public long Bytes { get; private set; }
 
-        /// <summary>Whether the subscription holds events.</summary>
-        public bool IsUsed => _held > 0;
+        /// <summary>Whether the subscription may accept another event.</summary>
+        public bool AdmitsEvents => budget.Admits(Bytes);
 
-        /// <summary>Whether others need the room.</summary>
-        public bool IsWanted => IsUsed && _budget.IsScarce;
+        /// <summary>Whether memory is scarce and this backlog is large.</summary>
+        public bool ShouldBeEvicted => budget.IsLarge(Bytes);
 
-        /// <summary>Whether there is room for another event of a subscription in this state.</summary>
-        public bool HasRoomFor(SubscriptionState state) =>
-            !(state.FailingSince is null && !state.IsHeldBack ? _budget.IsUsedUp : _budget.IsScarce);
-
-        /// <summary>Asks for room to recover.</summary>
-        /// <param name="onRoom">Called once when there is some, unless there is at once.</param>
-        /// <param name="isUrgent">Whether it goes before those that wait.</param>
-        /// <returns>Whether there is room at once.</returns>
-        public bool Enter(Action onRoom, bool isUrgent = false)
+        /// <summary>Reserves memory for a recovery, or queues for it.</summary>
+        /// <param name="onAdmitted">Called once when a queued recovery may start.</param>
+        /// <param name="isUrgent">Whether it goes to the front of the queue.</param>
+        /// <param name="backlogBytes">What the subscription held when it was evicted; 0 if unknown.</param>
+        /// <returns>Whether the recovery may start immediately.</returns>
+        public bool TryReserve(Action onAdmitted, bool isUrgent = false, long backlogBytes = 0)
         {
-            lock (_budget._lock)
+            lock (budget._lock)
             {
-                if (_isRecovering || (_place?.List is not null && !isUrgent))
+                var queue = !isUrgent && budget.IsLarge(backlogBytes) ? budget._waitingLarge : budget._waiting;
+                if (_isRecovering || (!isUrgent && (_queueNode?.List == queue || _queueNode?.List == budget._waiting)))
                 {
                     return false;
                 }
 
-                LeaveList();
-                if (_budget.HasRoom && (isUrgent || _budget._waiting.Count == 0))
+                LeaveQueue();
+                if (budget.CanRecoverFrom(queue) && (isUrgent || queue.Count == 0))
                 {
-                    Begin();
+                    BeginRecovery();
                     return true;
                 }
 
-                Join(_budget._waiting, onRoom, isFirst: isUrgent);
+                (_queueNode, _onAdmitted) = (_queueNode ?? new LinkedListNode<Share>(this), onAdmitted);
+                if (isUrgent)
+                {
+                    queue.AddFirst(_queueNode);
+                }
+                else
+                {
+                    queue.AddLast(_queueNode);
+                }
+
                 return false;
             }
         }
 
-        /// <summary>The subscription holds events and has nothing to do, or that is over.</summary>
-        /// <param name="onWanted">Called once when others need the room; null when it does not offer it any more.</param>
-        public void Offer(Action? onWanted)
+        /// <summary>Marks the subscription as having nothing due, or removes the mark.</summary>
+        /// <param name="onEvictionRequested">Called once when its memory is needed; null removes the mark.</param>
+        public void SetEvictable(Action? onEvictionRequested)
         {
-            lock (_budget._lock)
+            lock (budget._lock)
             {
-                LeaveList();
-                if (onWanted is not null)
+                Update(Bytes, onEvictionRequested);
+                if (onEvictionRequested is not null)
                 {
-                    Join(_budget._quiet, onWanted, isFirst: false);
-                    AskForRoom();
+                    RequestEviction();
                 }
             }
         }
 
-        /// <summary>The subscription has recovered, and holds this.</summary>
+        /// <summary>Reports what the subscription holds. The first call ends its recovery.</summary>
         /// <param name="held">Its events.</param>
-        /// <param name="arriving">Payload bytes of events that are not among them yet.</param>
+        /// <param name="arriving">Payload bytes of events that are not in <paramref name="held"/> yet.</param>
         public void Hold(EventQueue held, int arriving)
         {
-            var bytes = held.Bytes + ((long)held.Count * EventBytes) + arriving;
-            if (bytes != _held || _isRecovering)
+            var bytes = held.Bytes + ((long)held.Count * EventOverheadBytes) + arriving;
+            if (bytes != Bytes || _isRecovering)
             {
                 Charge(bytes);
             }
         }
 
-        /// <summary>The subscription leaves memory, or gives up waiting for room.</summary>
-        public void Leave() => Charge(0);
+        /// <summary>Releases the subscription's memory, its reservation and its place in a queue.</summary>
+        public void Release() => Charge(0);
 
         private void Charge(long bytes)
         {
-            lock (_budget._lock)
+            lock (budget._lock)
             {
-                if (bytes == 0)
-                {
-                    LeaveList();
-                }
-
-                _budget._held += bytes - _held;
-                _budget._recovering -= _isRecovering ? 1 : 0;
-                (_held, _isRecovering) = (bytes, false);
-                while (_budget._waiting.First is { Value: var next } && _budget.HasRoom)
-                {
-                    next.LeaveList();
-                    next.Begin();
-                    next._onTurn!();
-                }
-
-                AskForRoom();
+                LeaveQueue();
+                budget._held += bytes - Bytes;
+                budget._recovering -= _isRecovering ? 1 : 0;
+                _isRecovering = false;
+                Update(bytes, bytes == 0 ? null : _onEvictionRequested);
+                AdmitFrom(budget._waiting);
+                AdmitFrom(budget._waitingLarge);
+                RequestEviction();
             }
         }
 
-        /// <summary>Each change asks one more, until enough have left.</summary>
-        private void AskForRoom()
+        /// <summary>The size is the sort key, so it may change only while the share is out of the set.</summary>
+        private void Update(long bytes, Action? onEvictionRequested)
         {
-            if (_budget.IsScarce && _budget._quiet.First is { Value: var longest })
+            if (_onEvictionRequested is not null)
             {
-                longest.LeaveList();
-                longest._onTurn!();
+                budget._evictable.Remove(this);
+            }
+
+            (Bytes, _onEvictionRequested) = (bytes, onEvictionRequested);
+            if (onEvictionRequested is not null)
+            {
+                budget._evictable.Add(this);
             }
         }
 
-        private void Begin()
+        private void AdmitFrom(LinkedList<Share> queue)
+        {
+            while (queue.First is { Value: var next } && budget.CanRecoverFrom(queue))
+            {
+                next.LeaveQueue();
+                next.BeginRecovery();
+                next._onAdmitted!();
+            }
+        }
+
+        /// <summary>Requests one eviction for each change. An eviction is a change too, so this continues as needed.</summary>
+        private void RequestEviction()
+        {
+            if (budget.IsScarce && budget._evictable.Max is { ShouldBeEvicted: true, _onEvictionRequested: { } evict } largest)
+            {
+                largest.Update(largest.Bytes, null);
+                evict();
+            }
+        }
+
+        private void BeginRecovery()
         {
             _isRecovering = true;
-            _budget._recovering++;
+            budget._recovering++;
         }
 
-        private void Join(LinkedList<Share> list, Action onTurn, bool isFirst)
-        {
-            (_place, _onTurn) = (_place ?? new LinkedListNode<Share>(this), onTurn);
-            if (isFirst)
-            {
-                list.AddFirst(_place);
-            }
-            else
-            {
-                list.AddLast(_place);
-            }
-        }
-
-        private void LeaveList() => _place?.List?.Remove(_place);
+        private void LeaveQueue() => _queueNode?.List?.Remove(_queueNode);
     }
 }

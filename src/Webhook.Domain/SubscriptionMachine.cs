@@ -420,7 +420,7 @@ public sealed class SubscriptionMachine
     {
         _offersRoom = false;
         var plan = DeliveryPlanner.Next(Durable, Ahead, InFlight, now);
-        if (_memory.IsWanted && IsQuiet && !_snapshots.IsBusy && !HasWorkNow(plan))
+        if (_memory.ShouldBeEvicted && IsQuiet && !_snapshots.IsBusy && !HasWorkNow(plan))
         {
             _list.CorrectCount(Durable, now);
             _effects.LeaveMemory(plan.Wake?.Remaining(now));
@@ -464,13 +464,13 @@ public sealed class SubscriptionMachine
 
         _arrived = null;
         _snapshots.Stopped(NotNow(new EraseEvents(_id, [])));
-        _memory.Leave();
+        _memory.Release();
     }
 
     /// <summary>Whether the node has no memory for what a command brings. An event that is known needs none.</summary>
     private bool LacksRoom(SubscriptionCommand command) =>
         command is AcceptEvent or ReplayDeliveredEvent
-        && !_memory.HasRoomFor(Ahead)
+        && !_memory.AdmitsEvents
         && Ahead.IsActive
         && !(command is AcceptEvent { EventId: var id } && AcceptanceRules.Knows(Ahead, id));
 
@@ -856,7 +856,7 @@ public sealed class SubscriptionMachine
     private void OfferRoom()
     {
         var isOffered =
-            _memory.IsUsed && IsQuiet && !_snapshots.IsBusy && !InFlight.IsStopping && !_notifications.HasWork(Durable);
+            _memory.Bytes > 0 && IsQuiet && !_snapshots.IsBusy && !InFlight.IsStopping && !_notifications.HasWork(Durable);
         if (isOffered != _offersRoom)
         {
             _offersRoom = isOffered;

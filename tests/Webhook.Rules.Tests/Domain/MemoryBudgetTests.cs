@@ -4,28 +4,113 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Subscriptions of one node, whose waiting events share its memory.</summary>
+/// <summary>Subscriptions of one node, whose queued events share its memory.</summary>
 public sealed class MemoryBudgetTests
 {
     private const int Mebibyte = 1024 * 1024;
+    private const int Limit = 20 * 60_000;
 
-    private readonly MemoryBudget _memory = new(20 * 60_000);
+    private readonly MemoryBudget _memory = new(Limit);
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void When_memory_is_scarce_a_large_backlog_gets_Overloaded_whether_its_endpoint_fails_or_is_slow(bool fails)
+    {
+        var large = Active();
+        large.Endpoint = _ => fails ? End.Broken : null;
+        large.Accept("a", Payload);
+        Fill(large, upTo: 0.5);
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(large.Accept("b", Payload)).Reason);
+        Assert.Equal(CommandFault.Unavailable, Assert.IsType<CommandRejected>(large.ReplayDelivered("earlier")).Reason);
+        Assert.IsType<Duplicate>(large.Accept("a", Payload));
+
+        large.Drop("a");
+        Assert.IsType<Accepted>(large.Accept("b", Payload));
+    }
+
+    [Theory]
+    [InlineData(422)]
+    [InlineData(500)]
+    public void When_memory_is_scarce_a_small_backlog_is_neither_rejected_nor_evicted(int status)
+    {
+        var small = Active();
+        small.Endpoint = _ => status == 422 ? End.Refused : End.Broken;
+        small.Accept("a");
+        Fill(Active(), upTo: 0.5);
+        Assert.IsType<Accepted>(small.Accept("b"));
+        small.Minutes(1);
+        Assert.False(small.MadeRoom.Left);
+    }
 
     [Fact]
-    public void Subscriptions_whose_endpoints_take_nothing_get_Overloaded_from_half_of_the_memory_on_and_all_when_it_is_used_up()
+    public void Hundreds_of_slow_endpoints_leave_memory_for_a_subscription_without_a_backlog()
     {
-        var (dead, slow) = (Active(), Active());
-        dead.Endpoint = _ => End.Broken;
-        dead.Accept("a", Payload);
-        Fill(slow, upTo: 0.5);
-        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(dead.Accept("b", Payload)).Reason);
-        Assert.IsType<Duplicate>(dead.Accept("a", Payload));
+        var memory = new MemoryBudget(8 * Mebibyte);
+        var slow = Enumerable.Range(0, 500).Select(_ => TestSubscription.Active(memory: memory)).ToList();
+        var payload = new byte[2_000];
+        while (slow.Count > 0)
+        {
+            slow.RemoveAll(subscription => subscription.Accept($"event-{subscription.Durable.LastNumber}", payload) is Rejected);
+        }
 
-        Fill(slow, upTo: 1);
-        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(slow.Accept("one more", Payload)).Reason);
-        Assert.Equal(CommandFault.Unavailable, Assert.IsType<CommandRejected>(slow.ReplayDelivered("earlier")).Reason);
-        slow.Finish(slow.Open.Single(), End.Ok);
-        Assert.IsType<Accepted>(slow.Accept("one more", Payload));
+        Assert.Equal((true, false), (memory.IsScarce, memory.IsUsedUp));
+        Assert.IsType<Accepted>(TestSubscription.Active(memory: memory).Accept("a", Payload));
+    }
+
+    [Fact]
+    public void At_the_hard_limit_every_new_event_gets_Overloaded()
+    {
+        var empty = Active();
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, Limit);
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(empty.Accept("a")).Reason);
+    }
+
+    [Fact]
+    public void The_largest_backlog_is_evicted_first_and_eviction_stops_when_memory_is_no_longer_scarce()
+    {
+        var requested = new Queue<MemoryBudget.Share>();
+        foreach (var bytes in new[] { 100_000, 250_000, 50_000, 150_000 })
+        {
+            var share = new MemoryBudget.Share(_memory);
+            share.Hold(EventQueue.None, bytes);
+            share.SetEvictable(() => requested.Enqueue(share));
+        }
+
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, 400_000);
+        var evicted = new List<long>();
+        while (requested.TryDequeue(out var share))
+        {
+            evicted.Add(share.Bytes);
+            share.Release();
+        }
+
+        Assert.Equal([250_000, 150_000], evicted);
+    }
+
+    [Fact]
+    public void A_subscription_with_a_request_in_flight_is_not_evicted()
+    {
+        var slow = Active();
+        Fill(slow, upTo: 0.5);
+        slow.Confirm();
+        Assert.False(slow.MadeRoom.Left);
+    }
+
+    [Fact]
+    public void Evicted_large_backlogs_leave_the_last_quarter_of_the_budget_to_other_recoveries()
+    {
+        var memory = new MemoryBudget(100 * Mebibyte);
+        var (busy, large, unknown) = (new MemoryBudget.Share(memory), new MemoryBudget.Share(memory), new MemoryBudget.Share(memory));
+        busy.Hold(EventQueue.None, 80 * Mebibyte);
+        var isAdmitted = false;
+        Assert.False(large.TryReserve(() => isAdmitted = true, backlogBytes: 10 * Mebibyte));
+        Assert.True(unknown.TryReserve(() => { }));
+        unknown.Release();
+        Assert.False(isAdmitted);
+
+        busy.Hold(EventQueue.None, 70 * Mebibyte);
+        Assert.True(isAdmitted);
     }
 
     [Fact]
@@ -37,7 +122,7 @@ public sealed class MemoryBudgetTests
         waiting.Minutes(1);
         Assert.Equal((Phase.Waiting, false), (waiting.Phase, waiting.MadeRoom.Left));
 
-        Fill(Active(), upTo: 0.6);
+        Fill(Active(), upTo: 0.5);
         waiting.Confirm();
         Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.MadeRoom);
     }
@@ -47,15 +132,18 @@ public sealed class MemoryBudgetTests
     [InlineData(true)]
     public void A_subscription_that_sends_nothing_by_itself_leaves_memory_for_others(bool isPaused)
     {
-        var quiet = isPaused ? Active() : TestSubscription.Suspended(memory: _memory);
+        var quiet = Active();
         if (isPaused)
         {
             quiet.Pause();
-            quiet.Accept("a", Payload);
         }
 
+        quiet.Endpoint = _ => End.Broken;
+        quiet.Accept("large", Payload);
+        quiet.Minutes(15);
+        Assert.Equal(isPaused ? Phase.Paused : Phase.Suspended, quiet.Phase);
         Assert.False(quiet.MadeRoom.Left);
-        Fill(Active(), upTo: 0.6);
+        Fill(Active(), upTo: 0.5);
         quiet.Confirm();
         Assert.Equal((true, null), quiet.MadeRoom);
     }
@@ -67,7 +155,7 @@ public sealed class MemoryBudgetTests
         var memory = new MemoryBudget(20 * Mebibyte);
         var entered = new List<string>();
         var shares = new[] { "a", "b", "c", "d", "e" }.ToDictionary(name => name, _ => new MemoryBudget.Share(memory));
-        bool Enter(string name, bool isUrgent = false) => shares[name].Enter(() => entered.Add(name), isUrgent);
+        bool Enter(string name, bool isUrgent = false) => shares[name].TryReserve(() => entered.Add(name), isUrgent);
 
         Assert.True(Enter("a"));
         Assert.True(Enter("b"));
@@ -80,11 +168,11 @@ public sealed class MemoryBudgetTests
         shares["b"].Hold(EventQueue.None, 0);
         Assert.Equal(["d"], entered);
 
-        shares["c"].Leave();
-        shares["d"].Leave();
+        shares["c"].Release();
+        shares["d"].Release();
         Assert.Equal(["d", "e"], entered);
-        shares["e"].Leave();
-        shares["a"].Leave();
+        shares["e"].Release();
+        shares["a"].Release();
         Assert.Equal(0, memory.Used);
     }
 

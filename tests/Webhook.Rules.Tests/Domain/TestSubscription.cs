@@ -455,7 +455,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     void ISubscriptionEffects.AllowPassivation(bool isAllowed) => MayPassivate = isAllowed;
 
     void ISubscriptionEffects.OfferRoom(bool isOffered) =>
-        _share.Offer(isOffered ? () => _next.Enqueue(() => _machine.MakeRoom(Now)) : null);
+        _share.SetEvictable(isOffered ? () => _next.Enqueue(() => _machine.MakeRoom(Now)) : null);
 
     void ISubscriptionEffects.LeaveMemory(TimeSpan? time) => MadeRoom = (true, time);
 

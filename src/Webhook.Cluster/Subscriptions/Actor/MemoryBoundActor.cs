@@ -17,6 +17,9 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     private Action? _recover;
     private ICancelable? _alarm;
 
+    /// <summary>What the actor held when it was evicted; 0 if it was not.</summary>
+    private long _evictedBytes;
+
     /// <summary>An actor that holds nothing yet.</summary>
     protected MemoryBoundActor(MemoryBudget budget) => (_budget, Memory) = (budget, new MemoryBudget.Share(budget));
 
@@ -34,8 +37,9 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     public sealed override void AroundPostRestart(Exception reason, object message)
     {
         _recover = () => base.AroundPostRestart(reason, message);
-        if (reason is Asleep { Time: var time })
+        if (reason is Asleep { Time: var time, Bytes: var bytes })
         {
+            _evictedBytes = bytes;
             _alarm = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, WakeUp.Instance, Self);
         }
         else
@@ -60,7 +64,7 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
             case WakeUp:
                 Enter(isUrgent: false);
                 break;
-            case AcceptEvent accept when _budget.IsScarce:
+            case AcceptEvent accept when !_budget.Admits(_evictedBytes):
                 Refuse(accept);
                 break;
             case ISubscriptionMessage:
@@ -94,13 +98,13 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
         // messages in its mailbox would be lost.
         var self = (IInternalActorRef)Self;
         self.Suspend();
-        self.Restart(new Asleep(time));
+        self.Restart(new Asleep(time, Memory.Bytes));
     }
 
     private void Enter(bool isUrgent)
     {
         var self = Self;
-        if (Memory.Enter(() => self.Tell(RoomGiven.Instance, self), isUrgent))
+        if (Memory.TryReserve(() => self.Tell(RoomGiven.Instance, self), isUrgent, _evictedBytes))
         {
             Recover();
         }
@@ -115,9 +119,11 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
         Stash.UnstashAll();
     }
 
-    private sealed class Asleep(TimeSpan time) : Exception
+    private sealed class Asleep(TimeSpan time, long bytes) : Exception
     {
         public TimeSpan Time => time;
+
+        public long Bytes => bytes;
     }
 
     private sealed record RoomGiven : INoSerializationVerificationNeeded

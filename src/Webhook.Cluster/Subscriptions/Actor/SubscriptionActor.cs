@@ -198,7 +198,7 @@ public sealed class SubscriptionActor : MemoryBoundActor, ISubscriptionEffects
     void ISubscriptionEffects.OfferRoom(bool isOffered)
     {
         var self = Self;
-        Memory.Offer(isOffered ? () => self.Tell(RoomWanted.Instance, self) : null);
+        Memory.SetEvictable(isOffered ? () => self.Tell(RoomWanted.Instance, self) : null);
     }
 
     void ISubscriptionEffects.LeaveMemory(TimeSpan? time)

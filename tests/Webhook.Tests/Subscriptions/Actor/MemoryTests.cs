@@ -16,7 +16,7 @@ public sealed class MemoryTests : ActorSpec
     }
 
     [Fact]
-    public void An_actor_that_made_room_for_others_turns_events_away_and_answers_everything_else_and_makes_its_retry()
+    public void An_evicted_actor_with_a_large_backlog_rejects_events_but_replies_to_queries_and_retries()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -41,10 +41,44 @@ public sealed class MemoryTests : ActorSpec
         Accept(actor, 2);
     }
 
-    private void AwaitAsleep() => AwaitAssert(() =>
+    [Fact]
+    public void An_evicted_actor_accepts_events_again_once_its_backlog_is_no_longer_large()
+    {
+        const int limit = 10_000_000;
+        Services = Services with { Memory = new MemoryBudget(limit) };
+        var others = new MemoryBudget.Share(Services.Memory);
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        others.Hold(EventQueue.None, limit);
+        Posts.Next().Answer(500);
+        AwaitAsleep(used: 1);
+
+        others.Hold(EventQueue.None, limit / 2);
+        Accept(actor, 2);
+    }
+
+    [Fact]
+    public void An_event_for_an_actor_that_is_queued_for_recovery_is_accepted_although_memory_is_scarce()
+    {
+        var actor = StartSubscription();
+        Watch(actor);
+        Sys.Stop(actor);
+        ExpectTerminated(actor);
+        _others.Hold(EventQueue.None, Limit / 2);
+        var recovering = new MemoryBudget.Share(Services.Memory);
+        Assert.True(recovering.TryReserve(() => { }));
+
+        actor = StartActor();
+        actor.Tell(Event(1), TestActor);
+        AwaitCondition(() => !((Akka.Actor.ActorRefWithCell)actor).Underlying.HasMessages);
+        recovering.Release();
+        ExpectMsg<Accepted>();
+    }
+
+    private void AwaitAsleep(double used = 0.5) => AwaitAssert(() =>
     {
         Time.Advance(TimeSpan.FromMilliseconds(100));
-        Assert.Equal(0.5, Services.Memory.Used);
+        Assert.Equal(used, Services.Memory.Used);
     });
 
     [Fact]
@@ -56,7 +90,7 @@ public sealed class MemoryTests : ActorSpec
         Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
         actor.Tell(new Webhook.Domain.Commands.GetSubscription(Id), TestActor);
         ExpectNoMsg(TimeSpan.Zero);
-        _others.Leave();
+        _others.Release();
         ExpectMsg<Webhook.Domain.Commands.CommandRejected>();
     }
 }

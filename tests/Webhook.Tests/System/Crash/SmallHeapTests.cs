@@ -18,7 +18,7 @@ public sealed class SmallHeapTests
         using var node = new NodeProcess(new NodeSetup
         {
             Settings = ["--Webhook:Delivery:Interval=00:00:05", "--Webhook:Delivery:Retries=20"],
-            // 128 MiB, of which waiting events may take 32, and those for endpoints that fail 16. All that are sent have 24.
+            // 128 MiB, of which queued events may use 32, and large backlogs 16. The events of this test total 24.
             Environment = new Dictionary<string, string> { ["DOTNET_GCHeapHardLimit"] = "0x8000000" },
         });
         await node.StartAsync();

@@ -81,6 +81,11 @@ internal static class AcceptanceRules
     private static Rejected Full(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
     {
         var holds = $"The subscription holds {state.Held.Count} events of {state.Held.Bytes} bytes, as many as it may";
+        if (state.IsPaused)
+        {
+            return Rejection(command, RejectReason.OutboxFull, $"{holds}, and it is paused. Resume it, or drop some events.");
+        }
+
         var ago = now - state.DeliveredAt <= policy.Interval ? now - state.DeliveredAt : null;
         return ago is not null || state is { FailingSince: null, Held: { Deferred.IsEmpty: true, Parked.IsEmpty: true } }
             ? Rejection(

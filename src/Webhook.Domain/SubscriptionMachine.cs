@@ -467,12 +467,16 @@ public sealed class SubscriptionMachine
         _memory.Release();
     }
 
-    /// <summary>Whether the node has no memory for what a command brings. An event that is known needs none.</summary>
+    /// <summary>
+    /// Whether the node lacks memory for a command's event. A duplicate needs none, and a full queue must get
+    /// <c>OutboxFull</c>, because senders retry <c>Overloaded</c> indefinitely.
+    /// </summary>
     private bool LacksRoom(SubscriptionCommand command) =>
         command is AcceptEvent or ReplayDeliveredEvent
         && !_memory.AdmitsEvents
         && Ahead.IsActive
-        && !(command is AcceptEvent { EventId: var id } && AcceptanceRules.Knows(Ahead, id));
+        && !(command is AcceptEvent e
+            && (AcceptanceRules.Knows(Ahead, e.EventId) || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)));
 
     /// <summary>Takes an event up.</summary>
     /// <returns>Whether anything was decided; most events of a busy subscription only join those that wait.</returns>

@@ -20,6 +20,27 @@ public class PauseTests
         Assert.Equal(["a"], subscription.OpenIds);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_paused_full_subscription_names_the_pause_and_gives_no_retry_time(bool isMemoryScarce)
+    {
+        var memory = new MemoryBudget(isMemoryScarce ? 1_000 : long.MaxValue);
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1 }, memory: memory);
+        subscription.Accept("delivered");
+        subscription.Finish("delivered", End.Ok);
+        subscription.Pause();
+        subscription.Accept("a");
+        Assert.Equal(isMemoryScarce, memory.IsScarce);
+
+        var rejected = Assert.IsType<Rejected>(subscription.Accept("b"));
+        Assert.Equal((RejectReason.OutboxFull, null), (rejected.Reason, rejected.RetryAfter));
+        Assert.Contains("paused", rejected.Detail, StringComparison.Ordinal);
+
+        subscription.Resume();
+        Assert.NotNull(Assert.IsType<Rejected>(subscription.Accept("b")).RetryAfter);
+    }
+
     [Fact]
     public void A_pause_outlives_a_restart_and_ends_a_wait()
     {

@@ -13,9 +13,10 @@ internal static class ActionRules
     public static Decision Pause(SubscriptionState state, DateTimeOffset now) =>
         Missing(state) ?? Cancelled(state) ?? (state.IsPaused ? Unchanged : Changed(new SubscriptionPaused(now)));
 
-    public static Decision Resume(SubscriptionState state, DateTimeOffset now) =>
+    public static Decision Resume(SubscriptionState state, ResumeSubscription command, DateTimeOffset now) =>
         Missing(state)
         ?? Cancelled(state)
+        ?? (command.ByCustomer && state.IsPaused ? new Decision([], new Answer.Of(CommandRejected.PausedByOperator)) : null)
         ?? (
             state.IsPaused || state.IsSuspended || state.Retry is not null || !state.Held.Deferred.IsEmpty
                 ? Changed(new SubscriptionResumed("by hand", now))

@@ -33,7 +33,7 @@ public static class SubscriptionRules
             PutSubscription c => SettingsChangeRules.Decide(policy, state, c, now),
             CancelSubscription => ActionRules.Cancel(state, now),
             PauseSubscription => ActionRules.Pause(state, now),
-            ResumeSubscription => ActionRules.Resume(state, now),
+            ResumeSubscription c => ActionRules.Resume(state, c, now),
             ReplayParkedEvents c => ReplayRules.Parked(state, c, now),
             ReplayDeliveredEvent c => ReplayRules.Delivered(policy, state, c, now),
             DropEvent c => ReplayRules.Drop(state, c, now),

@@ -31,6 +31,10 @@ public sealed record TestSent(string WebhookId, PostResult Result) : ISubscripti
 /// <param name="Detail">What is wrong and what to do about it.</param>
 public sealed record CommandRejected(CommandFault Reason, string? Field, string Detail) : ISubscriptionReply
 {
+    /// <summary>The reply to a customer who tries to end a pause.</summary>
+    public static readonly CommandRejected PausedByOperator =
+        new(CommandFault.Conflict, null, "Delivery was paused by the platform. Contact support to resume it.");
+
     /// <summary>What kind of error <see cref="Detail"/> tells of.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }

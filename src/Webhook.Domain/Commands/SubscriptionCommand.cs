@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Webhook.Domain.Commands;
 
 /// <summary>A message for one subscription; the shard region finds the actor by the id.</summary>
@@ -45,7 +47,12 @@ public sealed record CancelSubscription(string SubscriptionId) : SubscriptionCom
 public sealed record PauseSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
 
 /// <summary>Ends a pause, a wait or a suspension and tries now, with all retries available.</summary>
-public sealed record ResumeSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
+public sealed record ResumeSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId)
+{
+    /// <summary>Set for requests from the customer portal, which are rejected during a pause: only operators pause.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ByCustomer { get; init; }
+}
 
 /// <summary>
 /// Puts parked events at the end of the outbox. Answer: <see cref="Replayed"/> or <see cref="CommandRejected"/>.

@@ -1,4 +1,5 @@
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -39,6 +40,24 @@ public class PauseTests
 
         subscription.Resume();
         Assert.NotNull(Assert.IsType<Rejected>(subscription.Accept("b")).RetryAfter);
+    }
+
+    [Fact]
+    public void A_customer_can_end_a_suspension_but_nothing_they_do_ends_a_pause()
+    {
+        var resume = new ResumeSubscription(TestSubscription.Id) { ByCustomer = true };
+        var subscription = TestSubscription.Suspended();
+        subscription.Do(resume);
+        subscription.Finish("a", End.Refused);
+
+        subscription.Pause();
+        Assert.Equal(CommandFault.Conflict, Assert.IsType<CommandRejected>(subscription.Do(resume)).Reason);
+        subscription.Put(url: "https://example.com/other", authorization: "Bearer new");
+        subscription.Replay();
+        subscription.ReplayDelivered("earlier");
+        subscription.Minutes(60);
+        Assert.Equal(Phase.Paused, subscription.Phase);
+        Assert.Empty(subscription.Open);
     }
 
     [Fact]

@@ -77,8 +77,8 @@ public static class DeliveryPlanner
         && !(now - flight.UnrecordedSince > InFlightAttempts.UnrecordedFor);
 
     /// <summary>
-    /// The event that tells whether the endpoint works: the newest that is not deferred and has not failed so yet, or else the
-    /// newest. Null when no durable one is there but the one that failed.
+    /// Picks the probe: the newest event that is not deferred and has not failed as a probe yet, preferably one that overtakes no
+    /// older event of its learner. Null if the failed event is the only durable one.
     /// </summary>
     public static QueuedEvent? Probe(
         SubscriptionState durable, SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now)
@@ -86,7 +86,26 @@ public static class DeliveryPlanner
         var all = Eligible(durable, ahead, flight, int.MaxValue, now);
         // By id too: the one that failed may have been dropped and replayed since.
         all.RemoveAll(queued => flight.IsInDoubt(queued.Position) || queued.EventId == flight.FailureInDoubt?.Attempt.EventId);
-        return all.FindLast(queued => !flight.Pace.FailedProbes.Contains(queued.Position)) ?? all.LastOrDefault();
+        var untried = all.FindAll(queued => !flight.Pace.FailedProbes.Contains(queued.Position));
+        var candidates = untried.Count > 0 ? untried : all;
+        var overtaking = OvertakingPositions(ahead, flight);
+        return candidates.FindLast(queued => !overtaking.Contains(queued.Position)) ?? candidates.LastOrDefault();
+    }
+
+    /// <summary>Positions of the events that are queued behind an undelivered event of the same learner.</summary>
+    private static HashSet<long> OvertakingPositions(SubscriptionState ahead, InFlightAttempts flight)
+    {
+        var delivered = flight.Unrecorded.Select(attempt => attempt.Position).ToHashSet();
+        var (learners, overtaking) = (new HashSet<ulong>(), new HashSet<long>());
+        foreach (var (position, queued) in ahead.Held.Outbox)
+        {
+            if (!delivered.Contains(position) && Learner.KeyIn(queued.Payload) is { } learner && !learners.Add(learner))
+            {
+                overtaking.Add(position);
+            }
+        }
+
+        return overtaking;
     }
 
     private static DeliveryPlan PlanOf(IReadOnlyList<QueuedEvent> start, IReadOnlyList<Attempt> withdraw, Backoff? wake) =>

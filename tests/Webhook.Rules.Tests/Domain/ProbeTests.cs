@@ -29,6 +29,29 @@ public class ProbeTests
         Assert.Null(subscription.View.Retry);
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_probe_does_not_overtake_an_older_event_of_its_learner(int maxInFlight)
+    {
+        var subscription = WithLearners(maxInFlight, "1-broken", "3-other", "2-failed", "2-passed", "1-later");
+        subscription.Finish("1-broken", End.Broken);
+        subscription.Endpoint = _ => End.Ok;
+        subscription.Finish(subscription.Open.Single(post => post.Attempt.IsProbe), End.Ok);
+
+        Assert.Equal(["2-failed", "2-passed"], subscription.Posts.Select(post => post.EventId).Where(id => id[0] == '2'));
+    }
+
+    [Fact]
+    public void Probes_that_keep_the_order_go_first_and_each_probe_is_a_different_event()
+    {
+        var subscription = WithLearners(1, "1-a", "2-a", "3-a", "2-b", "1-b");
+        subscription.Endpoint = _ => End.Broken;
+        subscription.Finish("1-a", End.Broken);
+        subscription.Minutes(15);
+        Assert.Equal(["3-a", "2-a", "1-b", "2-b"], subscription.Posts.Where(post => post.Attempt.IsProbe).Select(post => post.EventId));
+    }
+
     [Fact]
     public void If_it_is_refused_the_endpoint_works_too()
     {
@@ -289,6 +312,18 @@ public class ProbeTests
         subscription.Finish("b", End.Broken);
         subscription.Finish("c", End.Refused);
         Assert.Equal(["z"], subscription.OpenIds);
+        return subscription;
+    }
+
+    /// <summary>The first character of each event id is the learner's id.</summary>
+    private static TestSubscription WithLearners(int maxInFlight, params string[] eventIds)
+    {
+        var subscription = TestSubscription.Active(maxInFlight);
+        foreach (var eventId in eventIds)
+        {
+            subscription.Accept(eventId, $$$"""{"user":{"id":"{{{eventId[0]}}}"}}""");
+        }
+
         return subscription;
     }
 

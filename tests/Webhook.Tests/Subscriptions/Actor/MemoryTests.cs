@@ -61,7 +61,6 @@ public sealed class MemoryTests : ActorSpec
     public void An_event_for_an_actor_that_is_queued_for_recovery_is_accepted_although_memory_is_scarce()
     {
         var actor = StartSubscription();
-        Watch(actor);
         Sys.Stop(actor);
         ExpectTerminated(actor);
         _others.Hold(EventQueue.None, Limit / 2);

@@ -56,8 +56,8 @@ public sealed class SubscriptionMachine
     /// </summary>
     private bool _isUnconfirmed;
 
-    /// <summary>Record and control version up to which the database surely has everything.</summary>
-    private (long Sequence, long ControlVersion) _stored;
+    /// <summary>The state that the database was last seen to have.</summary>
+    private (long Sequence, long ControlVersion, long LastNumber) _stored;
 
     /// <summary>A subscription that has recovered nothing yet.</summary>
     /// <param name="id">Its id.</param>
@@ -99,13 +99,15 @@ public sealed class SubscriptionMachine
     public SubscriptionSnapshot Snapshot => _snapshots.Of(Durable);
 
     /// <summary>
-    /// Whether a failover may have lost something that matters: events that are held, or anything but acceptances and deliveries.
-    /// A write would notice. Without one, somebody has to look before this leaves memory.
+    /// Whether a database failover may have lost records that matter. Only deliveries do not: a lost one is just repeated. The
+    /// next write would notice the loss; without a write, the actor must check before it stops.
     /// </summary>
     public bool MayBeLost =>
         Durable.Generation > 0
         && Durable.Sequence > _stored.Sequence
-        && (Durable.Held.Count > 0 || Durable.ControlVersion != _stored.ControlVersion);
+        && (Durable.Held.Count > 0
+            || Durable.ControlVersion != _stored.ControlVersion
+            || Durable.LastNumber != _stored.LastNumber);
 
     private bool IsWriting => _pending is { Count: > 0 };
 
@@ -171,7 +173,7 @@ public sealed class SubscriptionMachine
     }
 
     /// <summary>The database has all that led to <paramref name="state"/>.</summary>
-    public void Stored(SubscriptionState state) => _stored = (state.Sequence, state.ControlVersion);
+    public void Stored(SubscriptionState state) => _stored = (state.Sequence, state.ControlVersion, state.LastNumber);
 
     /// <summary>Takes a command or query.</summary>
     /// <param name="message">What is asked.</param>

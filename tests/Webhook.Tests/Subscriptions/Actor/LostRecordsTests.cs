@@ -59,6 +59,30 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         await endpoint.CountAsync(2);
     }
 
+    [Fact]
+    public async Task A_quiet_subscription_does_not_reuse_the_sequence_numbers_of_lost_records()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var database = await NewDatabaseAsync(DatabaseProvider.Sqlite);
+        await using (var node = await StartAsync(database))
+        {
+            await node.CreateAsync(Id, endpoint.Url);
+        }
+
+        await using (var node = await StartAsync(database))
+        {
+            await node.SendAsync(Id, "event-1");
+            await node.SendAsync(Id, "event-2");
+            await node.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 2, "both are recorded as delivered");
+            await LoseAsync(database, r => r.SequenceNumber > 1);
+        }
+
+        await using var next = await StartAsync(database);
+        await next.SendAsync(Id, "event-3");
+        await endpoint.CountAsync(3);
+        Assert.Equal(3, (await next.GetAsync($"/v1/subscriptions/{Id}/events/event-3")).GetProperty("number").GetInt64());
+    }
+
     [Theory]
     [InlineData(1)]
     [InlineData(2)]

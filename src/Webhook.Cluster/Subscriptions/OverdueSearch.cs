@@ -1,0 +1,75 @@
+using LinqToDB.Data;
+using LinqToDB.Mapping;
+using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Domain;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Subscriptions;
+
+/// <summary>Finds subscriptions that should be running, judging by their rows in the list.</summary>
+internal sealed class OverdueSearch(SubscriptionListTable table, Database database, ClusterOptions cluster)
+{
+    private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);
+
+    /// <summary>Checks the next <paramref name="limit"/> rows after the id <paramref name="after"/>.</summary>
+    /// <returns>The overdue subscriptions, and the id to continue after; null at the end of the list.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<(IReadOnlyList<string> SubscriptionIds, string? Next)> PageAsync(
+        string after, int limit, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        var rows = await table.ReadAsync(
+            connection => connection.QueryToListAsync<Row>(Query(limit), cancellationToken, new DataParameter("after", after)),
+            cancellationToken);
+        return (
+            [.. rows.Where(row => IsOverdue(row, now - GracePeriod)).Select(row => row.Id)],
+            rows.Count < limit ? null : rows[^1].Id);
+    }
+
+    private bool IsOverdue(Row row, DateTimeOffset cutoff) => row switch
+    {
+        { DueAt: { } dueAt } => dueAt < cutoff,
+        // The list shows Delivering as Idle.
+        { Phase: nameof(Phase.Idle), Undelivered: > 0 } => row.UpdatedAt < cutoff,
+        // The row is stale and may omit a queued event: passivation would have updated it by now.
+        _ => row.UnlistedRecordAt < (cutoff - cluster.PassivateAfter).UtcTicks,
+    };
+
+    private string Query(int limit)
+    {
+        var persistenceId = $"CONCAT('{SubscriptionActor.PersistenceIdOf("")}', id)";
+        // Otherwise the list's "C" collation applies, and the index of a journal with the default collation cannot be used.
+        var collation = database.Provider == DatabaseProvider.PostgreSql ? " COLLATE \"default\"" : "";
+        return $"""
+            SELECT s.id, s.phase, s.undelivered, s.due_at, s.updated_at,
+              (SELECT j.created FROM journal j WHERE j.persistence_id = s.persistence_id AND j.sequence_number > s.sequence_number
+               ORDER BY j.sequence_number DESC LIMIT 1) AS unlisted_record_at
+            FROM (SELECT id, phase, undelivered, due_at, updated_at, sequence_number, {persistenceId}{collation} AS persistence_id
+                  FROM {SubscriptionListTable.Name} WHERE id > @after ORDER BY id LIMIT {limit}) s
+            ORDER BY s.id
+            """;
+    }
+
+    private sealed class Row
+    {
+        [Column("id")]
+        public string Id { get; set; } = "";
+
+        [Column("phase")]
+        public string Phase { get; set; } = "";
+
+        [Column("undelivered")]
+        public int Undelivered { get; set; }
+
+        [Column("due_at")]
+        public DateTimeOffset? DueAt { get; set; }
+
+        [Column("updated_at")]
+        public DateTimeOffset UpdatedAt { get; set; }
+
+        /// <summary>When the last journal record was written, in UTC ticks; null if the row already reflects it.</summary>
+        [Column("unlisted_record_at")]
+        public long? UnlistedRecordAt { get; set; }
+    }
+}

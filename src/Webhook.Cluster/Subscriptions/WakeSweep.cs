@@ -1,0 +1,105 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Sweeps;
+using Webhook.Cluster.Telemetry;
+
+namespace Webhook.Cluster.Subscriptions;
+
+/// <summary>
+/// Wakes subscriptions that have overdue work and are not running. Sharding restarts only the subscriptions that it remembers,
+/// and a database failover can lose that record.
+/// </summary>
+internal sealed partial class WakeSweep(
+    SweepTable sweeps,
+    OverdueSearch search,
+    SubscriptionDirectory directory,
+    ActorSystem system,
+    IRequiredActor<SubscriptionActor> region,
+    WebhookMeter meter,
+    TimeProvider clock,
+    ILogger<WakeSweep> log
+) : SweepService(Interval, clock)
+{
+    /// <summary>How often a node tries to take a turn. Each turn checks one page of the list.</summary>
+    internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
+
+    private const int PageSize = 10_000;
+    private const int MaxConcurrency = 8;
+
+    /// <inheritdoc />
+    public override async Task RunOnceAsync(CancellationToken cancellationToken)
+    {
+        var now = Clock.GetUtcNow();
+        if (Akka.Cluster.Cluster.Get(system).SelfMember.Status != MemberStatus.Up
+            || await sweeps.TryTakeTurnAsync(Sweep.Wake, now, now + (Interval / 2), cancellationToken) is not { } turn)
+        {
+            return;
+        }
+
+        var (ids, next) = await search.PageAsync(turn.DoneUpTo, PageSize, now, cancellationToken);
+        if ((next ?? "") != turn.DoneUpTo)
+        {
+            await sweeps.MoveAsync(Sweep.Wake, turn, turn with { DoneUpTo = next ?? "" }, cancellationToken);
+        }
+
+        var (woken, timedOut) = (0, 0);
+        await Parallel.ForEachAsync(
+            ids,
+            new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
+            async (id, cancellation) =>
+            {
+                try
+                {
+                    if (await TryWakeAsync(id, cancellation))
+                    {
+                        meter.Woken();
+                        Interlocked.Increment(ref woken);
+                    }
+                }
+                catch (AskTimeoutException)
+                {
+                    Interlocked.Increment(ref timedOut);
+                }
+            });
+        if (woken > 0)
+        {
+            LogWoken(woken);
+        }
+
+        if (timedOut > 0)
+        {
+            LogTimedOut(timedOut);
+        }
+    }
+
+    /// <summary>
+    /// Neither message reaches the subscription's own code. A query would delay its passivation, and would load an evicted
+    /// subscription ahead of those that are waiting for memory.
+    /// </summary>
+    private async Task<bool> TryWakeAsync(string id, CancellationToken cancellationToken)
+    {
+        var shards = await region.GetAsync(cancellationToken);
+        var location = await shards.Ask<EntityLocation>(new GetEntityLocation(id, Timeout), 2 * Timeout, cancellationToken);
+        if (location.EntityRef.HasValue || !await directory.ExistsAsync(id, cancellationToken))
+        {
+            return false;
+        }
+
+        await shards.Ask<object>(new ShardRegion.StartEntity(id), Timeout, cancellationToken);
+        return true;
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Failed to check for overdue subscriptions; will retry: {Fault}")]
+    protected override partial void LogFailure(string fault);
+
+    [LoggerMessage(LogLevel.Information, "Woke {Count} overdue subscriptions that sharding had not restarted")]
+    private partial void LogWoken(int count);
+
+    [LoggerMessage(LogLevel.Warning, "Timed out waking {Count} overdue subscriptions; will retry")]
+    private partial void LogTimedOut(int count);
+}

@@ -21,7 +21,7 @@ internal sealed class EventSenderActor : UntypedActor
     internal static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Func<IEnumerable<ActorPath>, Props> _createClient;
-    private readonly HashSet<ActorPath> _knownNodes = [];
+    private readonly HashSet<ActorPath> _knownNodes;
     private readonly IActorRef _receipts;
     private readonly Func<TimeSpan> _silence;
     private readonly TimeProvider _clock;
@@ -31,13 +31,16 @@ internal sealed class EventSenderActor : UntypedActor
     private long _clientSince;
 
     /// <param name="createClient">Creates a cluster client that begins with the contact points and the given nodes.</param>
+    /// <param name="knownNodes">The nodes discovered so far. The actor keeps this set up to date for its successor.</param>
     /// <param name="receipts">Takes the receipts.</param>
     /// <param name="silence">For how long no receipt has come in.</param>
     /// <param name="clock">Tells how old the client is.</param>
     public EventSenderActor(
-        Func<IEnumerable<ActorPath>, Props> createClient, IActorRef receipts, Func<TimeSpan> silence, TimeProvider clock)
+        Func<IEnumerable<ActorPath>, Props> createClient, HashSet<ActorPath> knownNodes, IActorRef receipts,
+        Func<TimeSpan> silence, TimeProvider clock)
     {
         _createClient = createClient;
+        _knownNodes = knownNodes;
         _receipts = receipts;
         _silence = silence;
         _clock = clock;

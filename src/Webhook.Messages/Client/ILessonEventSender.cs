@@ -12,7 +12,7 @@ public interface ILessonEventSender
     /// <returns>
     /// The cluster's receipt, or at once a <see cref="Rejected"/> for an event that it would reject as
     /// <see cref="RejectReason.Invalid"/> or <see cref="RejectReason.TooLarge"/>. Never <see cref="RejectReason.Overloaded"/>,
-    /// nor <see cref="RejectReason.OutboxFull"/> while the endpoint takes events: these are repeated.
+    /// nor <see cref="RejectReason.OutboxFull"/> with a <see cref="Rejected.RetryAfter"/>: these are retried.
     /// </returns>
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled; the exception has this
     /// token.</exception>

@@ -1,6 +1,4 @@
 using System.Diagnostics;
-using Akka.Actor;
-using Akka.Cluster.Tools.Client;
 using Microsoft.Extensions.Logging;
 
 namespace Webhook.Messages;
@@ -13,9 +11,8 @@ namespace Webhook.Messages;
 public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, IDisposable
 {
     private readonly LessonEventSenderOptions _options;
-    private readonly ActorSystem _system;
     private readonly PendingReceipts _receipts;
-    private readonly IActorRef _eventSender;
+    private readonly SenderConnection _connection;
     private readonly FairSemaphore _inFlight;
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConnectionMonitor _monitor;
@@ -34,16 +31,11 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         ArgumentOutOfRangeException.ThrowIfLessThan(options.DisposeTimeout, TimeSpan.Zero);
         _options = options;
         _inFlight = new FairSemaphore(options.MaxInFlight);
-        _system = SenderSystem.Create(options);
+        logger ??= StandardErrorLogger.Instance;
+        var system = SenderSystem.Create(options);
         _receipts = new PendingReceipts(options.FirstWait);
-        var settings = ClusterClientSettings.Create(_system);
-        Func<IEnumerable<ActorPath>, Props> createClient = known =>
-            ClusterClient.Props(settings.WithInitialContacts([.. contacts, .. known]));
-        var receiver = _system.ActorOf(_receipts.ReceiverProps, "receipts");
-        _eventSender = _system.ActorOf(
-            Props.Create(() => new EventSenderActor(createClient, receiver, () => _receipts.Silence, TimeProvider.System)),
-            "events");
-        _monitor = new ConnectionMonitor(_receipts, options, logger ?? StandardErrorLogger.Instance);
+        _connection = new SenderConnection(system, options, contacts, _receipts, logger);
+        _monitor = new ConnectionMonitor(_receipts, options, logger);
         _end = new Lazy<Task>(EndAsync);
     }
 
@@ -100,7 +92,7 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         await _disposed.CancelAsync().ConfigureAwait(false);
         _monitor.Dispose();
         _receipts.Dispose();
-        await _system.Terminate().ConfigureAwait(false);
+        await _connection.StopAsync().ConfigureAwait(false);
     }
 
     private void Leave()
@@ -199,7 +191,7 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
     {
         for (var wait = _options.FirstWait; ; wait = Next(wait))
         {
-            _eventSender.Tell(message);
+            _connection.Send(message);
             // All pending receipts end with the sender, so an event need not listen for that.
             if (await pending.ReceiptAsync(wait, cancellation).ConfigureAwait(false) is { } receipt)
             {

@@ -89,6 +89,8 @@ internal static class SenderSystem
                 port = {{options.Port}}
                 enable-ssl = {{(options.Tls is null ? "false" : "true")}}
                 public-hostname = "{{options.PublicHostName ?? options.HostName}}"
+                # Otherwise a second process can bind the same port, and nodes quarantine the first one.
+                tcp-reuse-addr = off
                 # A payload may have 64 KiB; the default frame would drop it with its envelope escaped.
                 maximum-frame-size = 256000b
                 send-buffer-size = 512000b

@@ -24,7 +24,7 @@ public sealed class EventSenderActorTests : TestKit
             _beganWith = [.. learnt];
             return Props.Create(() => new Client(_clients));
         };
-        _actor = Sys.ActorOf(Props.Create(() => new EventSenderActor(createClient, TestActor, () => _silence, _clock)));
+        _actor = Sys.ActorOf(Props.Create(() => new EventSenderActor(createClient, new HashSet<ActorPath>(), TestActor, () => _silence, _clock)));
         _clients.ExpectMsg<SubscribeContactPoints>();
     }
 

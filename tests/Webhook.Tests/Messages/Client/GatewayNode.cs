@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
+using Akka.Remote;
 using Webhook.Messages;
 using Webhook.Messages.Serialization;
 
@@ -40,6 +41,15 @@ internal sealed class GatewayNode : IAsyncDisposable
         var gateway = system.ActorOf(Props.Create(() => new Gateway(answer, takesBatch)), "lesson-events");
         ClusterClientReceptionist.Get(system).RegisterService(gateway);
         return new GatewayNode(system);
+    }
+
+    /// <summary>Quarantines the sender that is listening on <paramref name="port"/>.</summary>
+    public async Task QuarantineAsync(int port)
+    {
+        var sender = new Address("akka.tcp", "webhook-sender", "127.0.0.1", port);
+        var heartbeat = await _system.ActorSelection(new RootActorPath(sender) / "system" / "remote-watcher")
+            .Ask<RemoteWatcher.HeartbeatRsp>(RemoteWatcher.Heartbeat.Instance, TimeSpan.FromSeconds(30));
+        ((IRemoteActorRefProvider)((ExtendedActorSystem)_system).Provider).Quarantine(sender, heartbeat.AddressUid);
     }
 
     public async ValueTask DisposeAsync() => await _system.Terminate();

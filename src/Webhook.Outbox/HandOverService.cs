@@ -11,8 +11,8 @@ namespace Webhook.Outbox;
 /// Hands events over while this instance of the service has the lease. Two instances that both think so do no harm: the cluster
 /// knows which events it has, and each instance keeps their order.
 /// </summary>
-internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender sender, ILogger<LessonOutbox> logger)
-    : BackgroundService
+internal sealed class HandOverService(
+    OutboxTable table, LessonOutbox outbox, ILessonEventSender sender, ILogger<LessonOutbox> logger) : BackgroundService
 {
     private static readonly TimeSpan LeaseInterval = OutboxTable.Lease / 3;
     private static readonly TimeSpan PurgeInterval = TimeSpan.FromHours(1);
@@ -38,7 +38,7 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
         {
             try
             {
-                await outbox.Table.EndLeaseAsync(_owner, cancellationToken).ConfigureAwait(false);
+                await table.EndLeaseAsync(_owner, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception)
             {
@@ -63,9 +63,9 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
                 if (!_isFailing)
                 {
                     logger.LogWarning(
-                        "Events wait in the table lesson_outbox, which cannot be used. If it does not exist, call "
+                        "Cannot use the table lesson_outbox in {Database}; will retry. If the table does not exist, call "
                             + "LessonOutbox.CreateTableAsync. {Error}",
-                        e.Message);
+                        table.DatabaseName ?? "the service's database", e.Message);
                 }
 
                 _isFailing = true;
@@ -78,10 +78,10 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
     private async Task HandOverAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var handOver = new HandOver(outbox.Table, sender, Report, end.Token);
+        var handOver = new HandOver(table, sender, Report, end.Token);
         try
         {
-            var pause = ShortestPause;
+            var (pause, added) = (ShortestPause, outbox.NextAdded);
             while (await HasLeaseAsync(stopping).ConfigureAwait(false))
             {
                 var begin = Stopwatch.GetTimestamp();
@@ -90,10 +90,15 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
                 // A step takes long while very many events wait, and must not keep the database busy.
                 var took = Stopwatch.GetElapsedTime(begin);
                 await Task.Delay(took > ShortestPause ? took : ShortestPause, stopping).ConfigureAwait(false);
-                pause =
-                    isBusy || await outbox.WaitForEventAsync(pause, stopping).ConfigureAwait(false) ? ShortestPause
-                    : 2 * pause < LongestPause ? 2 * pause
-                    : LongestPause;
+                if (isBusy || await Task.WhenAny(added, Task.Delay(pause, stopping)).ConfigureAwait(false) == added)
+                {
+                    (pause, added) = (ShortestPause, outbox.NextAdded);
+                }
+                else
+                {
+                    stopping.ThrowIfCancellationRequested();
+                    pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
+                }
             }
         }
         finally
@@ -108,12 +113,12 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
         if (_leasedAt is not { } at || Stopwatch.GetElapsedTime(at) >= LeaseInterval)
         {
             var now = Stopwatch.GetTimestamp();
-            _leasedAt = await outbox.Table.TryLeaseAsync(_owner, cancellation).ConfigureAwait(false) ? now : null;
+            _leasedAt = await table.TryLeaseAsync(_owner, cancellation).ConfigureAwait(false) ? now : null;
         }
 
         if (_leasedAt is not null && Stopwatch.GetElapsedTime(_purgedAt) >= PurgeInterval)
         {
-            await outbox.Table.DeleteExpiredAsync(cancellation).ConfigureAwait(false);
+            await table.DeleteExpiredAsync(cancellation).ConfigureAwait(false);
             _purgedAt = Stopwatch.GetTimestamp();
         }
 
@@ -124,7 +129,7 @@ internal sealed class HandOverService(LessonOutbox outbox, ILessonEventSender se
     {
         if (_isFailing)
         {
-            logger.LogInformation("The table lesson_outbox can be used again");
+            logger.LogInformation("The table lesson_outbox in {Database} is available again", table.DatabaseName);
             _isFailing = false;
         }
     }

@@ -16,17 +16,21 @@ public sealed class LessonOutbox
     /// <summary>A longer payload is refused wherever it ends.</summary>
     private const int PayloadAtMost = (4 * Limits.PayloadBytes) + 1;
 
-    /// <summary>Ends when an event is added.</summary>
-    private volatile TaskCompletionSource _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly IReadOnlyList<OutboxTable> _tables;
+
+    private TaskCompletionSource _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <param name="connect">Creates a closed connection to the service's database.</param>
     public LessonOutbox(Func<DbConnection> connect)
     {
         ArgumentNullException.ThrowIfNull(connect);
-        Table = new OutboxTable(connect);
+        _tables = [new OutboxTable(connect)];
     }
 
-    internal OutboxTable Table { get; }
+    internal LessonOutbox(IEnumerable<OutboxTable> tables) => _tables = [.. tables];
+
+    /// <summary>Completes when this process next adds an event, which may not be committed yet.</summary>
+    internal Task NextAdded => Volatile.Read(ref _added).Task;
 
     /// <summary>
     /// Adds an event. It is handed over soon after <paramref name="transaction"/> is committed, and never if that is rolled back.
@@ -36,7 +40,7 @@ public sealed class LessonOutbox
     /// logged, and the event stays in the table for 30 days with the reason.
     /// </remarks>
     /// <param name="lesson">The event.</param>
-    /// <param name="transaction">The open transaction of the service.</param>
+    /// <param name="transaction">The open transaction of the service. The event is stored in its database.</param>
     /// <param name="cancellation">Gives up.</param>
     public Task AddAsync(LessonCompleted lesson, DbTransaction transaction, CancellationToken cancellation = default) =>
         AddAsync([lesson], transaction, cancellation);
@@ -58,27 +62,19 @@ public sealed class LessonOutbox
             await OutboxTable.InsertAsync(events, transaction, cancellation).ConfigureAwait(false);
         }
 
-        _added.TrySetResult();
+        Interlocked.Exchange(ref _added, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
-    /// <summary>Creates the table <c>lesson_outbox</c>, unless it exists. The manual has its SQL, for your migrations.</summary>
-    public Task CreateTableAsync(CancellationToken cancellation = default) => Table.CreateAsync(cancellation);
-
     /// <summary>
-    /// Waits until an event is added in this process, at most <paramref name="timeout"/>. It may not be committed yet.
+    /// Creates the table <c>lesson_outbox</c> in each registered database that lacks it. The manual has its SQL, for your
+    /// migrations.
     /// </summary>
-    internal async Task<bool> WaitForEventAsync(TimeSpan timeout, CancellationToken cancellation)
+    public async Task CreateTableAsync(CancellationToken cancellation = default)
     {
-        var added = _added.Task;
-        var first = await Task.WhenAny(added, Task.Delay(timeout, cancellation)).ConfigureAwait(false);
-        await first.ConfigureAwait(false);
-        if (first != added)
+        foreach (var table in _tables)
         {
-            return false;
+            await table.CreateAsync(cancellation).ConfigureAwait(false);
         }
-
-        _added = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        return true;
     }
 
     private static RenderedEvent ToStored(LessonCompleted lesson)

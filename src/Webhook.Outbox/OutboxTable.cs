@@ -19,7 +19,12 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     /// <summary>Events that are read at once.</summary>
     public const int EventsOfARead = 1_000;
 
+    private const int MaxIdsPerDelete = 1_000;
+
     private SqlDialect? _dialect;
+
+    /// <summary>Identifies the database in logs; null until the first connection is created.</summary>
+    public string? DatabaseName { get; private set; }
 
     /// <summary>
     /// Printable ASCII, which every database stores, whatever its encoding. Other characters become question marks.
@@ -51,13 +56,19 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     /// <summary>Creates the table, unless it exists.</summary>
     public async Task CreateAsync(CancellationToken cancellation)
     {
+        // On PostgreSQL, CREATE INDEX IF NOT EXISTS waits for open transactions and blocks new ones, even if the index exists.
+        if (await ExistsAsync(cancellation).ConfigureAwait(false))
+        {
+            return;
+        }
+
         try
         {
             await WriteAsync(sql => sql.CreateTable, [], cancellation).ConfigureAwait(false);
         }
         catch (DbException)
         {
-            // Another instance may have created it at this moment. Or it exists, and this user may not create any.
+            // Another instance may have created it at this moment.
             if (!await ExistsAsync(cancellation).ConfigureAwait(false))
             {
                 throw;
@@ -91,9 +102,18 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
             [("owner", owner)], cancellation);
 
     /// <summary>Deletes refused events whose time is over.</summary>
-    public Task DeleteExpiredAsync(CancellationToken cancellation) =>
-        WriteAsync(
-            sql => $"DELETE FROM lesson_outbox WHERE id <> 0 AND expires_at < {sql.Later(TimeSpan.Zero)}", [], cancellation);
+    public async Task DeleteExpiredAsync(CancellationToken cancellation)
+    {
+        // A DELETE with this condition would lock the rows that it scans; see SqlDialect.MySql.
+        List<long> ids;
+        do
+        {
+            ids = await ReadIdsAsync(sql => $"id <> 0 AND expires_at < {sql.Later(TimeSpan.Zero)}", cancellation)
+                .ConfigureAwait(false);
+            await DeleteAsync(ids, cancellation).ConfigureAwait(false);
+        }
+        while (ids.Count == MaxIdsPerDelete);
+    }
 
     /// <summary>The oldest events that wait, without those of some subscriptions.</summary>
     public async Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> without, CancellationToken cancellation)
@@ -129,10 +149,10 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     /// <summary>Deletes events by their ids, which are numbers and so need no parameters.</summary>
     public async Task DeleteAsync(IReadOnlyCollection<long> ids, CancellationToken cancellation)
     {
-        if (ids.Count > 0)
+        // Sorted, so that two instances cannot deadlock while the lease changes hands.
+        foreach (var chunk in ids.Order().Select(id => id.ToString(CultureInfo.InvariantCulture)).Chunk(MaxIdsPerDelete))
         {
-            var list = string.Join(',', ids.Select(id => id.ToString(CultureInfo.InvariantCulture)));
-            await WriteAsync(_ => $"DELETE FROM lesson_outbox WHERE id IN ({list})", [], cancellation).ConfigureAwait(false);
+            await WriteAsync(sql => sql.Delete(chunk), [], cancellation).ConfigureAwait(false);
         }
     }
 
@@ -149,13 +169,29 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     {
         try
         {
-            await WriteAsync(_ => "SELECT id FROM lesson_outbox WHERE id = 0", [], cancellation).ConfigureAwait(false);
+            await ReadIdsAsync(_ => "id = 0", cancellation).ConfigureAwait(false);
             return true;
         }
         catch (DbException)
         {
             return false;
         }
+    }
+
+    private async Task<List<long>> ReadIdsAsync(Func<SqlDialect, string> condition, CancellationToken cancellation)
+    {
+        using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
+        _dialect ??= await SqlDialect.OfAsync(connection, cancellation).ConfigureAwait(false);
+        using var command = CommandOf(connection);
+        command.CommandText = $"SELECT id FROM lesson_outbox WHERE {condition(_dialect)} LIMIT {MaxIdsPerDelete}";
+        var ids = new List<long>();
+        using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
+        while (await reader.ReadAsync(cancellation).ConfigureAwait(false))
+        {
+            ids.Add(reader.GetInt64(0));
+        }
+
+        return ids;
     }
 
     /// <summary>Executes a statement in a transaction, since some servers commit nothing by themselves.</summary>
@@ -182,6 +218,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         var connection = connect();
         try
         {
+            DatabaseName ??= $"{connection.DataSource}/{connection.Database}".TrimStart('/');
             await connection.OpenAsync(cancellation).ConfigureAwait(false);
             return connection;
         }

@@ -7,7 +7,9 @@ namespace Webhook.Outbox;
 /// <param name="CreateTable">Creates the table, unless it exists.</param>
 /// <param name="InsertLease">Inserts row 0, unless it exists.</param>
 /// <param name="InSeconds">The database's time in so many seconds.</param>
-internal sealed record SqlDialect(string CreateTable, string InsertLease, Func<string, string> InSeconds)
+/// <param name="Delete">Deletes the rows with the given ids.</param>
+internal sealed record SqlDialect(
+    string CreateTable, string InsertLease, Func<string, string> InSeconds, Func<string[], string> Delete)
 {
     public static readonly SqlDialect PostgreSql = new(
         """
@@ -23,7 +25,8 @@ internal sealed record SqlDialect(string CreateTable, string InsertLease, Func<s
         CREATE INDEX IF NOT EXISTS lesson_outbox_waiting ON lesson_outbox (id, subscription_id) WHERE expires_at IS NULL;
         """,
         InsertRow0("now()"),
-        seconds => $"now() + interval '{seconds} seconds'");
+        seconds => $"now() + interval '{seconds} seconds'",
+        DeleteInOneStatement);
 
     public static readonly SqlDialect Sqlite = new(
         """
@@ -39,9 +42,14 @@ internal sealed record SqlDialect(string CreateTable, string InsertLease, Func<s
         CREATE INDEX IF NOT EXISTS lesson_outbox_waiting ON lesson_outbox (id, subscription_id) WHERE expires_at IS NULL;
         """,
         InsertRow0("datetime('now')"),
-        seconds => $"datetime('now', '{seconds} seconds')");
+        seconds => $"datetime('now', '{seconds} seconds')",
+        DeleteInOneStatement);
 
     /// <summary>Also of MariaDB. An id of 0 cannot be inserted there, because it stands for the next number.</summary>
+    /// <remarks>
+    /// InnoDB locks every row that a write scans, so a scan waits for the service's open transactions. Even <c>id IN (…)</c>
+    /// scans a small table. Every UPDATE and DELETE must therefore name exactly one id.
+    /// </remarks>
     public static readonly SqlDialect MySql = new(
         """
         CREATE TABLE IF NOT EXISTS lesson_outbox (
@@ -61,10 +69,14 @@ internal sealed record SqlDialect(string CreateTable, string InsertLease, Func<s
           WHERE NOT EXISTS (SELECT 1 FROM lesson_outbox WHERE id = 0);
         UPDATE IGNORE lesson_outbox SET id = 0 WHERE id = LAST_INSERT_ID() AND payload = ''
         """,
-        seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND");
+        seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
+        ids => string.Join(';', ids.Select(id => $"DELETE FROM lesson_outbox WHERE id = {id}")));
 
     /// <summary>The database's time, later by <paramref name="span"/>.</summary>
     public string Later(TimeSpan span) => InSeconds(span.TotalSeconds.ToString("0", CultureInfo.InvariantCulture));
+
+    private static string DeleteInOneStatement(string[] ids) =>
+        $"DELETE FROM lesson_outbox WHERE id IN ({string.Join(',', ids)})";
 
     private static string InsertRow0(string now) =>
         $"INSERT INTO lesson_outbox (id, subscription_id, event_id, payload, expires_at) VALUES (0, '', '', '', {now}) "

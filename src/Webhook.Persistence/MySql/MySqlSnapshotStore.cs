@@ -15,11 +15,9 @@ public sealed class MySqlSnapshotStore(Config config) : PreparedSnapshotStore(co
           serializer_id = VALUES(serializer_id)
         """;
 
-    private const string DeleteUpTo = """
-        DELETE older FROM snapshot older
-        JOIN snapshot newer ON newer.persistence_id = older.persistence_id AND newer.sequence_number > @number
-        WHERE older.persistence_id = @id AND older.sequence_number <= @number
-        """;
+    private const string SelectNumbers = "SELECT sequence_number FROM snapshot WHERE persistence_id = @id";
+
+    private const string DeleteOne = "DELETE FROM snapshot WHERE persistence_id = @id AND sequence_number = @number";
 
     private protected override Task StoreAsync(
         string persistenceId,
@@ -38,11 +36,26 @@ public sealed class MySqlSnapshotStore(Config config) : PreparedSnapshotStore(co
             ],
             cancellationToken);
 
+    /// <summary>
+    /// Deletes by primary key: InnoDB locks every row that a DELETE scans, and would wait for other actors' uncommitted rows.
+    /// </summary>
     private protected override Task DeleteUpToAsync(
         string persistenceId,
         long sequenceNumber,
         CancellationToken cancellationToken
     ) =>
-        Database.ExecuteAsync(
-            DeleteUpTo, [new DataParameter("id", persistenceId), new DataParameter("number", sequenceNumber)], cancellationToken);
+        Database.WriteAsync(
+            async connection =>
+            {
+                var id = new DataParameter("id", persistenceId);
+                var numbers = await connection.QueryToListAsync<long>(SelectNumbers, cancellationToken, id);
+                if (numbers.Exists(number => number > sequenceNumber))
+                {
+                    foreach (var number in numbers.Where(number => number <= sequenceNumber))
+                    {
+                        await connection.ExecuteAsync(DeleteOne, cancellationToken, id, new DataParameter("number", number));
+                    }
+                }
+            },
+            cancellationToken);
 }

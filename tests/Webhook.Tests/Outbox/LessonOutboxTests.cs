@@ -101,11 +101,90 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
             await database.CommitAsync(service.Outbox, lesson with { EventId = "event-2" });
             await database.UntilHandedOverAsync();
             Assert.Equal(0, service.Log.Collector.Count);
-            await service.Outbox.Table.DeleteExpiredAsync(CancellationToken.None);
+            await service.Table.DeleteExpiredAsync(CancellationToken.None);
             Assert.Equal(wrong.Length, (await database.ReasonsAsync()).Count);
             await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE reason IS NOT NULL");
-            await service.Outbox.Table.DeleteExpiredAsync(CancellationToken.None);
+            await service.Table.DeleteExpiredAsync(CancellationToken.None);
             Assert.Empty(await database.ReasonsAsync());
+        }
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task No_statement_waits_for_an_open_transaction_of_the_service(string kind)
+    {
+        var database = await databases.NewAsync(kind);
+        var outbox = new LessonOutbox(database.Connect);
+        var timeout = TimeSpan.FromSeconds(20);
+        await using var connection = await database.OpenAsync();
+        await using var import = await connection.BeginTransactionAsync();
+        await outbox.AddAsync(Lessons.Sample("import", "event-1"), import);
+        await outbox.CreateTableAsync().WaitAsync(timeout);
+
+        await using (var service = await ServiceInstance.StartAsync(database.Connect, _cluster))
+        {
+            for (var round = 0; round < 3; round++)
+            {
+                await database.CommitAsync(outbox, Enumerable.Range(0, 20).Select(i => Lessons.Sample($"customer-{i}", $"event-{round}")));
+                await database.CommitAsync(outbox, Lessons.Sample("customer-1", "not an id"));
+                await outbox.AddAsync(Lessons.Sample("import", $"event-{round + 2}"), import);
+                await database.UntilHandedOverAsync();
+            }
+
+            Assert.False(await new OutboxTable(database.Connect).TryLeaseAsync("standby", CancellationToken.None).WaitAsync(timeout));
+            foreach (var id in await database.ReadAsync("SELECT id FROM lesson_outbox WHERE reason IS NOT NULL"))
+            {
+                await database.ExecuteAsync($"UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE id = {id}");
+            }
+
+            await service.Table.DeleteExpiredAsync(CancellationToken.None).WaitAsync(timeout);
+            Assert.Empty(await database.ReasonsAsync());
+        }
+
+        await import.CommitAsync();
+        await using (await ServiceInstance.StartAsync(database.Connect, _cluster))
+        {
+            await database.UntilHandedOverAsync();
+        }
+
+        Assert.Equal(4, _cluster.Rendered.Count(e => e.SubscriptionId == "import"));
+    }
+
+    [Fact]
+    public async Task Each_registered_database_gets_its_table_and_its_own_dispatcher()
+    {
+        var builder = Host.CreateEmptyApplicationBuilder(null);
+        builder.Logging.AddFakeLogging();
+        builder.Services.AddSingleton<ILessonEventSender>(_cluster);
+        var all = new Dictionary<string, ServiceDatabase>();
+        foreach (var kind in new[] { ServiceDatabases.Sqlite, ServiceDatabases.PostgreSql, ServiceDatabases.MariaDb })
+        {
+            all[kind] = await databases.NewAsync(kind);
+            await all[kind].ExecuteAsync("DROP TABLE lesson_outbox");
+            builder.Services.AddLessonOutbox(all[kind].Connect);
+        }
+
+        using var host = builder.Build();
+        var outbox = host.Services.GetRequiredService<LessonOutbox>();
+        await outbox.CreateTableAsync();
+        await host.StartAsync();
+        await all[ServiceDatabases.PostgreSql].ExecuteAsync("DROP TABLE lesson_outbox");
+        await using var failing = all[ServiceDatabases.PostgreSql].Connect();
+        await Eventually.TrueAsync(
+            () => host.Services.GetFakeLogCollector().GetSnapshot().Any(line => line.Message.Contains(failing.Database, StringComparison.Ordinal)),
+            "the log names the failing database");
+        await SendAsync(ServiceDatabases.Sqlite);
+        await SendAsync(ServiceDatabases.MariaDb);
+        await outbox.CreateTableAsync();
+        await SendAsync(ServiceDatabases.PostgreSql);
+        await host.StopAsync();
+        Assert.Equal([ServiceDatabases.Sqlite, ServiceDatabases.MariaDb, ServiceDatabases.PostgreSql], _cluster.Rendered.Select(e => e.EventId));
+
+        async Task SendAsync(string kind)
+        {
+            await all[kind].CommitAsync(outbox, Lessons.Sample("customer-1", kind));
+            await all[kind].UntilHandedOverAsync();
         }
     }
 

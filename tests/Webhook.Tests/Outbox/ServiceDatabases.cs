@@ -80,7 +80,7 @@ internal sealed record ServiceDatabase(Func<DbConnection> Connect)
     public Task UntilHandedOverAsync() => Eventually.TrueAsync(
         async () => await ReadAsync("SELECT count(*) FROM lesson_outbox WHERE expires_at IS NULL") is ["0"], "no event waits in the outbox");
 
-    private async Task<List<string>> ReadAsync(string sql)
+    public async Task<List<string>> ReadAsync(string sql)
     {
         await using var connection = await OpenAsync();
         await using var command = connection.CreateCommand();

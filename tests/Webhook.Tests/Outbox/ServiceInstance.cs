@@ -13,10 +13,13 @@ internal sealed class ServiceInstance : IAsyncDisposable
     private ServiceInstance(Func<DbConnection> connect, ILessonEventSender cluster)
     {
         Outbox = new LessonOutbox(connect);
-        _handOver = new HandOverService(Outbox, cluster, Log);
+        Table = new OutboxTable(connect);
+        _handOver = new HandOverService(Table, Outbox, cluster, Log);
     }
 
     public LessonOutbox Outbox { get; }
+
+    public OutboxTable Table { get; }
 
     public FakeLogger<LessonOutbox> Log { get; } = new();
 

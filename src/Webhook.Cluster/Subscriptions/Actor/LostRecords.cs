@@ -19,6 +19,8 @@ namespace Webhook.Cluster.Subscriptions.Actor;
 /// <param name="clock">Gives the time.</param>
 public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock)
 {
+    private readonly HighestSequenceNumbers _highest = new(database);
+
     /// <summary>Stores <paramref name="known"/>, all of which was durable, unless the database has it.</summary>
     /// <returns>How many records were missing.</returns>
     /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
@@ -26,7 +28,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
     {
         var id = SubscriptionActor.PersistenceIdOf(subscriptionId);
         var last = known.State.Sequence;
-        if (await database.ReadAsync(connection => HighestAsync(connection, id)) >= last)
+        if (await _highest.GetAsync(id) >= last)
         {
             return 0;
         }

@@ -122,6 +122,25 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         Assert.Equal("Paused", Assert.Single(await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter(), after: null, before: null, 10)).Phase);
     }
 
+    [Theory]
+    [MemberData(nameof(Databases))]
+    public async Task Checks_that_share_a_query_each_get_the_end_of_their_own_journal(string provider)
+    {
+        var database = Open(await NewDatabaseAsync(provider));
+        await DatabaseSchema.CreateAsync(database, []);
+        await using var connection = database.Connect();
+        foreach (var (id, number) in new[] { ("a", 1), ("a", 7), ("A", 2), ("b", 1), ("1200", 3) })
+        {
+            await connection.InsertAsync(new JournalRecord { PersistenceId = id, SequenceNumber = number });
+        }
+
+        var highest = new HighestSequenceNumbers(database);
+        string[] ids = ["a", "A", "a", .. Enumerable.Range(1, 1200).Select(i => $"{i}")];
+        long[] expected = [7, 2, 7, .. new long[1199], 3];
+        Assert.Equal(expected, await Task.WhenAll(ids.Select(highest.GetAsync)));
+        Assert.Equal(["b"], await ExistingIds.OfAsync(database, ["B", "b"], default));
+    }
+
     private static Task<ApiNode> StartAsync(NodeDatabase database, params string[] settings) => ApiNode.StartAsync(
         [$"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}", .. settings]);
 

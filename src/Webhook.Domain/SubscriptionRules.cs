@@ -59,6 +59,8 @@ public static class SubscriptionRules
     private static SubscriptionState ApplyPart(SubscriptionState next, SubscriptionEvent happened) =>
         happened switch
         {
+            // The tombstone of a dropped or erased event. Only a recovery without a snapshot reads it.
+            EventAccepted { EventId: "" } e => next with { LastNumber = Math.Max(next.LastNumber, e.Number) },
             EventAccepted e => Accepted(next, e),
             EventsDelivered e => Delivered(next, e),
             OperatorsNotified or EventsSummarized => next,

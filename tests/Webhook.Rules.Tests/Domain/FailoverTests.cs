@@ -73,6 +73,14 @@ public sealed class FailoverTests
         Assert.Equal(Dump.Of(known.State with { Sequence = known.State.Sequence + 1 }), Dump.Of(SubscriptionRules.Apply(known.State, last)));
     }
 
+    [Fact]
+    public void Recovery_keeps_the_sequence_number_of_a_tombstone_but_queues_nothing()
+    {
+        var subscription = TestSubscription.Active();
+        var state = SubscriptionRules.Apply(subscription.Durable, new EventAccepted("", subscription.Now, default) { Number = 1 });
+        Assert.Equal((0, 1), (state.Held.Count, state.LastNumber));
+    }
+
     /// <summary>A subscription with records of most kinds, 20 minutes after the epoch.</summary>
     private static TestSubscription Eventful()
     {

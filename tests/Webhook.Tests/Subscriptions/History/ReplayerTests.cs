@@ -39,6 +39,10 @@ public sealed class ReplayerTests
         for (var sent = 0; sent < 3 * limit; sent++)
         {
             await node.SendAsync("customer-1", $"event-{sent}");
+            if ((sent + 1) % limit == 0)
+            {
+                await node.AwaitAsync("customer-1", view => view.GetProperty("undelivered").GetInt32() == 0, "the queue has room again");
+            }
         }
 
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == 3 * limit, "all are delivered");

@@ -17,7 +17,7 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         await ReferenceLibrary.InstallAsync();
         await using var receiver = await SampleReceiver.StartAsync(language);
         Assert.Contains(" 204 ", await receiver.SendSampleAsync(), StringComparison.Ordinal);
-        await Eventually.TrueAsync(() => receiver.Printed.Contains("Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal), "it says who completed what");
+        await Eventually.TrueAsync(() => receiver.Printed.Contains("#1 event-1: Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal), "it says who completed what");
         Assert.Contains(" 401 ", await receiver.SendSampleAsync(Foreign), StringComparison.Ordinal);
 
         // The secret of the page, then a new one beside it, then two that the receiver does not know.

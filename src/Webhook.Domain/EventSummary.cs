@@ -14,19 +14,42 @@ public sealed record EventSummary(long Number, string EventId)
     /// <summary>Whose lesson it is.</summary>
     public LearnerMark Learner { get; init; }
 
-    /// <summary>The same with what <paramref name="other"/> adds.</summary>
+    /// <summary>Combines the entries of each event into one, and keeps the order of first deliveries.</summary>
+    public static IReadOnlyList<EventSummary> Merge(IEnumerable<EventSummary> entries)
+    {
+        ArgumentNullException.ThrowIfNull(entries);
+        var events = new Dictionary<long, (EventSummary Summary, int Order)>();
+        foreach (var (order, entry) in entries.Index())
+        {
+            events[entry.Number] = events.TryGetValue(entry.Number, out var known)
+                ? (known.Summary.With(entry), known.Summary.DeliveredAt is null ? order : known.Order)
+                : (entry, order);
+        }
+
+        return [.. events.Values.OrderBy(e => e.Order).Select(e => e.Summary)];
+    }
+
+    /// <summary>Adds the acceptance time and the payload's learner.</summary>
+    public EventSummary Accepted(DateTimeOffset at, ReadOnlyMemory<byte> payload) =>
+        this with { AcceptedAt = Truncate(at), Learner = payload.IsEmpty ? default : LearnerMark.In(payload) };
+
+    /// <summary>Adds the delivery time.</summary>
+    public EventSummary Delivered(DateTimeOffset at) => this with { DeliveredAt = Truncate(at) };
+
+    /// <summary>Adds a later entry for the same event. The acceptance decides the id, so an erased id stays erased.</summary>
     public EventSummary With(EventSummary other)
     {
         ArgumentNullException.ThrowIfNull(other);
-        return this with
+        return (AcceptedAt is null && other.AcceptedAt is not null ? other : this) with
         {
-            EventId = EventId.Length == 0 ? other.EventId : EventId,
-            AcceptedAt = AcceptedAt ?? other.AcceptedAt,
             DeliveredAt = DeliveredAt ?? other.DeliveredAt,
-            Learner = Learner == default ? other.Learner : Learner,
         };
     }
 
     /// <summary>The same without what could lead to a person.</summary>
     public EventSummary Erased() => this with { EventId = "", Learner = default };
+
+    /// <summary>Summaries store milliseconds, and a sweep must not move an event into another time range.</summary>
+    private static DateTimeOffset Truncate(DateTimeOffset at) =>
+        DateTimeOffset.FromUnixTimeMilliseconds(at.ToUnixTimeMilliseconds());
 }

@@ -19,6 +19,7 @@ internal static class HistoryRecords
     public static IEnumerable<EventAccepted> PayloadsIn(SubscriptionEvent part) =>
         part switch
         {
+            EventAccepted { Payload.IsEmpty: true } => [],
             EventAccepted accepted => [accepted],
             EventsDelivered delivered => delivered.Deliveries.Select(LateIn).OfType<EventAccepted>(),
             DeliveredEventReplayed { Payload.IsEmpty: true } => [],

@@ -6,70 +6,75 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
-/// <summary>Sums up events whose records are about to be deleted, so that statements go on telling of them.</summary>
-internal sealed class EventSummarizer(JournalReader journal)
+/// <summary>Summarizes records that are about to be deleted, so that delivery statements stay the same.</summary>
+/// <param name="journal">Reads the records.</param>
+/// <param name="deletion">What is being deleted.</param>
+/// <param name="held">The queued and parked events by the record that has their payload. These records stay.</param>
+/// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
+internal sealed class EventSummarizer(
+    JournalReader journal, PayloadDeletion deletion, ILookup<long, QueuedEvent> held, IReadOnlyDictionary<string, long> erased)
 {
-    /// <summary>A quiet subscription's summaries are put together until there are so many, or a week is over.</summary>
-    private const int JoinedAtMost = 1_000;
+    /// <summary>A quiet subscription's summaries are merged until they have this many events or cover a week.</summary>
+    private const int MaxMergedEvents = 1_000;
 
-    /// <summary>The summary of records, but for events that are held; null where they tell of none.</summary>
-    /// <param name="deletion">What is to be deleted.</param>
-    /// <param name="from">The first record; those of held events stay.</param>
-    /// <param name="records">Numbers of those that go, oldest first.</param>
-    /// <param name="erased">Events that lose their ids, with the number of the record that says so.</param>
-    public async Task<StoredSummary?> OfAsync(
-        PayloadDeletion deletion, long from, IReadOnlyList<long> records, IReadOnlyDictionary<string, long> erased)
+    /// <summary>The summary of a range of records, or null if none is needed. No other summary may lie in the range.</summary>
+    /// <param name="records">Their positions in the journal, oldest first.</param>
+    /// <param name="firstWrittenAt">When the first record was written.</param>
+    /// <param name="summariesBefore">Summaries from before this time have expired.</param>
+    public async Task<StoredSummary?> SummarizeAsync(
+        IReadOnlyList<long> records, DateTimeOffset firstWrittenAt, DateTimeOffset summariesBefore)
     {
-        if (records.Count == 0)
+        if (records[0] < deletion.CreationRecord)
         {
             return null;
         }
 
         var id = deletion.SubscriptionId;
-        var held = deletion.Held.Outbox.Values.Concat(deletion.Held.Parked.Values).Select(e => e.Number).ToHashSet();
-        var events = new SortedDictionary<long, EventSummary>();
-        await foreach (var e in new SummaryReader(journal)
-                .ReadAsync(
-                    id, Math.Max(from, deletion.CreationRecord), records[^1], erased, CancellationToken.None,
-                    withSummarized: false))
+        var entries = new List<EventSummary>();
+        var times = new List<DateTimeOffset>();
+        await foreach (var row in journal.ReadAsync(id, records[0], records[^1], JournalRecords.WithSummaries))
         {
-            if (!held.Contains(e.Number))
+            if (row.Manifest != JournalRecords.EventsSummarized)
             {
-                Add(e);
+                var record = RecordSummaries.From(row, erased);
+                var staying = held[row.SequenceNumber].Select(e => e.Number).ToHashSet();
+                entries.AddRange(record.Events.Where(e => e.DeliveredAt is not null || !staying.Contains(e.Number)));
+                times.Add(record.At);
             }
         }
 
-        if (events.Count == 0)
+        if (entries.Count == 0)
         {
-            return null;
+            // An empty summary in place of the creation record tells statements that no event has expired yet.
+            return records[0] == deletion.CreationRecord && firstWrittenAt >= summariesBefore
+                ? new StoredSummary(records[0], new EventsSummarized([], firstWrittenAt))
+                : null;
+        }
+
+        // If all these records stay, the summary needs an earlier position: a deleted record's, or the previous summary's.
+        var position = records.FirstOrDefault(number => !held.Contains(number), records[0]);
+        while (held.Contains(position))
+        {
+            position--;
         }
 
         var page = await journal.PageAsync(
             id, deletion.CreationRecord, records[0] - 1, [JournalRecords.EventsSummarized], descending: true, limit: 1);
-        var now = TimeOf(events.Values.First());
-        if (page is [var before]
-            && PartsOf(before) is [EventsSummarized { Events: var earlier } joined]
-            && earlier.Count + events.Count <= JoinedAtMost
-            && now - joined.At < DeliveryPolicy.LongestSummary)
+        if (page is [var previous] && PartsOf(previous) is [EventsSummarized earlier])
         {
-            foreach (var e in earlier)
+            var merged = EventSummary.Merge(earlier.Events.Concat(entries));
+            if (previous.SequenceNumber == position
+                || (merged.Count <= MaxMergedEvents && times.Max() - earlier.At < DeliveryPolicy.LongestSummary))
             {
-                Add(e);
+                return new StoredSummary(previous.SequenceNumber, earlier with { Events = merged });
             }
-
-            return new StoredSummary(before.SequenceNumber, new EventsSummarized([.. events.Values], joined.At));
         }
 
-        return new StoredSummary(records[0], new EventsSummarized([.. events.Values], now));
-
-        void Add(EventSummary e) => events[e.Number] = events.TryGetValue(e.Number, out var known) ? known.With(e) : e;
+        return new StoredSummary(position, new EventsSummarized(EventSummary.Merge(entries), times[0]));
     }
-
-    private static DateTimeOffset TimeOf(EventSummary e) => e.AcceptedAt ?? e.DeliveredAt ?? DateTimeOffset.UnixEpoch;
 }
 
 /// <summary>A summary that takes the place of records.</summary>
-/// <param name="At">The number of the first of them, or of an earlier summary that is part of it. So what it tells comes before
-/// the records that stay.</param>
+/// <param name="Position">The journal record that it is stored as.</param>
 /// <param name="Record">The summary.</param>
-internal sealed record StoredSummary(long At, EventsSummarized Record);
+internal sealed record StoredSummary(long Position, EventsSummarized Record);

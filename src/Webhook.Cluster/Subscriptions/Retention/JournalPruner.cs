@@ -7,6 +7,7 @@ using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Persistence;
+using Webhook.Persistence.Journal;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
@@ -70,52 +71,84 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
 
     private async Task DeleteExpiredAsync(PayloadDeletion deletion, DateTimeOffset writtenBefore)
     {
-        var held = deletion.Held.Outbox.Values.Concat(deletion.Held.Parked.Values).ToLookup(e => e.PayloadRecord, e => e.EventId);
-        var summariesBefore = policy.SummariesBefore(writtenBefore).UtcTicks;
+        var held = deletion.Held.Outbox.Values.Concat(deletion.Held.Parked.Values).ToLookup(e => e.PayloadRecord);
+        var summariesBefore = policy.SummariesBefore(writtenBefore);
         var last = 0L;
-        IReadOnlyDictionary<string, long>? erased = null;
+        EventSummarizer? summarizer = null;
         while (true)
         {
-            var page = await HeadsAsync(deletion.SubscriptionId, last + 1, deletion.UpTo, summariesBefore);
-            var expired = page.TakeWhile(r => r.Created < writtenBefore.UtcTicks).ToList();
-            if (expired.Count > 0)
+            var page = await HeadsAsync(deletion.SubscriptionId, last + 1, deletion.UpTo, summariesBefore.UtcTicks);
+            var expired = page.TakeWhile(r => r.IsRetainedSummary || r.Created < writtenBefore.UtcTicks).ToList();
+            foreach (var run in SplitIntoRuns(expired, deletion.CreationRecord))
             {
-                last = expired[^1].SequenceNumber;
                 // Once: it takes a look at all records that follow.
-                erased ??= await new EventHistory(_journal)
-                    .DroppedAsync(deletion.SubscriptionId, expired[0].SequenceNumber, CancellationToken.None);
-                var summary = await new EventSummarizer(_journal).OfAsync(
-                    deletion, expired[0].SequenceNumber,
-                    [.. expired.Select(r => r.SequenceNumber).Where(number => !held.Contains(number))], erased);
-                await database.WriteAsync(connection =>
-                    DeleteAsync(connection, deletion, expired, held, summary, summariesBefore));
+                summarizer ??= new EventSummarizer(
+                    _journal, deletion, held,
+                    await new EventHistory(_journal)
+                        .DroppedAsync(deletion.SubscriptionId, run[0].SequenceNumber, CancellationToken.None));
+                var summary = await summarizer.SummarizeAsync(
+                    [.. run.Select(r => r.SequenceNumber)], new DateTimeOffset(run[0].Created, TimeSpan.Zero), summariesBefore);
+                await database.WriteAsync(connection => DeleteAsync(connection, deletion, run, held, summary));
             }
 
             if (expired.Count < RecordsAtOnce)
             {
                 return;
             }
+
+            last = expired[^1].SequenceNumber;
+        }
+    }
+
+    /// <summary>
+    /// Groups records that can share a summary. A run ends at an existing summary, so that deliveries stay in order; where the
+    /// subscription got a new owner; and after a week, because a summary expires by its oldest record.
+    /// </summary>
+    private static IEnumerable<List<Head>> SplitIntoRuns(List<Head> expired, long creationRecord)
+    {
+        var run = new List<Head>();
+        foreach (var head in expired)
+        {
+            if (run is [var first, ..]
+                && (head.IsRetainedSummary
+                    || (first.SequenceNumber < creationRecord && head.SequenceNumber >= creationRecord)
+                    || head.Created - first.Created >= DeliveryPolicy.LongestSummary.Ticks))
+            {
+                yield return run;
+                run = [];
+            }
+
+            if (!head.IsRetainedSummary)
+            {
+                run.Add(head);
+            }
+        }
+
+        if (run.Count > 0)
+        {
+            yield return run;
         }
     }
 
     private async Task<List<Head>> HeadsAsync(string subscriptionId, long from, long to, long summariesBefore)
     {
         await using var connection = database.Connect();
-        return await JournalReader.RecordsOf(connection, subscriptionId)
+        var rows = await JournalReader.RecordsOf(connection, subscriptionId)
             .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to)
-            .Where(r => r.Manifest != JournalRecords.EventsSummarized || r.Created < summariesBefore)
             .OrderBy(r => r.SequenceNumber)
             .Take(RecordsAtOnce)
-            .Select(r => new Head(r.SequenceNumber, r.Created))
+            .Select(r => new { r.SequenceNumber, r.Created, r.Manifest })
             .ToListAsync();
+        return rows.ConvertAll(r =>
+            new Head(r.SequenceNumber, r.Created, r.Manifest == JournalRecords.EventsSummarized && r.Created >= summariesBefore));
     }
 
     private static async Task DeleteAsync(
-        DataConnection connection, PayloadDeletion deletion, List<Head> expired, ILookup<long, string> held,
-        StoredSummary? summary, long summariesBefore)
+        DataConnection connection, PayloadDeletion deletion, List<Head> expired, ILookup<long, QueuedEvent> held,
+        StoredSummary? summary)
     {
         var records = JournalReader.RecordsOf(connection, deletion.SubscriptionId);
-        var place = summary?.At ?? 0;
+        var place = summary?.Position ?? 0;
         // What came before this page was looked at: what is left there is still needed.
         var first = expired[0].SequenceNumber;
         foreach (var head in expired)
@@ -125,7 +158,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             {
                 await DeleteBetweenAsync(first, number - 1);
                 first = number + 1;
-                var ids = held[number].ToHashSet(StringComparer.Ordinal);
+                var ids = held[number].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
                 await RewriteAsync(connection, deletion.SubscriptionId, number, record =>
                         PayloadRemoval.Apply(record, ids.Contains, keepsDeliveries: false));
             }
@@ -135,12 +168,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         await DeleteBetweenAsync(first, Math.Min(last, deletion.UpTo - 1));
         if (summary is not null)
         {
-            await records.Where(r => r.SequenceNumber == summary.At)
-                // The record may be one that was emptied long ago.
-                .Set(r => r.Created, summary.Record.At.UtcTicks)
-                .Set(r => r.Manifest, JournalRecords.EventsSummarized)
-                .Set(r => r.Message, JournalRecords.Table.Write(summary.Record))
-                .UpdateAsync();
+            await StoreAsync(connection, deletion.SubscriptionId, summary);
         }
 
         if (last == deletion.UpTo && last != place && !held.Contains(last))
@@ -155,8 +183,32 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             from > to
                 ? Task.CompletedTask
                 : records.Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && r.SequenceNumber != place)
-                    .Where(r => r.Manifest != JournalRecords.EventsSummarized || r.Created < summariesBefore)
                     .DeleteAsync();
+    }
+
+    private static async Task StoreAsync(DataConnection connection, string subscriptionId, StoredSummary summary)
+    {
+        var (created, message) = (summary.Record.At.UtcTicks, JournalRecords.Table.Write(summary.Record));
+        var updated = await JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == summary.Position)
+            // The record may be one that was emptied long ago.
+            .Set(r => r.Created, created)
+            .Set(r => r.Manifest, JournalRecords.EventsSummarized)
+            .Set(r => r.Message, message)
+            .UpdateAsync();
+        if (updated == 0)
+        {
+            await connection
+                .InsertAsync(new JournalRecord
+                {
+                    PersistenceId = SubscriptionActor.PersistenceIdOf(subscriptionId),
+                    SequenceNumber = summary.Position,
+                    Created = created,
+                    Message = message,
+                    Manifest = JournalRecords.EventsSummarized,
+                    Identifier = JournalSerializer.Number,
+                    Writer = nameof(JournalPruner),
+                });
+        }
     }
 
     private async Task DiscardAsync(PayloadDeletion deletion)
@@ -243,5 +295,5 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     }
 
     /// <summary>A record without what it says.</summary>
-    private sealed record Head(long SequenceNumber, long Created);
+    private sealed record Head(long SequenceNumber, long Created, bool IsRetainedSummary);
 }

@@ -9,7 +9,7 @@ internal static class PayloadRemoval
     /// <summary>The record as it is to be stored; the same where nothing changes, null where nothing is left.</summary>
     /// <param name="record">The record.</param>
     /// <param name="keeps">Whether it keeps the payload of the event with this id.</param>
-    /// <param name="keepsDeliveries">Whether it still tells what was delivered, and what was sent again after that.</param>
+    /// <param name="keepsDeliveries">Whether it keeps deliveries, replays and tombstones; false once summarized.</param>
     public static SubscriptionEvent? Apply(SubscriptionEvent record, Func<string, bool> keeps, bool keepsDeliveries)
     {
         switch (record)
@@ -29,9 +29,11 @@ internal static class PayloadRemoval
         var before = record.Parts.OfType<EventsDelivered>().FirstOrDefault();
         var delivered = keepsDeliveries && before is not null ? WithoutCopies(before, keeps) : null;
         var accepted = record.Parts.OfType<EventAccepted>().ToList();
-        var kept = accepted.Where(e => keeps(e.EventId)).ToList();
+        var kept = accepted.Select(e => keeps(e.EventId) ? e : keepsDeliveries ? TombstoneOf(e) : null)
+            .OfType<EventAccepted>().ToList();
         return kept.Count == 0 ? delivered
-            : kept.Count == accepted.Count && ReferenceEquals(delivered, before) ? record
+            : kept.SequenceEqual<object>(accepted, ReferenceEqualityComparer.Instance) && ReferenceEquals(delivered, before)
+                ? record
             : new EventsAccepted(delivered, kept);
     }
 
@@ -56,6 +58,14 @@ internal static class PayloadRemoval
             },
             var left => left,
         };
+
+    /// <summary>Only the sequence number and the time, which place the event in a delivery statement.</summary>
+    private static EventAccepted? TombstoneOf(EventAccepted accepted) => accepted switch
+    {
+        { Number: 0 } => null,
+        { EventId: "" } => accepted,
+        _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty) { Number = accepted.Number },
+    };
 
     private static bool Answers(AttemptRecord attempt, Func<string, bool> isErased) =>
         !ReferenceEquals(attempt.WithoutAnswer(), attempt) && isErased(attempt.EventId);

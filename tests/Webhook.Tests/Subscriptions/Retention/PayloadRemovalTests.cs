@@ -31,6 +31,16 @@ public sealed class PayloadRemovalTests
     }
 
     [Fact]
+    public void A_dropped_event_leaves_only_its_sequence_number_and_time()
+    {
+        var left = PayloadRemoval.Erase(Accepted("a") with { Number = 7, TraceParent = "trace" }, id => id == "a")!;
+        Assert.Equal(new EventAccepted("", At, default) { Number = 7 }, Assert.Single(left.Parts));
+        Assert.Empty(left.Parts.SelectMany(HistoryRecords.PayloadsIn));
+        Assert.Same(left, PayloadRemoval.Erase(left, id => id == "a"));
+        Assert.Null(PayloadRemoval.Apply(left, id => id == "b", keepsDeliveries: false));
+    }
+
+    [Fact]
     public void That_a_delivered_event_was_sent_again_is_told_for_as_long_as_its_deliveries_are()
     {
         var replayed = new DeliveredEventReplayed("a", At, "{}"u8.ToArray()) { AcceptedAt = At };

@@ -1,0 +1,46 @@
+using Webhook.Domain;
+using Webhook.Domain.Events;
+using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
+
+namespace Webhook.Cluster.Subscriptions.History;
+
+/// <summary>What one journal record contributes to delivery statements.</summary>
+/// <param name="At">When the record was written; for a stored summary, when the first record that it replaces was.</param>
+/// <param name="Events">One entry for each acceptance and each delivery, in order.</param>
+internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSummary> Events)
+{
+    /// <param name="row">The record.</param>
+    /// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
+    public static RecordSummaries From(JournalRow row, IReadOnlyDictionary<string, long>? erased = null)
+    {
+        var parts = PartsOf(row);
+        if (parts is [EventsSummarized stored])
+        {
+            // An erasure rewrites stored summaries.
+            return new RecordSummaries(stored.At, stored.Events);
+        }
+
+        return new RecordSummaries(parts[0].At, [.. parts.SelectMany(SummariesIn)]);
+
+        IEnumerable<EventSummary> SummariesIn(SubscriptionEvent part) => part switch
+        {
+            EventAccepted { Number: > 0 } e =>
+            [
+                Redact(new EventSummary(e.Number, e.EventId).Accepted(e.At, e.Payload), row.SequenceNumber),
+            ],
+            // By the payload's record: an attempt that was in flight during an erasure is recorded after it.
+            EventsDelivered delivered => delivered.Deliveries.Where(d => d.Attempt.Number > 0)
+                .Select(d => Redact(SummaryOf(d), d.Attempt.PayloadRecord)),
+            _ => [],
+        };
+
+        EventSummary Redact(EventSummary summary, long record) =>
+            record < erased?.GetValueOrDefault(summary.EventId) ? summary.Erased() : summary;
+    }
+
+    private static EventSummary SummaryOf(EventDelivered delivery)
+    {
+        var summary = new EventSummary(delivery.Attempt.Number, delivery.Attempt.EventId).Delivered(delivery.Attempt.EndedAt);
+        return delivery.Late is { } late ? summary.Accepted(late.AcceptedAt, late.Payload) : summary;
+    }
+}

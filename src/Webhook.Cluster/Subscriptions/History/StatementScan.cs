@@ -1,0 +1,160 @@
+using System.Runtime.CompilerServices;
+using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Domain;
+using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
+
+namespace Webhook.Cluster.Subscriptions.History;
+
+/// <summary>Reads the part of the journal that one delivery statement needs.</summary>
+internal sealed class StatementScan(JournalReader journal, EventHistory history, StatementScope scope)
+{
+    // compat: 0.5
+    /// <summary>
+    /// One would do, but 0.5.0 could store a summary ahead of older ones. This many cover a quiet subscription's 90 days.
+    /// </summary>
+    private const int SummariesBeforeRange = 16;
+
+    // compat: 0.5
+    /// <summary>One would do, but a summary of 0.5.0 can be followed by the record of an older, parked event.</summary>
+    private const int RecordsAfterRange = 2;
+
+    private static readonly string[] Summaries = [JournalRecords.EventsSummarized];
+
+    private static readonly string[] Replays =
+    [
+        JournalRecords.DeliveredEventReplayed,
+        JournalRecords.NumberedEventReplayed,
+        JournalRecords.ParkedEventReplayed,
+    ];
+
+    private string Id => scope.SubscriptionId;
+
+    /// <summary>The record at which to start reading.</summary>
+    public async Task<long> FindStartAsync(CancellationToken cancellation)
+    {
+        var first = await journal.FirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
+        // A summary stands in for later records too. Deliveries are stored in order, so an old delivery ends the search.
+        var older = 0;
+        while (older < SummariesBeforeRange
+            && await journal.PageAsync(Id, scope.CreationRecord, first - 1, Summaries, descending: true, limit: 1, cancellation)
+                is [var row])
+        {
+            first = row.SequenceNumber;
+            older += RecordSummaries.From(row).Events.Max(e => e.DeliveredAt) < scope.Since ? 1 : 0;
+        }
+
+        return first;
+    }
+
+    /// <summary>Estimates the number of lines from the sequence numbers at both ends of the range.</summary>
+    public async Task<long> EstimateCountAsync(long first, CancellationToken cancellation)
+    {
+        var after = await journal.FirstSinceAsync(Id, first, scope.Until, cancellation);
+        if (await FindAsync(first, long.MaxValue, descending: false, e => e.AcceptedAt >= scope.Since, cancellation)
+            is not { } lowest)
+        {
+            return 0;
+        }
+
+        var highest = await FindAsync(after, long.MaxValue, descending: false, e => e.AcceptedAt >= scope.Until, cancellation)
+            ?? await FindAsync(first, long.MaxValue, descending: true, e => e.AcceptedAt >= scope.Since, cancellation);
+        return (highest ?? lowest).Number - lowest.Number;
+    }
+
+    /// <summary>Delivered events in the order of their delivery, then removed events, then queued and parked events.</summary>
+    public async IAsyncEnumerable<StatementLine> ReadAsync(long first, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        // The summary that replaces the creation record is the first to expire.
+        var oldest = await journal.PageAsync(
+            Id, scope.CreationRecord, scope.CreationRecord, manifests: null, descending: false, limit: 1, cancellation);
+        var builder = new StatementBuilder(scope, hasFullHistory: oldest is [{ Manifest: not JournalRecords.Deleted }]);
+        if (await FindAsync(scope.CreationRecord, first - 1, descending: true, e => e.AcceptedAt < scope.Since, cancellation)
+            is { } previous)
+        {
+            // Lets the builder ignore deliveries of older events.
+            builder.Add(previous);
+        }
+
+        var erased = await history.DroppedAsync(Id, first, cancellation);
+        var recordsAfter = 0;
+        HashSet<long>? awaited = null;
+        await foreach (var row in
+            journal.ReadAsync(Id, first, manifests: JournalRecords.WithSummaries, cancellationToken: cancellation))
+        {
+            var record = RecordSummaries.From(row, erased);
+            foreach (var entry in record.Events)
+            {
+                if (builder.Add(entry) is { } line)
+                {
+                    awaited?.Remove(entry.Number);
+                    yield return line;
+                }
+            }
+
+            recordsAfter = record.At - scope.Until >= JournalReader.ClockMargin ? recordsAfter + 1 : 0;
+            if (recordsAfter >= RecordsAfterRange && builder.HasPassedRange)
+            {
+                awaited ??= await MayBeDeliveredLaterAsync(builder.RemainingLines(), first, cancellation);
+                if (awaited.Count == 0)
+                {
+                    break;
+                }
+            }
+        }
+
+        // Before calling an event removed: a concurrent sweep may have moved its records into a summary that was already read.
+        if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
+        {
+            await foreach (var row in
+                journal.ReadAsync(Id, scope.CreationRecord, manifests: Summaries, cancellationToken: cancellation))
+            {
+                foreach (var line in RecordSummaries.From(row).Events.Select(builder.Add).OfType<StatementLine>())
+                {
+                    yield return line;
+                }
+            }
+        }
+
+        foreach (var line in builder.RemainingLines())
+        {
+            yield return line;
+        }
+    }
+
+    /// <summary>A queued or parked event can only have been delivered if it was replayed.</summary>
+    private async Task<HashSet<long>> MayBeDeliveredLaterAsync(
+        List<StatementLine> lines, long first, CancellationToken cancellation)
+    {
+        var numbers = lines.Where(line => line.Event.DeliveredAt is null).Select(line => line.Event.Number).ToHashSet();
+        var neverReplayed = scope.Held.Values.Where(e => numbers.Contains(e.Number))
+            .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
+        if (neverReplayed.Count > 0)
+        {
+            await foreach (var row in journal.ReadRareAsync(Id, first, Replays, cancellation))
+            {
+                foreach (var replayed in PartsOf(row).SelectMany(PayloadsIn))
+                {
+                    neverReplayed.Remove(replayed.EventId);
+                }
+            }
+        }
+
+        numbers.ExceptWith(neverReplayed.Values);
+        return numbers;
+    }
+
+    /// <summary>In the first record that has matches, the lowest sequence number; the highest when reading backwards.</summary>
+    private async Task<EventSummary?> FindAsync(
+        long from, long to, bool descending, Func<EventSummary, bool> matches, CancellationToken cancellation)
+    {
+        await foreach (var row in journal.ReadAsync(Id, from, to, JournalRecords.WithSummaries, descending, cancellation))
+        {
+            if (RecordSummaries.From(row).Events.Where(matches).MinBy(e => descending ? -e.Number : e.Number) is { } found)
+            {
+                return found;
+            }
+        }
+
+        return null;
+    }
+}

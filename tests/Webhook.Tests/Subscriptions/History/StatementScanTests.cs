@@ -1,0 +1,126 @@
+using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
+using Webhook.Domain.Events;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Subscriptions.History;
+
+/// <summary>The histories that <see cref="StatementPropertyTests"/> does not generate.</summary>
+public sealed class StatementScanTests : IAsyncLifetime, IDisposable
+{
+    private readonly TempFolder _folder = new();
+    private readonly Database _database;
+    private readonly SimulatedJournal _journal;
+
+    public StatementScanTests()
+    {
+        _database = _folder.OpenDatabase();
+        _journal = new SimulatedJournal(_database, "a");
+    }
+
+    public Task InitializeAsync() => SchemaCreationService.CreateAsync(_database, CancellationToken.None);
+
+    public Task DisposeAsync() => Task.CompletedTask;
+
+    public void Dispose()
+    {
+        _journal.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Events_lost_in_a_failover_are_removed_in_exactly_one_statement()
+    {
+        for (var day = 1; day <= 5; day++)
+        {
+            _journal.Now = Day(day * 4);
+            await _journal.SweepAsync();
+            var highest = _journal.State.Sequence;
+            _journal.Deliver(_journal.Accept(1));
+            if (day % 2 == 1)
+            {
+                await _journal.DeleteRecordsAsync(highest + 1, long.MaxValue);
+                foreach (var (position, record) in new SubscriptionSnapshot(_journal.State, []).RecordsAfter(highest, _journal.Now))
+                {
+                    _journal.Store(position, record);
+                }
+            }
+        }
+
+        for (var sweeps = 0; sweeps < 2; sweeps++)
+        {
+            Assert.Equal(["1 removed", "2 delivered", "3 removed"], await ReadAsync(0, 14));
+            Assert.Equal(["4 delivered", "5 removed"], await ReadAsync(14, 30));
+            _journal.Now = Day(30);
+            await _journal.SweepAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Expired_events_are_left_out_and_a_long_parked_event_does_not_expire_newer_ones()
+    {
+        var parked = _journal.Accept(1)[0];
+        _journal.Park(parked);
+        _journal.Deliver(_journal.Accept(2));
+        _journal.Now = Day(80);
+        await _journal.SweepAsync();
+        _journal.Deliver(_journal.Accept(1));
+        _journal.Now = Day(100);
+        await _journal.SweepAsync();
+        Assert.Equal(["1 parked", "4 delivered"], await ReadAsync(0, 100));
+
+        _journal.Replay(parked);
+        _journal.Deliver(_journal.Held);
+        _journal.Deliver(_journal.Accept(1));
+        foreach (var day in new[] { 104, 110, 169 })
+        {
+            _journal.Now = Day(day);
+            await _journal.SweepAsync();
+            Assert.Equal(["4 delivered", "5 delivered"], await ReadAsync(79, day));
+        }
+    }
+
+    [Fact]
+    public async Task A_sweep_during_the_download_loses_no_line()
+    {
+        for (var i = 0; i < 300; i++)
+        {
+            _journal.Deliver(_journal.Accept(1));
+        }
+
+        _journal.Now = Day(5);
+        var lines = await _journal.ReadStatementAsync(Day(0), Day(5), afterFirstLine: _journal.SweepAsync);
+        Assert.Equal(Enumerable.Range(1, 300).Select(number => $"{number} delivered"), Format(lines));
+    }
+
+    [Fact]
+    public async Task Summaries_that_0_5_0_stored_out_of_order_are_read()
+    {
+        // Event 1 was parked until day 30. Its record became the summary of that day, ahead of the older ones.
+        for (var day = 0; day <= 40; day++)
+        {
+            _journal.Now = Day(day);
+            _journal.Deliver(_journal.Accept(1));
+        }
+
+        await _journal.DeleteRecordsAsync(1, 63);
+        _journal.Store(2, new EventsSummarized([Summary(1) with { DeliveredAt = Day(30) }, Summary(31)], Day(0)));
+        foreach (var first in new[] { 2, 9, 16, 23, 30 })
+        {
+            _journal.Store(2 * first, new EventsSummarized([.. Enumerable.Range(first, Math.Min(7, 31 - first)).Select(Summary)], Day(first - 1)));
+        }
+
+        Assert.Equal(Enumerable.Range(1, 41).Select(number => $"{number} delivered"), await ReadAsync(0, 41));
+        Assert.Equal(["31 delivered", "32 delivered"], await ReadAsync(30, 32));
+
+        static EventSummary Summary(int number) => new(number, $"e{number}") { AcceptedAt = Day(number - 1), DeliveredAt = Day(number - 1) };
+    }
+
+    private static DateTimeOffset Day(int day) => SimulatedJournal.Start.AddDays(day);
+
+    private static List<string> Format(List<StatementLine> lines) =>
+        [.. lines.OrderBy(line => line.Event.Number).Select(line => $"{line.Event.Number} {line.State}")];
+
+    private async Task<List<string>> ReadAsync(int sinceDay, int untilDay) => Format(await _journal.ReadStatementAsync(Day(sinceDay), Day(untilDay)));
+}

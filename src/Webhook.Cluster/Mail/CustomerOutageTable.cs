@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Mail;
 
 /// <summary>One row for each outage that a customer was told of. Subscriptions need not be in memory for it.</summary>
 /// <param name="database">The journal's database.</param>
-/// <param name="list">Says which subscriptions are suspended, or no longer.</param>
+/// <param name="list">Says which subscriptions are failing.</param>
 public sealed class CustomerOutageTable(Database database, SubscriptionListTable list)
 {
     /// <summary>The table's name.</summary>
@@ -49,6 +49,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                         && (r.Outage.Id != null
                             || (r.Row.HasContact == 1
                                 && (r.Row.Phase == nameof(Phase.Suspended)
+                                    || (r.Row.FailingSince != null && r.Row.Undelivered > 0)
                                     || (r.Row.Parked > 0
                                         && (r.Contact.Id == null || r.Contact.ParkedToldAt <= parkedToldBefore.UtcTicks))))))
                     .OrderBy(r => r.Row.Id).Take(limit).ToListAsync(cancellationToken);

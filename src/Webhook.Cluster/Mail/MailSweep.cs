@@ -138,7 +138,7 @@ internal sealed partial class MailSweep(
         var row = found.Subscription;
         var phase = Enum.TryParse<Phase>(row.Phase, out var parsed) ? parsed : Phase.Idle;
         var now = Clock.GetUtcNow();
-        var (notice, after) = NoticeFor(found, row.HasContact, phase, row.FailingSince, row.Parked, now);
+        var (notice, after) = NoticeFor(found, row.HasContact, new(phase, row.FailingSince, row.Undelivered, row.Parked), now);
         if (notice is null)
         {
             await SaveAsync(found, after, cancellationToken);
@@ -157,7 +157,8 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        (notice, after) = NoticeFor(found, view.ContactEmail is not null, view.Phase, view.FailingSince, view.Parked, now);
+        (notice, after) = NoticeFor(
+            found, view.ContactEmail is not null, new(view.Phase, view.FailingSince, view.Undelivered, view.Parked), now);
         if (notice is not { } due)
         {
             await SaveAsync(found, after, cancellationToken);
@@ -189,17 +190,16 @@ internal sealed partial class MailSweep(
     }
 
     private (CustomerNotice? Notice, CustomerOutage? After) NoticeFor(
-        CustomerOutageRow found, bool hasContact, Phase phase, DateTimeOffset? failingSince, int parked, DateTimeOffset now)
+        CustomerOutageRow found, bool hasContact, DeliveryHealth health, DateTimeOffset now)
     {
         if (!hasContact)
         {
             return (null, null);
         }
 
-        var (notice, after) = CustomerNotices.Next(found.Known, phase, failingSince, now, policy.Interval);
-        return (
-            notice ?? (CustomerNotices.IsParkedDue(parked, phase, found.ParkedToldAt, now) ? CustomerNotice.Parked : null),
-            after);
+        var (notice, after) = CustomerNotices.Next(found.Known, health, now, policy);
+        var isParkedDue = CustomerNotices.IsParkedDue(health.Parked, health.Phase, found.ParkedToldAt, now);
+        return (notice ?? (isParkedDue ? CustomerNotice.Parked : null), after);
     }
 
     private Task SaveAsync(CustomerOutageRow found, CustomerOutage? after, CancellationToken cancellationToken) =>

@@ -72,7 +72,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         var since = notice switch
         {
             CustomerNotice.Parked => parkedToldAt,
-            CustomerNotice.Suspended => view.FailingSince,
+            CustomerNotice.Outage => view.FailingSince,
             _ => outage?.ToldAt,
         };
         mail.MessageId = IdOf(
@@ -124,17 +124,13 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
                         + $"{(view.Parked == 1 ? "it" : "them")} again only when you ask for it.",
                 ],
                 $"See why, and send {(view.Parked == 1 ? "it" : "them")} again"),
-            CustomerNotice.StillSuspended => new MailContent(
-                $"Deliveries to {host} are still suspended",
-                [
-                    $"{host} has accepted no data{since}.",
-                    "Nothing is lost: we keep all events, and send them once your endpoint works.",
-                ],
-                "See what is wrong, and try again"),
             _ => new MailContent(
-                $"Deliveries to {host} are suspended",
+                $"Deliveries to {host} are {(notice == CustomerNotice.OutageReminder ? "still " : "")}"
+                    + (view.Phase == Phase.Suspended ? "suspended" : "failing"),
                 [
-                    $"{host} has accepted no data{since}, so we have stopped sending.",
+                    view.Phase == Phase.Suspended
+                        ? $"{host} has accepted no data{since}, so we have stopped sending."
+                        : $"{host} has accepted no data{since}. We are still retrying.",
                     "Nothing is lost: we keep all events, and send them once your endpoint works.",
                 ],
                 "See what is wrong, and try again"),

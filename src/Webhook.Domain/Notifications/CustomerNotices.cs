@@ -3,11 +3,11 @@ namespace Webhook.Domain.Notifications;
 /// <summary>What a customer is told by mail.</summary>
 public enum CustomerNotice
 {
-    /// <summary>The endpoint takes no data, and nothing is sent any more.</summary>
-    Suspended,
+    /// <summary>The subscription is suspended, or has been failing for as long as its retries take.</summary>
+    Outage,
 
-    /// <summary>The same, a day and a week later.</summary>
-    StillSuspended,
+    /// <summary>The outage has lasted a day, or a week.</summary>
+    OutageReminder,
 
     /// <summary>Data flows again.</summary>
     Recovered,
@@ -31,6 +31,13 @@ public sealed record CustomerOutage(DateTimeOffset ToldAt, int Messages)
     public int Recoveries { get; init; }
 }
 
+/// <summary>The part of a subscription's state that decides which email is due.</summary>
+/// <param name="Phase">The current phase.</param>
+/// <param name="FailingSince">The first failure since the last delivery, UTC; null if there was none.</param>
+/// <param name="Queued">The number of queued events.</param>
+/// <param name="Parked">The number of parked events.</param>
+public readonly record struct DeliveryHealth(Phase Phase, DateTimeOffset? FailingSince, int Queued, int Parked);
+
 /// <summary>
 /// When a customer is told what. An endpoint that is suspended, woken by new data and suspended again has one outage.
 /// </summary>
@@ -46,34 +53,38 @@ public static class CustomerNotices
 
     /// <summary>What to tell now, and what is known afterwards.</summary>
     /// <param name="known">What the customer was told; null for nothing.</param>
-    /// <param name="phase">Where the subscription stands.</param>
-    /// <param name="failingSince">When the first attempt failed since the latest delivery; null when none did.</param>
+    /// <param name="health">The subscription's current state.</param>
     /// <param name="now">UTC.</param>
-    /// <param name="interval">From a failed attempt to its retry.</param>
+    /// <param name="policy">The retry schedule.</param>
     /// <returns>The message, if one is due, and what to remember once it is sent; null for nothing.</returns>
     public static (CustomerNotice? Notice, CustomerOutage? After) Next(
-        CustomerOutage? known, Phase phase, DateTimeOffset? failingSince, DateTimeOffset now, TimeSpan interval)
+        CustomerOutage? known, DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy)
     {
-        if (phase == Phase.Cancelled)
+        if (health.Phase == Phase.Cancelled)
         {
             return (null, null);
         }
 
+        var isDown = IsDown(health, now, policy);
         if (known is null or { EndedAt: not null })
         {
-            return phase == Phase.Suspended
-                    ? (CustomerNotice.Suspended, new CustomerOutage(now, 1) { Recoveries = known?.Recoveries ?? 0 })
+            return isDown ? (CustomerNotice.Outage, new CustomerOutage(now, 1) { Recoveries = known?.Recoveries ?? 0 })
                 : now - known?.EndedAt < Day ? (null, known)
                 : (null, null);
         }
 
-        if (phase == Phase.Suspended || failingSince is not null)
+        if (isDown)
         {
-            return Failing(phase == Phase.Suspended ? known with { FlowsSince = null } : known, phase, now);
+            return Remind(known with { FlowsSince = null }, now);
+        }
+
+        if (health.FailingSince is not null)
+        {
+            return (null, known);
         }
 
         var flowing = known with { FlowsSince = known.FlowsSince ?? now };
-        return now - flowing.FlowsSince >= ProvedAfter(known.Recoveries, interval)
+        return now - flowing.FlowsSince >= ProvedAfter(known.Recoveries, policy.Interval)
             ? (CustomerNotice.Recovered, flowing with { EndedAt = now, Recoveries = known.Recoveries + 1 })
             : (null, flowing);
     }
@@ -86,15 +97,17 @@ public static class CustomerNotices
     public static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? toldAt, DateTimeOffset now) =>
         parked > 0 && phase != Phase.Cancelled && !(now - toldAt < ParkedInterval);
 
-    private static (CustomerNotice? Notice, CustomerOutage? After) Failing(
-        CustomerOutage known,
-        Phase phase,
-        DateTimeOffset now
-    ) =>
-        phase is Phase.Suspended or Phase.Waiting
-        && known.Messages <= Reminders.Length
-        && now - known.ToldAt >= Reminders[known.Messages - 1]
-            ? (CustomerNotice.StillSuspended, known with { Messages = known.Messages + 1 })
+    /// <summary>
+    /// The phase alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
+    /// </summary>
+    private static bool IsDown(DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy) =>
+        health.Phase == Phase.Suspended
+        || (health is { Phase: not Phase.Paused, Queued: > 0 }
+            && now - health.FailingSince >= policy.Interval * Math.Max(1, policy.Retries));
+
+    private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>
+        known.Messages <= Reminders.Length && now - known.ToldAt >= Reminders[known.Messages - 1]
+            ? (CustomerNotice.OutageReminder, known with { Messages = known.Messages + 1 })
             : (null, known);
 
     /// <summary>

@@ -7,6 +7,8 @@ public sealed class CustomerNoticesTests
 {
     private static readonly DateTimeOffset Start = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
+    private static readonly DeliveryPolicy Policy = new(Interval, Retries: 3, EventLimit: 10_000, Retention: TimeSpan.FromDays(3), AllowHttp: false);
+    private static readonly DeliveryHealth Healthy = new(Phase.Idle, null, 0, 0);
 
     [Fact]
     public void A_dead_endpoint_with_steady_traffic_is_told_of_at_once_after_a_day_and_after_a_week_and_then_when_data_flows()
@@ -15,20 +17,54 @@ public sealed class CustomerNoticesTests
         var told = Tell(TimeSpan.FromDays(10), at => at < TimeSpan.FromDays(9) ? (at.Minutes % 17 < 2 ? Phase.Suspended : Phase.Waiting, Start) : (Phase.Idle, null));
         Assert.Equal(
             [
-                (CustomerNotice.Suspended, TimeSpan.Zero),
-                (CustomerNotice.StillSuspended, TimeSpan.FromDays(1)),
-                (CustomerNotice.StillSuspended, TimeSpan.FromDays(7)),
+                (CustomerNotice.Outage, TimeSpan.Zero),
+                (CustomerNotice.OutageReminder, TimeSpan.FromDays(1)),
+                (CustomerNotice.OutageReminder, TimeSpan.FromDays(7)),
                 (CustomerNotice.Recovered, TimeSpan.FromDays(9) + Interval),
             ],
             told);
     }
+
+    [Theory]
+    [InlineData(Phase.Waiting)]
+    [InlineData(Phase.Delivering)]
+    // The subscription list shows Delivering as Idle.
+    [InlineData(Phase.Idle)]
+    public void A_busy_customer_gets_every_outage_email_even_if_no_sweep_sees_a_suspension(Phase phase)
+    {
+        var retries = Interval * Policy.Retries;
+        Assert.Equal(
+            [
+                (CustomerNotice.Outage, retries),
+                (CustomerNotice.OutageReminder, retries + TimeSpan.FromDays(1)),
+                (CustomerNotice.OutageReminder, retries + TimeSpan.FromDays(7)),
+                (CustomerNotice.Recovered, TimeSpan.FromDays(9) + Interval),
+            ],
+            Tell(TimeSpan.FromDays(10), at => at < TimeSpan.FromDays(9) ? (phase, Start) : (Phase.Idle, null)));
+    }
+
+    [Fact]
+    public void Failures_that_end_before_the_last_retry_send_no_email() => Assert.Empty(
+        Tell(TimeSpan.FromDays(1), at => at.Minutes < 15 ? (Phase.Waiting, Start.AddHours(at.Hours)) : (Phase.Idle, null)));
+
+    [Fact]
+    public void Without_retries_a_busy_customer_gets_the_outage_email_after_one_interval()
+    {
+        var failing = new DeliveryHealth(Phase.Delivering, Start, 1, 0);
+        Assert.Null(CustomerNotices.Next(null, failing, Start.AddSeconds(1), Policy with { Retries = 0 }).Notice);
+        Assert.Equal(CustomerNotice.Outage, CustomerNotices.Next(null, failing, Start + Interval, Policy with { Retries = 0 }).Notice);
+    }
+
+    [Fact]
+    public void One_delivery_an_hour_is_no_recovery_for_a_busy_customer() => Assert.Single(
+        Tell(TimeSpan.FromHours(12), at => at.Minutes == 59 ? (Phase.Idle, null) : (Phase.Waiting, Start.AddHours(at.Hours))));
 
     [Fact]
     public void An_endpoint_that_works_now_and_then_fills_nobodys_mailbox()
     {
         // Each hour it takes data for half an hour, and is suspended for the other half.
         var told = Tell(TimeSpan.FromDays(30), at => at.Minutes < 30 ? (Phase.Suspended, Start + at) : (Phase.Idle, null));
-        Assert.Equal([CustomerNotice.Suspended, CustomerNotice.Recovered, CustomerNotice.Suspended, CustomerNotice.Recovered, CustomerNotice.Suspended], told.Take(5).Select(t => t.Notice));
+        Assert.Equal([CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage], told.Take(5).Select(t => t.Notice));
         Assert.Equal(7, told.Count);
     }
 
@@ -37,18 +73,18 @@ public sealed class CustomerNoticesTests
         Tell(TimeSpan.FromHours(12), at => at.Minutes == 30 ? (Phase.Idle, null) : (at.Minutes < 30 ? Phase.Suspended : Phase.Waiting, Start + at)));
 
     [Theory]
-    [InlineData(Phase.Paused)]
-    [InlineData(Phase.Cancelled)]
-    [InlineData(Phase.Idle)]
-    public void Nobody_is_reminded_of_a_subscription_that_was_paused_or_cancelled_or_has_nothing_to_send(Phase phase) =>
-        Assert.Single(Tell(TimeSpan.FromDays(8), at => (at == TimeSpan.Zero ? Phase.Suspended : phase, Start)));
+    [InlineData(Phase.Paused, 1)]
+    [InlineData(Phase.Cancelled, 1)]
+    [InlineData(Phase.Idle, 0)]
+    public void Nobody_is_reminded_of_a_subscription_that_was_paused_or_cancelled_or_has_nothing_to_send(Phase phase, int queued) =>
+        Assert.Single(Tell(TimeSpan.FromDays(8), at => (at == TimeSpan.Zero ? Phase.Suspended : phase, Start), queued));
 
     [Fact]
     public void After_a_quiet_day_nothing_is_remembered()
     {
         var ended = new CustomerOutage(Start, 1) { EndedAt = Start, Recoveries = 3 };
-        Assert.Equal((null, ended), CustomerNotices.Next(ended, Phase.Idle, null, Start.AddHours(23), Interval));
-        Assert.Equal((null, null), CustomerNotices.Next(ended, Phase.Idle, null, Start.AddHours(25), Interval));
+        Assert.Equal((null, ended), CustomerNotices.Next(ended, Healthy, Start.AddHours(23), Policy));
+        Assert.Equal((null, null), CustomerNotices.Next(ended, Healthy, Start.AddHours(25), Policy));
     }
 
     [Fact]
@@ -62,14 +98,14 @@ public sealed class CustomerNoticesTests
     }
 
     /// <summary>What a customer is told if somebody looks each minute.</summary>
-    private static List<(CustomerNotice Notice, TimeSpan At)> Tell(TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint)
+    private static List<(CustomerNotice Notice, TimeSpan At)> Tell(TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint, int queued = 1)
     {
         var told = new List<(CustomerNotice, TimeSpan)>();
         CustomerOutage? known = null;
         for (var at = TimeSpan.Zero; at < length; at += TimeSpan.FromMinutes(1))
         {
             var (phase, failingSince) = endpoint(at);
-            (var notice, known) = CustomerNotices.Next(known, phase, failingSince, Start + at, Interval);
+            (var notice, known) = CustomerNotices.Next(known, new DeliveryHealth(phase, failingSince, queued, 0), Start + at, Policy);
             if (notice is { } due)
             {
                 told.Add((due, at));

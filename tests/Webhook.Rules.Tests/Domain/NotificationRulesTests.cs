@@ -111,6 +111,24 @@ public class NotificationRulesTests
         Assert.Equal(4, subscription.HandedOver.Count);
     }
 
+    [Theory]
+    [InlineData(Outcome.Failed, 503)]
+    [InlineData(Outcome.Failed, 429)]
+    [InlineData(Outcome.Refused, 404)]
+    public void Operators_are_notified_of_an_outage_although_steady_traffic_ends_each_suspension(Outcome outcome, int status)
+    {
+        var subscription = Told();
+        subscription.Endpoint = _ => new End(outcome, status);
+        for (var i = 0; i < 180; i++)
+        {
+            subscription.Accept($"e{i}");
+            subscription.Seconds(10);
+        }
+
+        Assert.Equal(["subscription.suspended"], Types(subscription));
+        Assert.Equal(TestSubscription.Epoch, subscription.View.FailingSince!.Value, TimeSpan.FromMinutes(1));
+    }
+
     [Fact]
     public void Of_an_endpoint_that_stays_dead_operators_hear_once_and_again_after_a_day()
     {

@@ -76,6 +76,30 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Equal(4, mails.Select(m => m.MessageId).Distinct().Count());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_outage_email_depends_on_how_long_the_endpoint_has_been_failing_and_not_on_a_suspension(bool isPostgreSql)
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        // Only the sweep's clock advances, so the subscription is never suspended.
+        await using var node = await StartAsync(server, isPostgreSql, "--Webhook:Delivery:Interval=00:10:00");
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/busy", JsonSerializer.Serialize(new { callback_url = endpoint.Url, contact_email = "a@example.com" }));
+        await node.SendAsync("busy", "first");
+        await ListedAsync(node, row => row is { Id: "busy", FailingSince: not null }, "the endpoint is failing");
+
+        await SweepAsync(node, Minute);
+        Assert.Empty(await server.MailsAsync());
+        await SweepAsync(node, 11 * Minute);
+        await SweepAsync(node, 13 * Minute);
+        await SweepAsync(node, TimeSpan.FromDays(1.1));
+        Assert.Collection(
+            await server.MailsAsync(),
+            outage => Assert.EndsWith("are failing", outage.Subject, StringComparison.Ordinal),
+            reminder => Assert.EndsWith("still failing", reminder.Subject, StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_server_that_is_down_delays_mails_and_is_logged_once()
     {

@@ -22,7 +22,7 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
         {
             "user.ext_uid" => "user.id",
             "started_at" or "assigned_at" => "completed_at",
-            "score_percent" or "lesson.retake_score" => "`0`",
+            "score" or "score_percent" or "lesson.retake_score" => "`0`",
             _ => "'none'",
         };
         // The name of a custom field may have full stops, too.

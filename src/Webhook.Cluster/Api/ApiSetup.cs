@@ -49,6 +49,7 @@ public static class ApiSetup
         ReplayEndpoint.Map(subscriptions);
         SettingsEndpoints.Map(subscriptions);
         LinkEndpoint.Map(subscriptions);
+        ContactEndpoints.Map(subscriptions);
         EventEndpoints.Map(subscriptions);
         StatementEndpoint.Map(subscriptions);
         ErasureEndpoint.Map(calls.MapGroup("/erasures"));

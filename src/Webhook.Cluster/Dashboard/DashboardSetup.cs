@@ -35,6 +35,7 @@ internal static class DashboardSetup
         services.AddScoped<OperatorActions>();
         services.AddScoped<Drafts>();
         services.AddSingleton<ClusterOverview>();
+        services.AddSingleton<ContactVerification>();
         services.AddScoped<SubscriptionPageService>();
         services.AddAntiforgery(forms =>
         {

@@ -38,10 +38,13 @@ internal sealed class OperatorActions(
     /// <summary>Whether it may be changed: by operators, and by the same customer.</summary>
     public Task<bool> MayChangeAsync(SubscriptionView own) => MayAsync(own, Policies.ChangingOwn);
 
+    /// <summary>Whether the session has the operator role.</summary>
+    public Task<bool> IsOperatorAsync() => MayAsync(null, Policies.Operating);
+
     /// <summary>The name of the key or person; empty where a node asks for neither.</summary>
     public async Task<string> NameAsync() => (await session.GetAuthenticationStateAsync()).User.Identity?.Name ?? "";
 
-    private async Task<bool> MayAsync(SubscriptionView own, string policy) =>
+    private async Task<bool> MayAsync(SubscriptionView? own, string policy) =>
         (await rights.AuthorizeAsync((await session.GetAuthenticationStateAsync()).User, own, policy)).Succeeded;
 
     private async Task<object> ChangeAsync(

@@ -4,6 +4,7 @@ using LinqToDB.Data;
 using LinqToDB.Mapping;
 using Webhook.Cluster.Security;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Notifications;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Mail;
@@ -19,9 +20,17 @@ public sealed class ContactTable(Database database)
     public const string Name = "webhook_contacts";
 
     /// <summary>Creates the table. It has rows only for subscriptions of which there is something to remember.</summary>
-    public static readonly TableDefinition Definition = new(Name, provider =>
-        $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, {AddressColumn("confirmed")}, "
-            + $"{AddressColumn("declined")}, {AddressColumn("told")}, parked_told_at bigint DEFAULT 0 NOT NULL");
+    public static readonly TableDefinition Definition = new(
+        Name,
+        provider => $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
+            + $"declined {AddressType}, told {AddressType}, parked_told_at {NumberType}, verification_sent_to {AddressType}, "
+            + $"verification_sent_at {NumberType}, verification_count {NumberType}",
+        AddColumnsAsync);
+
+    /// <summary>The hash of an address, or empty.</summary>
+    private const string AddressType = "varchar(32) DEFAULT '' NOT NULL";
+
+    private const string NumberType = "bigint DEFAULT 0 NOT NULL";
 
     /// <summary>What the owner of the present contact address said.</summary>
     /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
@@ -83,8 +92,47 @@ public sealed class ContactTable(Database database)
         return true;
     }
 
-    /// <summary>An address, or empty.</summary>
-    private static string AddressColumn(string name) => $"{name} varchar(32) DEFAULT '' NOT NULL";
+    /// <summary>Reads the state of the rate limit on verification emails.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<VerificationLimit> ReadLimitAsync(string subscriptionId, CancellationToken cancellationToken) =>
+        await ReadAsync(subscriptionId, cancellationToken) is { } row
+            ? new VerificationLimit(
+                row.VerificationSentTo, new DateTimeOffset(row.VerificationSentAt, TimeSpan.Zero), (int)row.VerificationCount)
+            : VerificationLimit.Unused;
+
+    /// <summary>Compare-and-swap, so that the limit holds for concurrent requests on any node.</summary>
+    /// <returns>False if the stored state is no longer <paramref name="expected"/>.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<bool> TryUpdateLimitAsync(
+        string subscriptionId, VerificationLimit expected, VerificationLimit next, CancellationToken cancellationToken)
+    {
+        var (sentAt, count, updated) = (expected.SentAt.UtcTicks, (long)expected.Count, 0);
+        await WriteAsync(
+            async connection =>
+            {
+                var table = connection.GetTable<ContactRecord>();
+                await table.InsertOrUpdateAsync(
+                    () => new ContactRecord { Id = subscriptionId },
+                    row => new ContactRecord { VerificationCount = row.VerificationCount },
+                    cancellationToken);
+                updated = await table
+                    .Where(r => r.Id == subscriptionId && r.VerificationSentAt == sentAt && r.VerificationCount == count)
+                    .Set(r => r.VerificationSentTo, next.SentTo)
+                    .Set(r => r.VerificationSentAt, next.SentAt.UtcTicks)
+                    .Set(r => r.VerificationCount, next.Count)
+                    .UpdateAsync(cancellationToken);
+            },
+            cancellationToken);
+        return updated > 0;
+    }
+
+    // compat: 0.5
+    private static async Task AddColumnsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
+    {
+        await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_to", AddressType, cancellationToken);
+        await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_at", NumberType, cancellationToken);
+        await TableDefinition.AddColumnAsync(connection, Name, "verification_count", NumberType, cancellationToken);
+    }
 
     private async Task<ContactRecord?> ReadAsync(string id, CancellationToken cancellationToken)
     {
@@ -133,4 +181,14 @@ internal sealed class ContactRecord
     /// <summary>In ticks of UTC.</summary>
     [Column("parked_told_at")]
     public long ParkedToldAt { get; set; }
+
+    [Column("verification_sent_to"), NotNull]
+    public string VerificationSentTo { get; set; } = "";
+
+    /// <summary>In ticks of UTC.</summary>
+    [Column("verification_sent_at")]
+    public long VerificationSentAt { get; set; }
+
+    [Column("verification_count")]
+    public long VerificationCount { get; set; }
 }

@@ -21,6 +21,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     /// <summary>A reminder comes after a week, and may be read some days later.</summary>
     public static readonly TimeSpan LinkLifetime = CustomerLinks.Range.Most;
 
+    private string[] SupportNotes => support is null ? [] : [$"Do you need help? Contact {support}"];
+
     /// <summary>What tells a customer how deliveries fare.</summary>
     /// <param name="news">What happened.</param>
     /// <param name="parkedToldAt">When a mail last said how many events are parked, UTC; null for never.</param>
@@ -59,14 +61,10 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             to,
             content with
             {
-                LinkText = isConfirmed ? content.LinkText : "See the state, and confirm your address",
+                LinkText = isConfirmed ? content.LinkText : "View delivery status",
                 Facts = facts,
                 Link = link.Link,
-                Notes =
-                [
-                    .. isConfirmed ? ConfirmedNotes(link) : UnconfirmedNotes(link),
-                    .. support is null ? Array.Empty<string>() : [$"Do you need help? Contact {support}"],
-                ],
+                Notes = [.. isConfirmed ? ConfirmedNotes(link) : UnconfirmedNotes(link), .. SupportNotes],
             },
             now);
         var since = notice switch
@@ -80,6 +78,24 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         );
         return mail;
     }
+
+    /// <summary>Asks the contact to verify the address. The recipient may be a stranger, so only the host is named.</summary>
+    public MimeMessage WriteVerification(SubscriptionView view, MailboxAddress to, IssuedLink link, DateTimeOffset now) =>
+        MailOf(
+            to,
+            new MailContent(
+                $"Verify your email address for {platform}",
+                [
+                    "This address was entered as the contact for a webhook, so we will email you if its deliveries fail.",
+                    "To verify the address, open the link below in the browser where you have the customer portal open.",
+                ],
+                "Verify email address")
+            {
+                Facts = [("Subscription", view.Id), ("Endpoint", HostName.ForPeople(new Uri(view.CallbackUrl)))],
+                Link = link.Link,
+                Notes = [.. OptOutNotes(link), .. SupportNotes],
+            },
+            now);
 
     /// <summary>A message by which an operator sees that the settings work.</summary>
     public MimeMessage WriteTest(MailboxAddress to, DateTimeOffset now) =>
@@ -146,10 +162,15 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
 
     private string[] UnconfirmedNotes(IssuedLink link) =>
     [
-        "Is this your webhook? Then confirm your address on that page. After that you can see what your endpoint answered, try "
-            + "again, and change the settings.",
-        $"You get these messages from {platform} because somebody entered your address as the contact of this subscription. If "
-            + "it is not yours, say so on that page, and you get no more of them.",
+        $"You are receiving this email from {platform} because your address is the contact for this webhook. The address is "
+            + "unverified, so response details are omitted. To verify it, open the link in a browser where you have the "
+            + "customer portal open.",
+        .. OptOutNotes(link),
+    ];
+
+    private static string[] OptOutNotes(IssuedLink link) =>
+    [
+        "Not your webhook? Open the link and choose “Stop these emails”.",
         $"The link works until {DayOf(link.ValidUntil)}.",
     ];
 

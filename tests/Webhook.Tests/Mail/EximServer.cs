@@ -28,6 +28,13 @@ internal sealed class EximServer : IAsyncDisposable
     /// <summary>The port that speaks TLS from the first byte.</summary>
     public int TlsPort { get; } = Ports.Free();
 
+    /// <summary>The settings of a node that sends its emails through this server.</summary>
+    public string[] NodeSettings =>
+    [
+        "--Webhook:Http:PublicUrl=https://webhooks.example.com", "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={Port}", "--Webhook:Mail:Tls=none",
+        "--Webhook:Mail:From=Platform <webhooks@example.com>",
+    ];
+
     /// <summary>The name by which the latest client greeted.</summary>
     public async Task<string> GreetingAsync() =>
         Regex.Match((await File.ReadAllLinesAsync(LogFile)).Last(line => line.Contains(" <= ", StringComparison.Ordinal)), @" H=\(?([^ )]+)").Groups[1].Value;

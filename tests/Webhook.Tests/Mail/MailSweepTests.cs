@@ -247,12 +247,15 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             Assert.All(["Sampleson", "licence", "first", endpoint.Url], secret => Assert.DoesNotContain(secret, page, StringComparison.Ordinal));
         }
 
-        using (var guess = await ConfirmAsync(stranger, first, "https://127.0.0.1/"))
+        // Neither the callback URL nor another subscription's portal is proof.
+        await node.CreateAsync("customer-2", endpoint.Url);
+        await OpenPortalAsync(stranger, "customer-2");
+        using (var guess = await stranger.SubmitAsync("/link", "/link/confirm", ("token", TokenOf(first)), ("callback_url", endpoint.Url)))
         {
-            Assert.Equal(HttpStatusCode.UnprocessableEntity, guess.StatusCode);
+            Assert.Equal(HttpStatusCode.Forbidden, guess.StatusCode);
         }
 
-        Assert.Equal(HttpStatusCode.Redirect, (await stranger.GetAsync("/subscriptions/customer-1")).StatusCode);
+        Assert.Equal(HttpStatusCode.Forbidden, (await stranger.GetAsync("/subscriptions/customer-1")).StatusCode);
         Assert.Equal(HttpStatusCode.OK, (await stranger.SubmitAsync("/link", "/link/decline", ("token", TokenOf(first)))).StatusCode);
         await SweepAsync(node, TimeSpan.FromDays(1.1));
         Assert.Single(await server.MailsAsync());
@@ -265,7 +268,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Equal(("owner@example.com", first.Subject), (second.To.ToString(), second.Subject));
 
         using var owner = new ScriptlessBrowser(node);
-        using (var confirmed = await ConfirmAsync(owner, second, endpoint.Url))
+        await OpenPortalAsync(owner, "customer-1");
+        using (var confirmed = await owner.SubmitAsync("/link", "/link/confirm", ("token", TokenOf(second))))
         {
             Assert.Equal("/subscriptions/customer-1", confirmed.Headers.Location?.ToString());
         }
@@ -280,8 +284,12 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SweepAsync(node, TimeSpan.FromDays(9));
         Assert.Contains("It said: Sample Sampleson has no licence", (await server.MailsAsync())[^1].TextBody, StringComparison.Ordinal);
 
-        static Task<HttpResponseMessage> ConfirmAsync(ScriptlessBrowser browser, MimeMessage mail, string url) =>
-            browser.SubmitAsync("/link", "/link/confirm", ("token", TokenOf(mail)), ("callback_url", url));
+        async Task OpenPortalAsync(ScriptlessBrowser browser, string id)
+        {
+            var link = (await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/link")).GetProperty("link").GetString()!;
+            using var opened = await browser.SubmitAsync("/link", "/link", ("token", link.Split('#')[1]));
+            Assert.Equal(HttpStatusCode.Redirect, opened.StatusCode);
+        }
     }
 
     private async Task<ApiNode> StartAsync(EximServer server, bool isPostgreSql = false, params string[] settings)
@@ -292,9 +300,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         var node = await ApiNode.StartAsync(
             _folder,
             [
-                "--Webhook:Delivery:Interval=00:00:00.2", "--Webhook:Delivery:Retries=1", "--Webhook:Http:PublicUrl=https://webhooks.example.com",
-                "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={server.Port}", "--Webhook:Mail:Tls=none", "--Webhook:Mail:From=Platform <webhooks@example.com>",
-                .. database, .. settings,
+                "--Webhook:Delivery:Interval=00:00:00.2", "--Webhook:Delivery:Retries=1", .. server.NodeSettings, .. database, .. settings,
             ]);
         // The node's own sweep would be a third one, and its clock is another.
         await node.Services.GetRequiredService<MailSweep>().StopAsync(CancellationToken.None);

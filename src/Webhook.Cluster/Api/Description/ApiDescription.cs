@@ -62,6 +62,7 @@ internal static class ApiDescription
         ["PutSubscription"] = """{ "callback_url": "https://example.com/webhooks", "authorization": "Bearer their-token" }""",
         ["PreviewTransformation"] = """{ "transformation": "{learner: user.id, score: score_percent || `0`}" }""",
         ["CreateLink"] = """{ "valid_for": "7.00:00:00" }""",
+        ["VerifyContact"] = """{ "email": "webhooks@example.com" }""",
         ["ReplayEvents"] = """{ "events": ["event-1"] }""",
         ["EraseLearner"] = """{ "email": "ann@example.com", "dry_run": true }""",
         ["TestMail"] = """{ "to": "ann@example.com" }""",

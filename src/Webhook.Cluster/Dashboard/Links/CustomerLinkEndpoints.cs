@@ -1,9 +1,8 @@
+using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Links;
@@ -58,8 +57,8 @@ internal static class CustomerLinkEndpoints
     }
 
     private static async Task<IResult> ConfirmAsync(
-        HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs, [FromForm] string? token,
-        [FromForm(Name = StatePage.UrlField)] string? callbackUrl)
+        HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs, AuditWriter audit,
+        [FromForm] string? token)
     {
         var (opened, fault) = await reader.ReadAsync(token, context.RequestAborted);
         if (opened is null)
@@ -69,15 +68,20 @@ internal static class CustomerLinkEndpoints
 
         if (!opened.HasRights)
         {
-            if (!IsCustomer(context, opened) && !IsSame(callbackUrl ?? "", new Uri(opened.View.CallbackUrl)))
+            if (!await HasPortalAccessAsync(context, opened))
             {
-                return await StateAsync(context, reader, opened, token!, callbackUrl ?? "");
+                return await StateAsync(context, reader, opened, token!, isDenied: true);
             }
 
             await reader.Contacts.SaveAnswerAsync(
                 opened.View.Id, opened.Link.Contact!, isTheirs: true, context.RequestAborted);
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation("The contact of {Subscription} confirmed the address", opened.View.Id);
+            audit.Add(
+                CustomerSession.IsCustomer(context.User, opened.View.Id)
+                    ? AuditEntry.CustomersLink
+                    : context.User.Identity?.Name ?? "",
+                "verify contact", opened.View.Id, detail: null, isSure: true);
         }
 
         return await BeginAsync(context, clock, logs, opened);
@@ -123,7 +127,7 @@ internal static class CustomerLinkEndpoints
     }
 
     private static async Task<IResult> StateAsync(
-        HttpContext context, LinkReader reader, OpenedLink opened, string token, string? wrongUrl = null)
+        HttpContext context, LinkReader reader, OpenedLink opened, string token, bool isDenied = false)
     {
         var attempts = await reader.Client.AskAsync(new GetAttempts(opened.View.Id), context.RequestAborted) as AttemptList;
         return new RazorComponentResult<StatePage>(
@@ -132,29 +136,21 @@ internal static class CustomerLinkEndpoints
                 [nameof(StatePage.View)] = opened.View,
                 [nameof(StatePage.Attempts)] = attempts?.Attempts ?? [],
                 [nameof(StatePage.Token)] = token,
-                [nameof(StatePage.WrongUrl)] = wrongUrl,
-                [nameof(StatePage.IsCustomer)] = IsCustomer(context, opened),
+                [nameof(StatePage.IsDenied)] = isDenied,
+                [nameof(StatePage.HasPortalAccess)] = await HasPortalAccessAsync(context, opened),
             })
         {
-            StatusCode = wrongUrl is null ? StatusCodes.Status200OK : StatusCodes.Status422UnprocessableEntity,
+            StatusCode = isDenied ? StatusCodes.Status403Forbidden : StatusCodes.Status200OK,
         };
     }
 
-    /// <summary>Whether this browser has the customer's rights already, by a link that somebody made.</summary>
-    private static bool IsCustomer(HttpContext context, OpenedLink opened) =>
-        CustomerSession.Of(context.User, opened.View.Id) is { } session
-        && CustomerSession.LinkOf(session)!.Generation == opened.View.Generation;
-
-    /// <summary>Whether somebody who types <paramref name="entered"/> means <paramref name="registered"/>.</summary>
-    private static bool IsSame(string entered, Uri registered)
-    {
-        var text = InvisibleCharacters.Trim(entered);
-        text = text.Contains("://", StringComparison.Ordinal) ? text : $"https://{text}";
-        return Uri.TryCreate(text, UriKind.Absolute, out var url) && KeyOf(url) == KeyOf(registered);
-
-        static (string, int, string) KeyOf(Uri url) =>
-            (RequestTarget.HostOf(url), url.IsDefaultPort ? 0 : url.Port, url.PathAndQuery.TrimEnd('/'));
-    }
+    /// <summary>
+    /// Whether this browser may already change the subscription. The emailed link proves access to the mailbox only, and a
+    /// mistyped address belongs to a stranger.
+    /// </summary>
+    private static async Task<bool> HasPortalAccessAsync(HttpContext context, OpenedLink opened) =>
+        (await context.RequestServices.GetRequiredService<IAuthorizationService>()
+            .AuthorizeAsync(context.User, opened.View, Policies.ChangingOwn)).Succeeded;
 
     private static async Task<IResult> ContinueAsync(
         HttpContext context, SubscriptionClient client, TimeProvider clock, [FromForm] string? subscription,

@@ -1,5 +1,6 @@
 using MudBlazor;
 using Webhook.Cluster.Dashboard.Layout;
+using Webhook.Cluster.Mail;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -20,6 +21,14 @@ internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind Er
             CommandRejected rejected => new(Severity.Error, rejected.Detail, rejected.ErrorKind),
             SubscriptionView { Warning: { } warning } view => new(Severity.Warning, $"Changed. {warning}", view.ErrorKind),
             SubscriptionView => new(Severity.Success, "Done."),
+            VerificationEmailSent sent => new(
+                Severity.Success,
+                $"Verification email sent to {sent.To}. Open its link in this browser. If it does not arrive, check the address "
+                    + "for typos."),
+            ContactSaved saved => new(
+                saved is { View.Warning: null, Verification: VerificationEmailSent } ? Severity.Success : Severity.Warning,
+                string.Join(' ', new[] { "Settings saved.", Of(saved.Verification).Text, saved.View.Warning }.OfType<string>()),
+                saved.View.ErrorKind),
             Replayed { NotFound: { Count: > 0 } gone } replayed => new(
                 Severity.Warning,
                 $"{DisplayText.Of(replayed.Queued, "event")} queued again. {DisplayText.Of(gone.Count, "other")} could not be "

@@ -46,8 +46,8 @@ public sealed record DeliveryStatus(
                 "quiet", "This subscription is cancelled", "Nothing is accepted or sent any more.",
                 "What it holds is kept for a while, and goes on if it is created again.", Remedy.None),
             { Phase: Phase.Paused } => new(
-                "quiet", "Delivery is paused", "Somebody paused it. Events are accepted and kept.",
-                "Nothing is sent until it is resumed.", Remedy.Resume),
+                "quiet", "Delivery is paused", "The platform paused delivery. Events are still accepted and queued.",
+                "Nothing is sent until the platform's support team resumes delivery.", Remedy.Resume),
             { Phase: Phase.Suspended } => new(
                 "bad", "Delivery has stopped", problem,
                 $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}, so nothing "

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Delivery;
+using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
@@ -13,7 +14,7 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// </summary>
 internal sealed class SubscriptionPageService(
     SubscriptionClient client, EventSearch events, RefusedEvents refused, Replayer replayer, SettingsWriter settings,
-    LinkIssuer links, DeliveryOptions delivery, OperatorActions session)
+    LinkIssuer links, ContactVerification verification, DeliveryOptions delivery, OperatorActions session)
 {
     private static readonly CommandRejected NotYours = new(
         CommandFault.NotFound, null, "Your link does not open this subscription; ask for a new one.");
@@ -86,8 +87,21 @@ internal sealed class SubscriptionPageService(
     public Task<object> PauseAsync(SubscriptionView of) =>
         session.ChangeAsync("pause", of.Id, () => client.AskAsync(new PauseSubscription(of.Id), default));
 
+    /// <summary>Retries now. Only operators can also end a pause.</summary>
     public Task<object> ResumeAsync(SubscriptionView of) =>
-        OwnAsync("resume", of, () => client.AskAsync(new ResumeSubscription(of.Id), default));
+        OwnAsync("resume", of, async () =>
+        {
+            var byCustomer = !await session.IsOperatorAsync();
+            // compat: 0.5
+            // The actor may run on a node that ignores ByCustomer.
+            if (byCustomer
+                && await client.AskAsync(new GetSubscription(of.Id), default) is SubscriptionView { Phase: Phase.Paused })
+            {
+                return CommandRejected.PausedByOperator;
+            }
+
+            return await client.AskAsync(new ResumeSubscription(of.Id) { ByCustomer = byCustomer }, default);
+        });
 
     public Task<object> TestAsync(SubscriptionView of) =>
         OwnAsync("test", of, () => client.AskAsync(new SendTest(of.Id), default, delivery.TestTimeout));
@@ -118,10 +132,41 @@ internal sealed class SubscriptionPageService(
         OwnAsync("new signing secret", of, () => settings.CreateSecretAsync(of.Id, default));
 
     /// <summary>Changes settings; only operators may change the speed, or enter a signing secret.</summary>
+    /// <returns>A <see cref="SubscriptionView"/>, a <see cref="ContactSaved"/> or a <see cref="CommandRejected"/>.</returns>
     public Task<object> ChangeAsync(SubscriptionView of, SettingsChange change) =>
         change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven
-            ? session.ChangeAsync("change of settings", of.Id, () => StillAsync(of, () => PutAsync(of.Id, change)), change.Given)
-            : session.ChangeAsync("change of settings", of, () => StillAsync(of, () => PutAsync(of.Id, change)), change.Given);
+            ? session.ChangeAsync("change of settings", of.Id, () => SaveAsync(of, change), change.Given)
+            : session.ChangeAsync("change of settings", of, () => SaveAsync(of, change), change.Given);
+
+    /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
+    public Task<object> SendVerificationEmailAsync(SubscriptionView of) =>
+        session.ChangeAsync("send verification email", of, () => CurrentAsync(of, verification.SendEmailAsync, default));
+
+    /// <summary>Verifies the address in <paramref name="of"/>, unless the contact has changed since. Operators only.</summary>
+    public Task<object> MarkContactVerifiedAsync(SubscriptionView of, bool force) =>
+        session.ChangeAsync("verify contact", of.Id, () => CurrentAsync(
+            of, async now => await verification.MarkVerifiedAsync(now, of.ContactEmail ?? "", force) ?? (object)now, default));
+
+    private async Task<object> SaveAsync(SubscriptionView of, SettingsChange change)
+    {
+        var answer = await StillAsync(of, () => PutAsync(of.Id, change));
+        if (answer is not SubscriptionView saved || !change.ContactEmail.IsGiven)
+        {
+            return answer;
+        }
+
+        try
+        {
+            return await verification.IsNeededAsync(saved)
+                ? new ContactSaved(saved, await verification.SendEmailAsync(saved))
+                : saved;
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            // The settings are saved, and the page offers to send the email.
+            return saved;
+        }
+    }
 
     private async Task<object> PutAsync(string id, SettingsChange change, bool? discard = null, bool onlyNew = false) =>
         await settings.PutAsync(id, change, discard, onlyNew, default) is var answer && answer is SubscriptionStored stored
@@ -164,6 +209,11 @@ internal sealed class SubscriptionPageService(
         }
     }
 }
+
+/// <summary>Settings were saved with a new, unverified contact address.</summary>
+/// <param name="View">The subscription after the change.</param>
+/// <param name="Verification"><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</param>
+internal sealed record ContactSaved(SubscriptionView View, object Verification);
 
 /// <summary>What the page of one subscription shows beside its events, read at one time.</summary>
 /// <param name="View">Settings, phase, counts and retry state.</param>

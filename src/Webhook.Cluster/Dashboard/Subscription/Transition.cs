@@ -26,7 +26,7 @@ internal sealed record Transition(Phase From, Phase To, string When, string Path
             Phase.Suspended, Phase.Delivering,
             "a new event is accepted, somebody resumes or replays, or its URL, header value or secret changes",
             "M96 98 252 47"),
-        new(Phase.Paused, Phase.Delivering, "somebody resumes it", "M352 190V46"),
+        new(Phase.Paused, Phase.Delivering, "an operator resumes it", "M352 190V46"),
         new(Phase.Cancelled, Phase.Idle, "it is created again", "M8 190V46"),
         new(Phase.Idle, Phase.Paused, Paused, "M108 44 250 192"),
         new(Phase.Delivering, Phase.Paused, Paused, "M258 47C226 90 226 150 258 189"),

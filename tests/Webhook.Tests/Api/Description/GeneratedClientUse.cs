@@ -43,6 +43,9 @@ public static class GeneratedClientUse
         await UntilAsync(async () => (await client.ListChangesAsync(Id, null, null, null, 10)).Changes.Any(c => c.Change == "pause" && c.By == "ops"), timeout);
         Assert.Contains("/link#", (await client.CreateLinkAsync(Id, new LinkBody { Valid_for = "1h" })).Link);
         await client.RevokeLinksAsync(Id);
+        Assert.Equal("none", (await client.GetContactAsync(Id)).Status);
+        await client.PutSubscriptionAsync(Id, null, null, new PutBody { Contact_email = "ann@example.com" });
+        Assert.Equal("verified", (await client.VerifyContactAsync(Id, new VerifyContactBody { Email = "ann@example.com" })).Status);
         Assert.True(Assert.Single((await client.GetClusterAsync(null)).Members).Leader);
 
         Assert.StartsWith("whsec_", (await client.CreateSecretAsync(Id)).Secret);

@@ -5,6 +5,8 @@ using Microsoft.Playwright;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
+using Webhook.Tests.Mail;
+using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Dashboard.Links;
 
@@ -14,7 +16,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
     [Theory]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
-    public async Task An_owner_confirms_the_address_with_the_callback_url_and_is_on_the_customers_page(ColorScheme theme)
+    public async Task An_address_can_be_verified_only_once_the_portal_is_open_in_the_same_browser(ColorScheme theme)
     {
         var id = $"contact-{theme}";
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => new Reply(422, "no licence"));
@@ -22,20 +24,65 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!, BrowserWindow.Hand, theme);
         await window.Page.GotoAsync(link);
         await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
-        await window.SaysAsync("Is this your webhook?");
+        await window.SaysAsync("No portal link");
         await window.AssertAccessibleAsync();
         await window.AssertNoSidewaysScrollAsync();
         await window.ShootAsync($"state-{theme}");
 
-        await window.Labelled("Callback URL").FillAsync("127.0.0.1");
-        await window.By(AriaRole.Button, "Confirm my address").ClickAsync();
-        await window.SaysAsync("Data is not sent to this address.");
+        await Expect(window.Page.GetByRole(AriaRole.Textbox)).ToHaveCountAsync(0);
+        await window.By(AriaRole.Button, "Verify address").ClickAsync();
+        await window.SaysAsync("not open in this browser");
         await window.AssertAccessibleAsync();
-        await window.ShootAsync($"state-wrong-{theme}");
-        await window.Labelled("Callback URL").FillAsync(endpoint.UrlOf("results"));
-        await window.By(AriaRole.Button, "Confirm my address").ClickAsync();
+        await window.ShootAsync($"state-denied-{theme}");
+
+        var portal = await window.Page.Context.NewPageAsync();
+        await portal.GotoAsync(await PortalLinkAsync(keyed.Node, id));
+        await portal.GetByRole(AriaRole.Button, new() { Name = "Open my webhook" }).ClickAsync();
+        await portal.WaitForURLAsync($"**/subscriptions/{id}");
+        await window.By(AriaRole.Button, "Verify address").ClickAsync();
         await window.SaysAsync("Ready for the first event");
         Assert.EndsWith($"/subscriptions/{id}", window.Page.Url, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_customer_finds_a_typo_and_verifies_the_corrected_address_and_an_operator_verifies_another()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync([.. KeyedNode.Keys, .. server.NodeSettings]);
+        node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);
+        await node.CreateAsync("customer-1", "https://127.0.0.1/results");
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await window.Page.GotoAsync(await PortalLinkAsync(node, "customer-1"));
+        await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+
+        await EnterAsync("unknown@example.com");
+        await window.SaysAsync("rejected unknown@example.com");
+        await EnterAsync("ann@example.com");
+        await window.SaysAsync("sent to ann@example.com");
+        await Expect(window.By(AriaRole.Button, "Mark as verified")).ToHaveCountAsync(0);
+        await window.By(AriaRole.Button, "Send verification email").ClickAsync();
+        await window.SaysAsync("rate-limited");
+        await window.AssertAccessibleAsync();
+
+        var mail = Assert.Single(await server.MailsAsync());
+        await window.Page.GotoAsync(LocalPart(mail.TextBody!.Split('\n').Single(line => line.StartsWith("https://", StringComparison.Ordinal)).Trim()));
+        await window.By(AriaRole.Button, "Verify address").ClickAsync();
+        await Expect(window.Page.Locator(".contact")).ToHaveTextAsync("Verified", new() { Timeout = 20_000 });
+
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", """{"contact_email":"imported@example.com"}""");
+        await using var staff = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await staff.SignInAsync(KeyedNode.OperatorKey);
+        await staff.GoAsync("/subscriptions/customer-1");
+        await staff.OpenDialogAsync("Mark as verified");
+        await staff.LeaveDialogAsync("Mark as verified");
+        await Expect(staff.Page.Locator(".contact")).ToHaveTextAsync("Verified", new() { Timeout = 20_000 });
+
+        async Task EnterAsync(string address)
+        {
+            await window.OpenDialogAsync("Settings");
+            await window.Labelled("Contact e-mail address").FillAsync(address);
+            await window.LeaveDialogAsync("Save");
+        }
     }
 
     [Fact]
@@ -45,13 +92,18 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
         await window.Page.GotoAsync(link);
         await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
-        await window.By(AriaRole.Button, "It is not mine: no more mails").ClickAsync();
-        await window.SaysAsync("You get no more mails about this webhook.");
+        await window.By(AriaRole.Button, "Stop these emails").ClickAsync();
+        await window.SaysAsync("no more emails");
         await window.AssertAccessibleAsync();
         await window.ShootAsync("declined");
         var view = await ViewAsync("mistyped-1");
         Assert.Equal(ContactAnswer.Declined, await keyed.Node.Services.GetRequiredService<ContactTable>().AnswerAsync(view, CancellationToken.None));
     }
+
+    private static async Task<string> PortalLinkAsync(ApiNode node, string id) =>
+        LocalPart((await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/link")).GetProperty("link").GetString()!);
+
+    private static string LocalPart(string link) => new Uri(link).PathAndQuery + new Uri(link).Fragment;
 
     /// <summary>The link that a mail to the contact of a new subscription would have.</summary>
     private async Task<string> MailedLinkAsync(string id, string url)

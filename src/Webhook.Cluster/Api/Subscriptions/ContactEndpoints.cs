@@ -1,0 +1,76 @@
+using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Mail;
+using Webhook.Cluster.Problems;
+using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Api.Subscriptions;
+
+/// <summary><c>/v1/subscriptions/{id}/contact</c>: verification of the contact address.</summary>
+internal static class ContactEndpoints
+{
+    private const string Email = "email";
+    private const string Force = "force";
+
+    public static void Map(IEndpointRouteBuilder routes)
+    {
+        routes.MapGet("/{id}/contact", GetAsync)
+            .WithName("GetContact").WithSummary("The contact address and its status: none, unverified, verified or declined")
+            .Produces<ContactView>().ProducesProblem(StatusCodes.Status404NotFound);
+        routes.MapPost("/{id}/contact/verify", VerifyAsync)
+            .WithName("VerifyContact").Changes("verify contact")
+            .WithSummary(
+                "Mark the contact address as verified, so that links emailed to it open the customer portal; email must match "
+                    + "contact_email, and force overrides the recipient's opt-out")
+            .Accepts<VerifyContactBody>("application/json").Produces<ContactView>()
+            .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+    }
+
+    private static async Task<IResult> GetAsync(
+        string id, SubscriptionClient client, ContactTable contacts, CancellationToken cancellation
+    ) =>
+        await client.AskAsync(new GetSubscription(id), cancellation) is var reply && reply is SubscriptionView view
+            ? Results.Ok(ContactView.From(view, await contacts.AnswerAsync(view, cancellation)))
+            : ApiResults.Of(reply);
+
+    private static async Task<IResult> VerifyAsync(
+        string id, HttpContext context, SubscriptionClient client, ContactVerification verification)
+    {
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Force);
+        if (problem is not null)
+        {
+            return problem;
+        }
+
+        if (!body.TryGetProperty(Email, out var value) || !JsonBody.TryReadText(value, out var email))
+        {
+            return Problem.Invalid(Email, "Expected the subscription's contact address, such as name@example.com.");
+        }
+
+        if (!JsonBody.TryReadFlag(body, Force, out var force))
+        {
+            return Problem.Invalid(Force, "Expected true or false.");
+        }
+
+        var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        return reply is not SubscriptionView view ? ApiResults.Of(reply)
+            : await verification.MarkVerifiedAsync(view, email, force) is { } rejected ? Problem.Of(rejected)
+            : Results.Ok(ContactView.From(view, ContactAnswer.Confirmed));
+    }
+
+    private sealed record VerifyContactBody(string Email, bool? Force = null);
+
+    private sealed record ContactView(string? Email, string Status)
+    {
+        public static ContactView From(SubscriptionView view, ContactAnswer answer) => new(
+            view.ContactEmail,
+            answer switch
+            {
+                ContactAnswer.Confirmed => "verified",
+                ContactAnswer.Declined => "declined",
+                _ => view.ContactEmail is null ? "none" : "unverified",
+            });
+    }
+}

@@ -1,0 +1,29 @@
+namespace Webhook.Domain.Notifications;
+
+/// <summary>Rate limit on a subscription's verification emails, which can be sent to any address.</summary>
+/// <param name="SentTo">Identifies the recipient of the last email; empty if none was sent.</param>
+/// <param name="SentAt">When the last email was sent, UTC.</param>
+/// <param name="Count">Emails sent since the last day without any.</param>
+public sealed record VerificationLimit(string SentTo, DateTimeOffset SentAt, int Count)
+{
+    /// <summary>Counted across addresses, so changing the address does not bypass the limit.</summary>
+    public const int MaxEmails = 5;
+
+    /// <summary>The state before the first email.</summary>
+    public static readonly VerificationLimit Unused = new("", DateTimeOffset.MinValue, 0);
+
+    /// <summary>The minimum time between two consecutive emails to the same address.</summary>
+    public static readonly TimeSpan ResendDelay = TimeSpan.FromMinutes(5);
+
+    private static readonly TimeSpan ResetDelay = TimeSpan.FromDays(1);
+
+    /// <summary>The earliest time for the next email to <paramref name="contact"/>. A corrected typo need not wait.</summary>
+    public DateTimeOffset AllowedAt(string contact) =>
+        Count >= MaxEmails ? SentAt + ResetDelay
+        : contact == SentTo ? SentAt + ResendDelay
+        : DateTimeOffset.MinValue;
+
+    /// <summary>Counts an email to <paramref name="contact"/>.</summary>
+    public VerificationLimit Add(string contact, DateTimeOffset now) =>
+        new(contact, now, now - SentAt >= ResetDelay ? 1 : Count + 1);
+}

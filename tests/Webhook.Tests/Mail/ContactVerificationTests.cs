@@ -1,0 +1,121 @@
+using System.Net;
+using System.Text.Json;
+using LinqToDB.Data;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Mail;
+using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain.Commands;
+using Webhook.Domain.Notifications;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Mail;
+
+public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+{
+    [Fact]
+    public async Task Verification_emails_are_rate_limited_and_a_mail_server_outage_does_not_count()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync(server.NodeSettings);
+        var clock = new LaterClock();
+        var verification = ActivatorUtilities.CreateInstance<ContactVerification>(node.Services, clock);
+        var view = await SetContactAsync(node, "ann@example.com");
+
+        await server.StopAsync();
+        var unavailable = Assert.IsType<CommandRejected>(await verification.SendEmailAsync(view));
+        Assert.Equal(CommandFault.Unavailable, unavailable.Reason);
+        Assert.DoesNotContain("127.0.0.1", unavailable.Detail, StringComparison.Ordinal);
+        await server.RunAsync();
+
+        var results = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => verification.SendEmailAsync(view))));
+        Assert.Single(results.OfType<VerificationEmailSent>());
+        var mail = Assert.Single(await server.MailsAsync());
+        Assert.DoesNotContain("secret-path", mail.TextBody + mail.HtmlBody, StringComparison.Ordinal);
+        clock.Later = VerificationLimit.ResendDelay;
+        Assert.IsType<VerificationEmailSent>(await verification.SendEmailAsync(view));
+
+        var rejected = await verification.SendEmailAsync(await SetContactAsync(node, "unknown@example.com"));
+        Assert.Contains("typos", Assert.IsType<CommandRejected>(rejected).Detail, StringComparison.Ordinal);
+        for (var i = 0; i < VerificationLimit.MaxEmails; i++)
+        {
+            await verification.SendEmailAsync(await SetContactAsync(node, $"ann-{i}@example.com"));
+        }
+
+        // The rejected address counted too.
+        Assert.Equal(VerificationLimit.MaxEmails - 1, (await server.MailsAsync()).Count);
+    }
+
+    [Fact]
+    public async Task An_operator_verifies_only_the_current_address_and_overrides_an_opt_out_only_by_force()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await ApiNode.StartAsync(server.NodeSettings);
+        Assert.Equal(HttpStatusCode.NotFound, await VerifyAsync("""{"email":"ann@example.com"}"""));
+        await SetContactAsync(node, null);
+        Assert.Equal((HttpStatusCode.Conflict, "none"), (await VerifyAsync("""{"email":"ann@example.com"}"""), await StatusAsync()));
+
+        await SetContactAsync(node, "ann@example.com");
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, await VerifyAsync("{}"));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, await VerifyAsync("""{"email":"ann@example.com","force":"yes"}"""));
+        Assert.Equal((HttpStatusCode.Conflict, "unverified"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
+        Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"Ann@Example.com"}"""), await StatusAsync()));
+
+        var view = await SetContactAsync(node, "bob@example.com");
+        Assert.Equal("unverified", await StatusAsync());
+        await node.Services.GetRequiredService<ContactTable>().SaveAnswerAsync(view.Id, CustomerLinks.ContactOf(view)!, isTheirs: false, default);
+        Assert.IsType<CommandRejected>(await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view));
+        Assert.Equal((HttpStatusCode.Conflict, "declined"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
+        Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"bob@example.com","force":true}"""), await StatusAsync()));
+
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/customer-1");
+        Assert.Equal(HttpStatusCode.Conflict, await VerifyAsync("""{"email":"bob@example.com"}"""));
+        Assert.Empty(await server.MailsAsync());
+
+        async Task<HttpStatusCode> VerifyAsync(string body) => (await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/contact/verify", body)).Status;
+
+        async Task<string?> StatusAsync() => (await node.GetAsync("/v1/subscriptions/customer-1/contact")).GetProperty("status").GetString();
+    }
+
+    // compat: 0.5
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task A_table_of_version_0_5_keeps_its_confirmations_and_stores_the_rate_limit(string provider)
+    {
+        using var folder = new TempFolder();
+        var database = Database.Open(provider, provider switch
+        {
+            DatabaseProvider.PostgreSql => (await postgres.NewDatabaseAsync()).ConnectionString,
+            DatabaseProvider.MySql => (await mariaDb.NewDatabaseAsync()).ConnectionString,
+            _ => $"Data Source={Path.Combine(folder.Path, "contacts.db")}",
+        });
+        var view = new SubscriptionView("customer-1", 1, "https://example.com/", false, false, 1, Webhook.Domain.Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053") { ContactEmail = "ann@example.com" };
+        await using (var connection = database.Connect())
+        {
+            await connection.ExecuteAsync(
+                $"CREATE TABLE webhook_contacts (id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed varchar(32) DEFAULT '' NOT NULL, "
+                + "declined varchar(32) DEFAULT '' NOT NULL, told varchar(32) DEFAULT '' NOT NULL, parked_told_at bigint DEFAULT 0 NOT NULL)");
+            await connection.ExecuteAsync($"INSERT INTO webhook_contacts (id, confirmed) VALUES ('customer-1', '{CustomerLinks.ContactOf(view)}')");
+        }
+
+        var contacts = new ContactTable(database);
+        var next = VerificationLimit.Unused.Add("contact", DateTimeOffset.UtcNow);
+        foreach (var id in new[] { "customer-1", "without-a-row" })
+        {
+            Assert.Equal(VerificationLimit.Unused, await contacts.ReadLimitAsync(id, default));
+            var swapped = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() => contacts.TryUpdateLimitAsync(id, VerificationLimit.Unused, next, default))));
+            Assert.Single(swapped, won => won);
+            Assert.Equal(next, await contacts.ReadLimitAsync(id, default));
+        }
+
+        Assert.Equal(ContactAnswer.Confirmed, await contacts.AnswerAsync(view, default));
+    }
+
+    private static async Task<SubscriptionView> SetContactAsync(ApiNode node, string? email)
+    {
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(new { callback_url = "https://127.0.0.1/secret-path", contact_email = email }));
+        return Assert.IsType<SubscriptionView>(await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription("customer-1"), default));
+    }
+}

@@ -54,7 +54,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Button, "Add a header").ClickAsync();
         await Window.Labelled("Name of the header").FillAsync("X-Api-Key");
         await Window.Labelled("Value of the header").FillAsync("of-this-test");
-        await Window.By(AriaRole.Button, "Make a secret").ClickAsync();
+        await Window.By(AriaRole.Button, "Create secret").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
         await Window.Labelled("Transformation").FillAsync("{who: user.name");
         await Window.SaysAsync("The expression ends too early");
@@ -77,6 +77,46 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         await Customers.UntilAsync("linked-4", v => v.GetProperty("authorization_set").GetBoolean(), "the header value alone is saved");
         Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task The_signing_secret_is_rotated_only_after_confirmation_even_if_it_was_created_while_the_dialog_was_open()
+    {
+        await Customers.CreateAsync("linked-5", Endpoint.UrlOf("well"));
+        await OpenAsync(await Customers.LinkAsync("linked-5"));
+        await Window.OpenDialogAsync("Settings");
+        using var created = await Cluster.Nodes[0].Api.PostAsync(new Uri("/v1/subscriptions/linked-5/secret", UriKind.Relative), null);
+        await Window.By(AriaRole.Button, "Create secret").ClickAsync();
+        await Window.By(AriaRole.Button, "Keep current secret").ClickAsync();
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(1);
+        await Window.LeaveDialogAsync("Cancel");
+        Assert.False((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
+
+        await Window.SaysAsync("set; it is never shown");
+        await Window.OpenDialogAsync("Settings");
+        await Window.By(AriaRole.Button, "Rotate secret").ClickAsync();
+        await Window.By(AriaRole.Button, "Rotate").ClickAsync();
+        await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
+        Assert.True((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
+    }
+
+    [Fact]
+    public async Task A_customer_cannot_end_a_pause_even_from_a_dialog_that_was_opened_before_it()
+    {
+        await Customers.CreateAsync("linked-6", Endpoint.UrlOf("fails"), events: 1);
+        await OpenAsync(await Customers.LinkAsync("linked-6"));
+        await Customers.FollowsAsync(Window, "linked-6", "Suspended");
+        Endpoint.Answer = _ => 200;
+        await Window.OpenDialogAsync("Send a test");
+        await Window.SaysAsync("The test was delivered");
+
+        using var paused = await Cluster.Nodes[0].Api.PostAsync(new Uri("/v1/subscriptions/linked-6/pause", UriKind.Relative), null);
+        await Window.By(AriaRole.Button, "Send the 1 waiting event now").ClickAsync();
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("paused");
+        await Window.LeaveDialogAsync("Close");
+        await Customers.FollowsAsync(Window, "linked-6", "Paused");
+        await Expect(Window.By(AriaRole.Button, "Resume")).ToHaveCountAsync(0);
+        await Expect(Window.By(AriaRole.Button, "Try now")).ToHaveCountAsync(0);
     }
 
     [Fact]

@@ -84,6 +84,8 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.OpenDialogAsync("Create it again");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
+        await Window.By(AriaRole.Button, "Delete them").ClickAsync();
+        await Window.By(AriaRole.Button, "Keep events").ClickAsync();
         await Window.LeaveDialogAsync("Send them to this URL");
         await Customers.UntilAsync("made-1", v => v.GetProperty("delivered").GetInt64() == 1, "what it held is delivered");
         Window.AssertQuiet();

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Persistence;
 using LinqToDB.Data;
 using MySqlConnector;
 using Webhook.Cluster.Clustering;
@@ -152,6 +153,29 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             await using var connection = Open(_own.ConnectionString).Connect();
             await connection.ExecuteAsync($"SET {string.Join(", ", to.Select(setting => $"GLOBAL {setting}"))}");
         }
+    }
+
+    [Fact]
+    public async Task Heartbeats_and_snapshot_deletions_do_not_wait_for_another_nodes_open_transaction()
+    {
+        var database = Open(_own.ConnectionString);
+        await SchemaCreationService.CreateAsync(database, CancellationToken.None);
+        await using var node = await TestNode.StartAsync(database);
+        await using var connection = database.Connect();
+        const string InsertSnapshots = "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot) VALUES ";
+        await connection.ExecuteAsync(InsertSnapshots + "('a', 1, 0, ''), ('a', 2, 0, '')");
+        await using var frozen = database.Connect();
+        await using var transaction = await frozen.BeginTransactionAsync();
+        await frozen.ExecuteAsync(InsertSnapshots + "('b', 1, 0, '')");
+        await frozen.ExecuteAsync("INSERT INTO webhook_members (address, seen_at) VALUES ('frozen', 0)");
+
+        var members = new MemberTable(database);
+        await members.SeenAsync("akka.tcp://webhook@127.0.0.1:1", "1", CancellationToken.None);
+        await members.ForgetAsync("1", CancellationToken.None);
+        var snapshots = Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor("");
+        Assert.IsType<DeleteSnapshotsSuccess>(
+            await snapshots.Ask(new DeleteSnapshots("a", new SnapshotSelectionCriteria(1)), TimeSpan.FromSeconds(30)));
+        Assert.Equal([2], await connection.QueryToListAsync<long>("SELECT sequence_number FROM snapshot WHERE persistence_id = 'a'"));
     }
 
     [Fact]

@@ -76,15 +76,15 @@ internal static class SubscriptionSetCommand
             discard,
             isNew,
         };
-        command.Validators.Add(result =>
-        {
-            if (!command.Options.Except([discard, isNew]).Any(option => result.GetResult(option) is { Implicit: false }))
-            {
-                result.AddError($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
-            }
-        });
         command.SetAction(parsed =>
         {
+            // Not a command validator, whose error would hide those of the id and the options.
+            if (!command.Options.Except([discard, isNew]).Any(option => parsed.GetResult(option) is { Implicit: false }))
+            {
+                Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
+                return Task.FromResult(1);
+            }
+
             if (!StdinSecret.TryRead(parsed, authorization, out var header)
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)

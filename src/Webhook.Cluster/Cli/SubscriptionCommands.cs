@@ -4,7 +4,8 @@ using System.Text.Json;
 namespace Webhook.Cluster.Cli;
 
 /// <summary>
-/// <c>subscription list | show | attempts | set | cancel | pause | resume | replay | test | secret | preview | link | unlink</c>.
+/// <c>subscription list | show | attempts | set | cancel | pause | resume | replay | test | secret | preview | link | unlink |
+/// contact | verify-contact</c>.
 /// </summary>
 internal static class SubscriptionCommands
 {
@@ -16,7 +17,7 @@ internal static class SubscriptionCommands
         List(), Show(), AttemptsCommand.Create(), SubscriptionSetCommand.Create(), Cancel(),
         Steer("pause", "Pause: accept and queue events, send nothing"),
         Steer("resume", "Try now; all retries are available again"),
-        Replay(), Test(), Secret(), Preview(), Link(), Unlink(),
+        Replay(), Test(), Secret(), Preview(), Link(), Unlink(), ContactCommands.Show(), ContactCommands.Verify(),
     };
 
     private static Command List()
@@ -160,9 +161,25 @@ internal static class SubscriptionCommands
         var command = new Command("secret", "Make a signing secret and show it once; the one before it signs too for 24 hours")
         {
             Id,
+            Confirmation.Yes,
         };
-        command.SetAction(parsed =>
-            ApiConnection.RunAsync(parsed, api => api.PostAsync($"{PathOf(parsed)}/secret"), ConsoleOutput.Lines));
+        command.SetAction(parsed => ApiConnection.RunAsync(
+            parsed,
+            async api =>
+            {
+                var path = PathOf(parsed);
+                if (Confirmation.IsNeeded(parsed) && await api.GetAsync(path) is var current
+                    && current.GetProperty("secret_set").GetBoolean())
+                {
+                    Confirmation.Ask(
+                        parsed,
+                        $"This rotates the signing secret of {parsed.GetValue(Id)}. The current secret stops working in 24 hours"
+                            + (current.TryGetProperty("previous_secret_until", out _) ? ", and the previous secret now." : "."));
+                }
+
+                return await api.PostAsync($"{path}/secret");
+            },
+            ConsoleOutput.Lines));
         return command;
     }
 

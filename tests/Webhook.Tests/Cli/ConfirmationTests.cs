@@ -29,6 +29,17 @@ public sealed class ConfirmationTests : IDisposable
     }
 
     [Fact]
+    public async Task Secret_asks_only_before_it_replaces_a_secret()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", "https://example.com/hook");
+        string[] secret = ["subscription", "secret", "customer-1", "--url", node.Http.BaseAddress!.ToString()];
+        Assert.Equal(0, (await OnTerminalAsync("", secret)).Code);
+        Assert.Equal(1, (await OnTerminalAsync("n\n", secret)).Code);
+        Assert.False((await node.GetAsync("/v1/subscriptions/customer-1")).TryGetProperty("previous_secret_until", out _));
+    }
+
+    [Fact]
     public async Task Yes_skips_the_question()
     {
         await using var node = await ApiNode.StartAsync();

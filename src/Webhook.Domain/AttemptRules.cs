@@ -123,7 +123,7 @@ internal static class AttemptRules
             return
             [
                 Failed(policy, state, outcome, now),
-                .. outcome.Beside.Select(beside => Shown(state, beside, now)),
+                .. outcome.ConcurrentFailures.Select(beside => Shown(state, beside, now)),
                 Shown(state, probe, now),
             ];
         }
@@ -133,7 +133,7 @@ internal static class AttemptRules
             : [Refused(policy, state, probe, state.Delivered, now)];
         var delivered = state.Delivered + (probe.Result.Outcome == Outcome.Delivered ? 1 : 0);
         // The endpoint refused nothing that did not reach it.
-        var ofOthers = outcome.Beside.Select(
+        var ofOthers = outcome.ConcurrentFailures.Select(
             SubscriptionEvent (beside) =>
                 beside.Result.Reached ? Refused(policy, state, beside, delivered, now) : Shown(state, beside, now));
         return [Refused(policy, state, outcome, delivered, now), .. ofOthers, .. ofProbe];

@@ -34,7 +34,7 @@ public static class DeliveryPlanner
             return PlanOf([], outdated, null);
         }
 
-        if (flight.HeldUntil is { } hold && !hold.IsOver(now))
+        if (flight.WriteFailureBackoff is { } hold && !hold.IsOver(now))
         {
             return PlanOf([], outdated, hold);
         }
@@ -51,7 +51,7 @@ public static class DeliveryPlanner
 
         // A wait goes on while a record that starts must rest on is being written: a timer set anew would begin it again after a
         // jump of the clock.
-        var room = flight.FailureInDoubt is null && MayStart(durable, ahead, flight, now) ? Room(ahead, flight) : 0;
+        var room = flight.FailureAwaitingProbe is null && MayStart(durable, ahead, flight, now) ? Room(ahead, flight) : 0;
         IReadOnlyList<QueuedEvent> start = [];
         if (room > 0)
         {
@@ -85,7 +85,8 @@ public static class DeliveryPlanner
     {
         var all = Eligible(durable, ahead, flight, int.MaxValue, now);
         // By id too: the one that failed may have been dropped and replayed since.
-        all.RemoveAll(queued => flight.IsInDoubt(queued.Position) || queued.EventId == flight.FailureInDoubt?.Attempt.EventId);
+        all.RemoveAll(queued =>
+            flight.IsAwaitingProbe(queued.Position) || queued.EventId == flight.FailureAwaitingProbe?.Attempt.EventId);
         var untried = all.FindAll(queued => !flight.Pace.FailedProbes.Contains(queued.Position));
         var candidates = untried.Count > 0 ? untried : all;
         var overtaking = OvertakingPositions(ahead, flight);
@@ -243,7 +244,7 @@ public static class DeliveryPlanner
         for (var i = ~deferred.IndexOf((now, long.MaxValue)); i < deferred.Count; i++)
         {
             var position = deferred[i].Position;
-            if (!flight.HasPosition(position) && !flight.DuePositions.Contains(position) && !flight.IsInDoubt(position))
+            if (!flight.HasPosition(position) && !flight.DuePositions.Contains(position) && !flight.IsAwaitingProbe(position))
             {
                 return ahead.Held.Outbox[position].Deferral;
             }

@@ -3,97 +3,88 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>What a <see cref="SubscriptionMachine"/> asks of the world around it.</summary>
+/// <summary>The I/O that a <see cref="SubscriptionMachine"/> needs. The actor implements it; tests use a fake.</summary>
 public interface ISubscriptionEffects
 {
-    /// <summary>Writes records in their order. <see cref="SubscriptionMachine.Persisted"/> follows for each.</summary>
-    void Persist(IReadOnlyList<SubscriptionEvent> events);
+    /// <summary>Writes records atomically, then calls <see cref="SubscriptionMachine.Persisted"/> for each.</summary>
+    void Persist(IReadOnlyList<SubscriptionEvent> records);
 
-    /// <summary>A record is durable, and <see cref="SubscriptionMachine.Durable"/> rests on it: for metrics and logs.</summary>
-    /// <param name="happened">The record.</param>
-    /// <param name="deliveries">The deliveries that it tells of.</param>
-    void Recorded(SubscriptionEvent happened, IReadOnlyList<RecordOutcome> deliveries);
+    /// <summary>Reports a durable record and the deliveries in it to metrics and logs.</summary>
+    void Recorded(SubscriptionEvent record, IReadOnlyList<RecordOutcome> deliveries);
 
-    /// <summary>An event was accepted, and its record is being written: for traces.</summary>
-    void Accepting(object askedBy);
+    /// <summary>Reports to tracing that the write of an accepted event is starting.</summary>
+    void Accepting(object replyTo);
 
-    /// <summary>Answers the sender of a message.</summary>
-    void Reply(object askedBy, object message);
+    /// <summary>Sends a reply to the recipient that was passed to <see cref="SubscriptionMachine.Receive"/>.</summary>
+    void Reply(object replyTo, object message);
 
-    /// <summary>Makes a POST as soon as there is a permit for it. <see cref="SubscriptionMachine.PostEnded"/> follows.</summary>
+    /// <summary>Sends a POST once the concurrency limits allow, then calls <see cref="SubscriptionMachine.PostEnded"/>.</summary>
     void StartPost(Attempt attempt);
 
-    /// <summary>
-    /// Takes a POST back unless it has begun. <see cref="SubscriptionMachine.PostEnded"/> follows all the same.
-    /// </summary>
+    /// <summary>Cancels a POST that has not started. <see cref="SubscriptionMachine.PostEnded"/> is called either way.</summary>
     void WithdrawPost(Attempt attempt);
 
-    /// <summary>Makes a test POST. <see cref="SubscriptionMachine.TestEnded"/> follows.</summary>
-    void StartTest(object askedBy, ReadOnlyMemory<byte> payload);
+    /// <summary>Sends a test POST, then calls <see cref="SubscriptionMachine.TestEnded"/>.</summary>
+    void StartTest(object replyTo, ReadOnlyMemory<byte> payload);
 
     /// <summary>
-    /// Hands an event to the operators' own subscription. <see cref="SubscriptionMachine.OperatorsAnswered"/> follows.
+    /// Sends an event to the operators' subscription, then calls <see cref="SubscriptionMachine.NotificationEnded"/>.
     /// </summary>
     void NotifyOperators(AcceptEvent notification);
 
-    /// <summary>
-    /// Sets a timer, in place of the one before. <see cref="SubscriptionMachine.TimerFired"/> follows; null cancels it.
-    /// </summary>
+    /// <summary>Starts or restarts a timer for <see cref="SubscriptionMachine.TimerFired"/>. A null delay cancels it.</summary>
     void SetTimer(SubscriptionTimer timer, TimeSpan? delay);
 
     /// <summary>
-    /// Stores a snapshot. <see cref="SubscriptionMachine.SnapshotSaved"/> or <see cref="SubscriptionMachine.SnapshotFailed"/>
-    /// follows.
+    /// Saves a snapshot, then calls <see cref="SubscriptionMachine.SnapshotSaved"/> or
+    /// <see cref="SubscriptionMachine.SnapshotFailed"/>.
     /// </summary>
     void SaveSnapshot(SubscriptionSnapshot snapshot);
 
     /// <summary>
-    /// Deletes all snapshots before that of record <paramref name="sequence"/>.
-    /// <see cref="SubscriptionMachine.OlderSnapshotsDeleted"/> or <see cref="SubscriptionMachine.OlderSnapshotsLeft"/> follows.
+    /// Deletes all snapshots before <paramref name="sequence"/>, then calls
+    /// <see cref="SubscriptionMachine.OlderSnapshotsDeleted"/> or <see cref="SubscriptionMachine.SnapshotDeletionFailed"/>.
     /// </summary>
     void DeleteOlderSnapshots(long sequence);
 
-    /// <summary>Deletes payloads from the journal. <see cref="SubscriptionMachine.PayloadsDeleted"/> follows.</summary>
+    /// <summary>Deletes payloads from the journal, then calls <see cref="SubscriptionMachine.PayloadsDeleted"/>.</summary>
     void DeletePayloads(PayloadDeletion deletion);
 
-    /// <summary>Updates the subscription's row in the list of subscriptions.</summary>
+    /// <summary>Writes the subscription's row in the subscription list.</summary>
     void UpdateList(SubscriptionListRow row);
 
-    /// <summary>Whether the subscription may leave memory after a while without messages.</summary>
+    /// <summary>Turns the idle timeout on or off.</summary>
     void AllowPassivation(bool isAllowed);
 
-    /// <summary>
-    /// Offers its memory to other subscriptions, or does so no longer. <see cref="SubscriptionMachine.MakeRoom"/> follows when
-    /// they need it.
-    /// </summary>
-    void OfferRoom(bool isOffered);
+    /// <summary>Sets whether the memory budget may call <see cref="SubscriptionMachine.EvictionRequested"/>.</summary>
+    void SetEvictable(bool isEvictable);
 
-    /// <summary>Leaves memory at once, since others need the room.</summary>
-    /// <param name="time">After which something is due; null when nothing becomes due by itself.</param>
-    void LeaveMemory(TimeSpan? time);
+    /// <summary>Releases the subscription's memory immediately.</summary>
+    /// <param name="recoverAfter">The time until the next attempt is due; null if none is scheduled.</param>
+    void Evict(TimeSpan? recoverAfter);
 
-    /// <summary>Everything under way has ended after <see cref="SubscriptionMachine.HandOff"/>.</summary>
+    /// <summary>Stops the actor at the end of a <see cref="SubscriptionMachine.HandOff"/>.</summary>
     void Stop();
 }
 
-/// <summary>The timers of a subscription.</summary>
+/// <summary>The keys of a subscription's timers.</summary>
 public enum SubscriptionTimer
 {
-    /// <summary>A retry or a deferred event is due.</summary>
-    NextAttempt,
+    /// <summary>The next attempt is due: a retry, a deferred event, or the end of a throttling pause.</summary>
+    Retry,
 
-    /// <summary>Deliveries have waited long enough for others to share their record.</summary>
+    /// <summary>The coalescing window has ended, so buffered deliveries are written.</summary>
     WriteCoalescing,
 
-    /// <summary>A notification that got no answer is sent again.</summary>
+    /// <summary>Retries an operator notification that got no receipt.</summary>
     Notification,
 
-    /// <summary>A deletion that failed is tried again.</summary>
+    /// <summary>Retries a payload deletion that failed.</summary>
     PayloadDeletion,
 
-    /// <summary>A hand-off waits no longer for POSTs in flight.</summary>
+    /// <summary>A hand-off stops waiting for the POSTs in flight.</summary>
     HandOff,
 
-    /// <summary>The list's count of undelivered events was off long enough.</summary>
+    /// <summary>Corrects the number of queued events in the subscription list.</summary>
     ListCount,
 }

@@ -35,12 +35,12 @@ public sealed record InFlightAttempts
     public ImmutableHashSet<long> DuePositions { get; init; } = [];
 
     /// <summary>A failure whose meaning another event must tell; nothing else starts meanwhile. Null for none.</summary>
-    public RecordOutcome? FailureInDoubt { get; init; }
+    public RecordOutcome? FailureAwaitingProbe { get; init; }
 
     /// <summary>
     /// Until when nothing starts, since the life before could not record what came of its attempts; null when it could.
     /// </summary>
-    public Backoff? HeldUntil { get; init; }
+    public Backoff? WriteFailureBackoff { get; init; }
 
     /// <summary>How fast the endpoint takes events.</summary>
     public Pace Pace { get; private init; } = Pace.Unknown;
@@ -67,9 +67,9 @@ public sealed record InFlightAttempts
     /// <summary>
     /// Whether the event at <paramref name="position"/> failed or was refused, and what that means is not known yet.
     /// </summary>
-    public bool IsInDoubt(long position) =>
-        FailureInDoubt is { } doubted
-        && (doubted.Attempt.Position == position || doubted.Beside.Any(beside => beside.Attempt.Position == position));
+    public bool IsAwaitingProbe(long position) =>
+        FailureAwaitingProbe is { } failure
+        && (failure.Attempt.Position == position || failure.ConcurrentFailures.Any(other => other.Attempt.Position == position));
 
     /// <summary>Ends <paramref name="attempt"/>.</summary>
     public InFlightAttempts End(Attempt attempt) =>
@@ -106,10 +106,10 @@ public sealed record InFlightAttempts
     /// What was deferred in the future, as the clock has it since it was set back, is due too: each event would else wait an
     /// interval after the one before.
     /// </summary>
-    public InFlightAttempts Ripen(SubscriptionState state, DateTimeOffset until, DateTimeOffset now) =>
+    public InFlightAttempts MarkDue(SubscriptionState state, DateTimeOffset until, DateTimeOffset now) =>
         this with
         {
-            HeldUntil = HeldUntil is { } hold && hold.Until <= until ? null : HeldUntil,
+            WriteFailureBackoff = WriteFailureBackoff is { } hold && hold.Until <= until ? null : WriteFailureBackoff,
             Pace = Pace.EndPause(until),
             DueEpoch = state.Retry is { } retry && retry.Wait.Until <= until ? state.RetryEpoch : DueEpoch,
             DuePositions = DuePositions.Union(
@@ -118,7 +118,7 @@ public sealed record InFlightAttempts
                         state.Held.Deferred.Reverse()
                             .TakeWhile(deferred => state.Held.Outbox[deferred.Position].Deferral!.From > now))
                     .Select(deferred => deferred.Position)
-                    .Where(position => !HasPosition(position) && !IsInDoubt(position))),
+                    .Where(position => !HasPosition(position) && !IsAwaitingProbe(position))),
         };
 
     private static bool IsAmong(IReadOnlyList<RecordOutcome> successes, long position)

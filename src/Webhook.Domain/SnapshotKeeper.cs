@@ -34,7 +34,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     private Expiry? _expiry;
 
     /// <summary>Answers that wait until no dropped payload is left; null for none.</summary>
-    private List<(object AskedBy, object Answer)>? _answers;
+    private List<(object ReplyTo, object Answer)>? _answers;
 
     /// <summary>What is being deleted; null for nothing.</summary>
     private Deletion? _deletion;
@@ -64,24 +64,24 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>Answers when no payload is left in the journal that was dropped until now.</summary>
-    public void ReplyWhenDeleted(object askedBy, object answer)
+    public void ReplyWhenDeleted(object replyTo, object answer)
     {
         if (_discarded.Count == 0)
         {
-            effects.Reply(askedBy, answer);
+            effects.Reply(replyTo, answer);
         }
         else
         {
-            (_answers ??= []).Add((askedBy, answer));
+            (_answers ??= []).Add((replyTo, answer));
         }
     }
 
     /// <summary>This life is over: whoever waits for a deletion may ask the next one, which goes on with it.</summary>
     public void Stopped(object answer)
     {
-        foreach (var (askedBy, _) in _answers ?? [])
+        foreach (var (replyTo, _) in _answers ?? [])
         {
-            effects.Reply(askedBy, answer);
+            effects.Reply(replyTo, answer);
         }
 
         _answers = null;
@@ -124,9 +124,9 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     /// Deletes what ended before <paramref name="endedBefore"/>; <paramref name="isChanged"/>: the state has lost some of it
     /// already.
     /// </summary>
-    public void DeleteExpired(object askedBy, DateTimeOffset endedBefore, SubscriptionState durable, bool isChanged)
+    public void DeleteExpired(object replyTo, DateTimeOffset endedBefore, SubscriptionState durable, bool isChanged)
     {
-        _expiry = new Expiry(askedBy, endedBefore);
+        _expiry = new Expiry(replyTo, endedBefore);
         if (!isChanged && _lastStored == durable.Sequence && !_isSaving && _deletion is null)
         {
             // The last snapshot is as good as another. A life that ended early may have left some before it.
@@ -163,7 +163,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>Snapshots before the latest are left, which may have the payloads: nothing counts as deleted yet.</summary>
-    public void OlderSnapshotsLeft()
+    public void SnapshotDeletionFailed()
     {
         if (!_isSaving)
         {
@@ -183,12 +183,12 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
             if (_discarded.Count == 0 && _answers is { } answers)
             {
                 _answers = null;
-                answers.ForEach(waiting => effects.Reply(waiting.AskedBy, waiting.Answer));
+                answers.ForEach(waiting => effects.Reply(waiting.ReplyTo, waiting.Answer));
             }
 
-            if (deletion.AskedBy is { } askedBy)
+            if (deletion.ReplyTo is { } replyTo)
             {
-                effects.Reply(askedBy, new Commands.ExpiredDeleted(id));
+                effects.Reply(replyTo, new Commands.ExpiredDeleted(id));
             }
         }
         else
@@ -220,7 +220,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     {
         if (_deletion is null && (_discarded.Count > 0 || _expiry is not null))
         {
-            _deletion = new Deletion(_expiry?.AskedBy, new PayloadDeletion(
+            _deletion = new Deletion(_expiry?.ReplyTo, new PayloadDeletion(
                 id, snapshot, _expiry?.EndedBefore - RetentionRules.LateAfter, _discarded, durable.Held)
             {
                 CreationRecord = durable.CreationRecord,
@@ -230,10 +230,10 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>A request to delete what ended before a time.</summary>
-    private sealed record Expiry(object AskedBy, DateTimeOffset EndedBefore);
+    private sealed record Expiry(object ReplyTo, DateTimeOffset EndedBefore);
 
     /// <summary>A deletion, and who waits for it.</summary>
-    private sealed record Deletion(object? AskedBy, PayloadDeletion Payloads)
+    private sealed record Deletion(object? ReplyTo, PayloadDeletion Payloads)
     {
         public bool IsUnderWay { get; init; }
     }

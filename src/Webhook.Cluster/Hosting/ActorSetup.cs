@@ -1,6 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster.Hosting;
-using Akka.Cluster.Sharding;
 using Akka.Cluster.Tools.Client;
 using Akka.Hosting;
 using Webhook.Cluster.Clustering;
@@ -33,15 +31,7 @@ internal static class ActorSetup
 
     public static AkkaConfigurationBuilder WithWebhookActors(this AkkaConfigurationBuilder builder, IServiceProvider services) =>
         builder.AddHocon(MessagesSerializer.Config, HoconAddMode.Prepend)
-            .WithShardRegion<SubscriptionActor>(
-                SubscriptionMessageExtractor.TypeName,
-                (system, registry, _) =>
-                {
-                    var subscriptionServices = SubscriptionServicesOf(system, registry, services);
-                    return id => SubscriptionActor.Props(id, subscriptionServices);
-                },
-                new SubscriptionMessageExtractor(),
-                ShardOptions())
+            .WithSubscriptionRegion((system, registry) => SubscriptionServicesOf(system, registry, services))
             .WithActors(
                 (system, registry) =>
                 {
@@ -65,18 +55,6 @@ internal static class ActorSetup
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
                 });
 
-    /// <summary>What the shard region of subscriptions is started with; the rest is in <c>webhook.hocon</c>.</summary>
-    /// <param name="handOffStopMessage">Ends an entity when its shard moves; <see cref="HandOff"/> in production.</param>
-    public static ShardOptions ShardOptions(object? handOffStopMessage = null) => new()
-    {
-        RememberEntities = true,
-        RememberEntitiesStore = RememberEntitiesStore.Eventsourced,
-        StateStoreMode = StateStoreMode.DData,
-        HandOffStopMessage = handOffStopMessage ?? HandOff.Instance,
-        // Fixed here: an entity that remembered work must never be put to sleep from outside.
-        ShouldPassivateIdleEntities = false,
-    };
-
     private static SubscriptionServices SubscriptionServicesOf(
         ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
@@ -99,6 +77,6 @@ internal static class ActorSetup
             services.GetRequiredService<JournalPruner>().RunAsync,
             services.GetRequiredService<SubscriptionListWriter>().Update,
             services.GetRequiredService<MemoryBudget>(),
-            services.GetRequiredService<LostRecords>().WriteAgainAsync);
+            services.GetRequiredService<LostRecords>().RestoreAsync);
     }
 }

@@ -19,7 +19,7 @@ public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostR
     /// Attempts beside it that failed or were refused before that was known. What the probe says of the endpoint decides on them,
     /// too.
     /// </summary>
-    public ImmutableArray<RecordOutcome> Beside { get; init; } = [];
+    public ImmutableArray<RecordOutcome> ConcurrentFailures { get; init; } = [];
 }
 
 /// <summary>

@@ -42,7 +42,7 @@ internal sealed class JournalSurface : Surface
         Promise(held.Sum(e => (long)e.Payload.Length) == state.Held.Bytes, "The bytes held are those of the events held.");
         Promise(held.Count == state.Held.Count && held.TrueForAll(e => state.Held.Find(e.EventId) == e), "Every event held is found by its id.");
         _ = DeliveryPlanner.Next(state, state, InFlightAttempts.None, Now);
-        _ = InFlightAttempts.None.Ripen(state, Now, Now);
+        _ = InFlightAttempts.None.MarkDue(state, Now, Now);
         if (state.Generation > 0)
         {
             var view = SubscriptionViews.View(Policy, state, "customer-1", "127.0.0.1:4053", 0, Now);

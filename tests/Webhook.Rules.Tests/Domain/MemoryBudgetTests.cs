@@ -40,7 +40,7 @@ public sealed class MemoryBudgetTests
         Fill(Active(), upTo: 0.5);
         Assert.IsType<Accepted>(small.Accept("b"));
         small.Minutes(1);
-        Assert.False(small.MadeRoom.Left);
+        Assert.False(small.Eviction.IsEvicted);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class MemoryBudgetTests
         var slow = Active();
         Fill(slow, upTo: 0.5);
         slow.Confirm();
-        Assert.False(slow.MadeRoom.Left);
+        Assert.False(slow.Eviction.IsEvicted);
     }
 
     [Fact]
@@ -120,11 +120,11 @@ public sealed class MemoryBudgetTests
         waiting.Endpoint = _ => End.Broken;
         waiting.Accept("a", Payload);
         waiting.Minutes(1);
-        Assert.Equal((Phase.Waiting, false), (waiting.Phase, waiting.MadeRoom.Left));
+        Assert.Equal((Phase.Waiting, false), (waiting.Phase, waiting.Eviction.IsEvicted));
 
         Fill(Active(), upTo: 0.5);
         waiting.Confirm();
-        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.MadeRoom);
+        Assert.Equal((true, TimeSpan.FromMinutes(4)), waiting.Eviction);
     }
 
     [Theory]
@@ -142,10 +142,10 @@ public sealed class MemoryBudgetTests
         quiet.Accept("large", Payload);
         quiet.Minutes(15);
         Assert.Equal(isPaused ? Phase.Paused : Phase.Suspended, quiet.Phase);
-        Assert.False(quiet.MadeRoom.Left);
+        Assert.False(quiet.Eviction.IsEvicted);
         Fill(Active(), upTo: 0.5);
         quiet.Confirm();
-        Assert.Equal((true, null), quiet.MadeRoom);
+        Assert.Equal((true, null), quiet.Eviction);
     }
 
     [Fact]

@@ -118,7 +118,7 @@ public class RetryTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
-        var early = subscription.InFlight.Ripen(subscription.Durable, subscription.Now, subscription.Now);
+        var early = subscription.InFlight.MarkDue(subscription.Durable, subscription.Now, subscription.Now);
         Assert.Empty(DeliveryPlanner.Next(subscription.Durable, subscription.Ahead, early, subscription.Now).Start);
     }
 }

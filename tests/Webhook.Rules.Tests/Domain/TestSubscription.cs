@@ -49,8 +49,8 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>Shared with other subscriptions where a test is about that.</summary>
     public MemoryBudget Memory { get; }
 
-    /// <summary>Whether it made room for others, and the time after which something was due.</summary>
-    public (bool Left, TimeSpan? DueAfter) MadeRoom { get; private set; }
+    /// <summary>Whether it was evicted, and the time until its next attempt.</summary>
+    public (bool IsEvicted, TimeSpan? RecoverAfter) Eviction { get; private set; }
 
     public SubscriptionState Durable => _machine.Durable;
 
@@ -131,7 +131,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     public DateTimeOffset Now => Epoch + Elapsed + _skew;
 
     /// <summary>When the timer for the next attempt goes off, by the clock that never jumps; null when it is not set.</summary>
-    public TimeSpan? FiresAt => At(SubscriptionTimer.NextAttempt);
+    public TimeSpan? FiresAt => At(SubscriptionTimer.Retry);
 
     /// <summary>When deliveries have waited long enough for company; null when none waits.</summary>
     public TimeSpan? CoalescesUntil => At(SubscriptionTimer.WriteCoalescing);
@@ -287,10 +287,10 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     /// <summary>The process dies and the subscription recovers; of the records being written, the oldest few may have made it.</summary>
     /// <param name="surviving">How many.</param>
-    /// <param name="heldUntil">Set where a record could not be written.</param>
+    /// <param name="writeFailureBackoff">Set where a record could not be written.</param>
     /// <param name="isUnconfirmed">Whether the last record may wait for a standby.</param>
     /// <param name="isLost">Which records the database has lost, by their numbers.</param>
-    public void Restart(int surviving = 0, Backoff? heldUntil = null, bool isUnconfirmed = false, Func<int, bool>? isLost = null)
+    public void Restart(int surviving = 0, Backoff? writeFailureBackoff = null, bool isUnconfirmed = false, Func<int, bool>? isLost = null)
     {
         Journal.AddRange(_writing.Take(surviving));
         _writing.Clear();
@@ -316,7 +316,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
             }
         }
 
-        _machine.Recovered(heldUntil, Now, isUnconfirmed);
+        _machine.Recovered(writeFailureBackoff, Now, isUnconfirmed);
         Settle();
     }
 
@@ -359,13 +359,13 @@ internal sealed class TestSubscription : ISubscriptionEffects
         happened.Parts.OfType<EventsDelivered>().SelectMany(e => e.Deliveries),
         delivery => Assert.Contains(deliveries, outcome => outcome.Attempt.EventId == delivery.Attempt.EventId));
 
-    void ISubscriptionEffects.Accepting(object askedBy)
+    void ISubscriptionEffects.Accepting(object replyTo)
     {
     }
 
-    void ISubscriptionEffects.Reply(object askedBy, object message)
+    void ISubscriptionEffects.Reply(object replyTo, object message)
     {
-        var question = (Question)askedBy;
+        var question = (Question)replyTo;
         Assert.True(_unanswered.Remove(question), "A command is answered twice.");
         question.Answer = message;
         Answers.Add(message);
@@ -397,14 +397,14 @@ internal sealed class TestSubscription : ISubscriptionEffects
         }
     }
 
-    void ISubscriptionEffects.StartTest(object askedBy, ReadOnlyMemory<byte> payload) =>
-        _next.Enqueue(() => _machine.TestEnded(askedBy, "test", End.Ok.Result(Now, TimeSpan.Zero), Now));
+    void ISubscriptionEffects.StartTest(object replyTo, ReadOnlyMemory<byte> payload) =>
+        _next.Enqueue(() => _machine.TestEnded(replyTo, "test", End.Ok.Result(Now, TimeSpan.Zero), Now));
 
     void ISubscriptionEffects.NotifyOperators(AcceptEvent notification)
     {
         HandedOver.Add(notification);
         var receipt = Operators(notification);
-        _next.Enqueue(() => _machine.OperatorsAnswered(receipt, Now));
+        _next.Enqueue(() => _machine.NotificationEnded(receipt, Now));
     }
 
     void ISubscriptionEffects.SetTimer(SubscriptionTimer timer, TimeSpan? delay)
@@ -433,7 +433,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     {
         if (KeepsOldSnapshots)
         {
-            _machine.OlderSnapshotsLeft();
+            _machine.SnapshotDeletionFailed();
         }
         else
         {
@@ -454,10 +454,10 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     void ISubscriptionEffects.AllowPassivation(bool isAllowed) => MayPassivate = isAllowed;
 
-    void ISubscriptionEffects.OfferRoom(bool isOffered) =>
-        _share.SetEvictable(isOffered ? () => _next.Enqueue(() => _machine.MakeRoom(Now)) : null);
+    void ISubscriptionEffects.SetEvictable(bool isEvictable) =>
+        _share.SetEvictable(isEvictable ? () => _next.Enqueue(() => _machine.EvictionRequested(Now)) : null);
 
-    void ISubscriptionEffects.LeaveMemory(TimeSpan? time) => MadeRoom = (true, time);
+    void ISubscriptionEffects.Evict(TimeSpan? time) => Eviction = (true, time);
 
     void ISubscriptionEffects.Stop() => HasStopped = true;
 
@@ -485,7 +485,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
             Deleted.AddRange(deletion.Discarded.Select(payload => payload.EventId));
         }
 
-        _machine.PayloadsDeleted(isDone: !KeepsPayloads);
+        _machine.PayloadsDeleted(succeeded: !KeepsPayloads);
     }
 
     private void ConfirmOne()

@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Domain;
 using Webhook.Persistence;
 
@@ -66,7 +67,7 @@ internal sealed class TestNode : IAsyncDisposable
                 "counter",
                 id => Props.Create(() => new Counter(id)),
                 new CounterMessages(),
-                ActorSetup.ShardOptions(PoisonPill.Instance)));
+                SubscriptionSharding.ShardOptions(PoisonPill.Instance)));
         await SchemaCreationService.CreateAsync(database, CancellationToken.None);
         var host = builder.Build();
         await host.StartAsync();

@@ -41,7 +41,7 @@ public sealed class ClusterRecordTests : TestKit
         StopForwarding.Instance,
         GetNodeReport.Instance, new NodeReport(178_000_000, [0, 5], [0, 4], [1, 0], [0, 0], [0, 2], 3, 1, 0.2, ["journal: The database did not answer."]),
         HandOff.Instance, StopPassivated.Instance,
-        new HandedBack(new AcceptEvent(Id, "event-1", Payload)),
+        new Rerouted(new AcceptEvent(Id, "event-1", Payload)),
     ];
 
     [Theory]
@@ -136,7 +136,7 @@ public sealed class ClusterRecordTests : TestKit
     {
         var clear = new PutSubscription(Id, SettingsChange.None with { Authorization = new Secret("Bearer a") }, false);
         Assert.ThrowsAny<Exception>(() => ClusterRecords.Table.Write(clear));
-        Assert.ThrowsAny<Exception>(() => ClusterRecords.Table.Write(new HandedBack(clear)));
+        Assert.ThrowsAny<Exception>(() => ClusterRecords.Table.Write(new Rerouted(clear)));
     }
 
     [Fact]

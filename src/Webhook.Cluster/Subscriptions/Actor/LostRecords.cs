@@ -24,7 +24,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
     /// <summary>Stores <paramref name="known"/>, all of which was durable, unless the database has it.</summary>
     /// <returns>How many records were missing.</returns>
     /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
-    public async Task<long> WriteAgainAsync(string subscriptionId, SubscriptionSnapshot known)
+    public async Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known)
     {
         var id = SubscriptionActor.PersistenceIdOf(subscriptionId);
         var last = known.State.Sequence;

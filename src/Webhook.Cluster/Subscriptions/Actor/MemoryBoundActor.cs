@@ -6,129 +6,124 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.Actor;
 
 /// <summary>
-/// A subscription's actor that recovers only when the node has room for what it may hold. To make room for others it can forget
-/// all that it holds until its next retry is due. The shard does not notice, and no message is lost.
+/// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be evicted: it drops
+/// its state until the next retry is due. The shard does not notice an eviction, and no request is lost.
 /// </summary>
 public abstract class MemoryBoundActor : UntypedPersistentActor
 {
     private readonly MemoryBudget _budget;
 
-    /// <summary>Begins the recovery; null once it has begun.</summary>
-    private Action? _recover;
-    private ICancelable? _alarm;
+    /// <summary>Starts the delayed recovery; null once it has started.</summary>
+    private Action? _startRecovery;
 
-    /// <summary>What the actor held when it was evicted; 0 if it was not.</summary>
+    /// <summary>Uses the scheduler directly, because <see cref="AroundReceive"/> drops timer messages while evicted.</summary>
+    private ICancelable? _wakeUp;
+
+    /// <summary>The size of the backlog at the time of eviction; 0 if the actor was not evicted.</summary>
     private long _evictedBytes;
 
-    /// <summary>An actor that holds nothing yet.</summary>
     protected MemoryBoundActor(MemoryBudget budget) => (_budget, Memory) = (budget, new MemoryBudget.Share(budget));
 
-    /// <summary>What the actor uses of the budget.</summary>
     protected MemoryBudget.Share Memory { get; }
 
-    /// <inheritdoc />
     public sealed override void AroundPreStart()
     {
-        _recover = base.AroundPreStart;
-        Enter(isUrgent: false);
+        _startRecovery = base.AroundPreStart;
+        RequestRecovery(isUrgent: false);
     }
 
-    /// <inheritdoc />
     public sealed override void AroundPostRestart(Exception reason, object message)
     {
-        _recover = () => base.AroundPostRestart(reason, message);
-        if (reason is Asleep { Time: var time, Bytes: var bytes })
+        _startRecovery = () => base.AroundPostRestart(reason, message);
+        if (reason is Evicted evicted)
         {
-            _evictedBytes = bytes;
-            _alarm = Context.System.Scheduler.ScheduleTellOnceCancelable(time, Self, WakeUp.Instance, Self);
+            _evictedBytes = evicted.Bytes;
+            _wakeUp = Context.System.Scheduler.ScheduleTellOnceCancelable(evicted.Duration, Self, WakeUp.Instance, Self);
         }
         else
         {
-            Enter(isUrgent: false);
+            RequestRecovery(isUrgent: false);
         }
     }
 
-    /// <inheritdoc />
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (_recover is null)
+        if (_startRecovery is null)
         {
             return base.AroundReceive(receive, message);
         }
 
-        switch (message is HandedBack back ? back.Message : message)
+        switch (message is Rerouted rerouted ? rerouted.Message : message)
         {
-            case RoomGiven:
-                Recover();
+            case RecoveryAdmitted:
+                StartRecovery();
                 break;
             case WakeUp:
-                Enter(isUrgent: false);
+                RequestRecovery(isUrgent: false);
                 break;
             case AcceptEvent accept when !_budget.Admits(_evictedBytes):
-                Refuse(accept);
+                RejectAsOverloaded(accept);
                 break;
             case ISubscriptionMessage:
                 Stash.Stash();
-                Enter(isUrgent: message is not AcceptEvent);
+                RequestRecovery(isUrgent: message is not AcceptEvent);
                 break;
             case HandOff or StopPassivated:
                 Context.Stop(Self);
                 break;
         }
 
-        // Anything else belongs to what was forgotten.
+        // Any other message was meant for the evicted state.
         return true;
     }
 
-    /// <inheritdoc />
     protected override void PostStop()
     {
-        _alarm?.Cancel();
+        _wakeUp?.Cancel();
         base.PostStop();
     }
 
-    /// <summary>Answers an event that cannot be taken now.</summary>
-    protected abstract void Refuse(AcceptEvent accept);
+    protected abstract void RejectAsOverloaded(AcceptEvent accept);
 
-    /// <summary>Forgets everything. The actor recovers after <paramref name="time"/>, or when it is asked something.</summary>
-    protected void Sleep(TimeSpan time)
+    /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
+    protected void EvictFor(TimeSpan duration)
     {
         SetReceiveTimeout(null);
-        // What a supervisor does to an actor that failed, but without an error in the log. If the actor stopped instead, the
-        // messages in its mailbox would be lost.
+        // Restarts the actor as a supervisor would, but without logging an error. Stopping would lose the mailbox.
         var self = (IInternalActorRef)Self;
         self.Suspend();
-        self.Restart(new Asleep(time, Memory.Bytes));
+        self.Restart(new Evicted(duration, Memory.Bytes));
     }
 
-    private void Enter(bool isUrgent)
+    private void RequestRecovery(bool isUrgent)
     {
         var self = Self;
-        if (Memory.TryReserve(() => self.Tell(RoomGiven.Instance, self), isUrgent, _evictedBytes))
+        if (Memory.TryReserve(() => self.Tell(RecoveryAdmitted.Instance, self), isUrgent, _evictedBytes))
         {
-            Recover();
+            StartRecovery();
         }
     }
 
-    private void Recover()
+    private void StartRecovery()
     {
-        _alarm?.Cancel();
-        var recover = _recover!;
-        _recover = null;
-        recover();
+        _wakeUp?.Cancel();
+        var start = _startRecovery!;
+        _startRecovery = null;
+        start();
         Stash.UnstashAll();
     }
 
-    private sealed class Asleep(TimeSpan time, long bytes) : Exception
+    /// <summary>The reason for the restart, which is the only way to pass data to the next instance. Never thrown.</summary>
+    private sealed class Evicted(TimeSpan duration, long bytes) : Exception
     {
-        public TimeSpan Time => time;
+        public TimeSpan Duration => duration;
 
         public long Bytes => bytes;
     }
 
-    private sealed record RoomGiven : INoSerializationVerificationNeeded
+    private sealed record RecoveryAdmitted : INoSerializationVerificationNeeded
     {
-        public static readonly RoomGiven Instance = new();
+        public static readonly RecoveryAdmitted Instance = new();
     }
 
     private sealed record WakeUp : INoSerializationVerificationNeeded

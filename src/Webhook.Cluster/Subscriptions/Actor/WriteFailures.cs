@@ -4,70 +4,69 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Subscriptions.Actor;
 
 /// <summary>
-/// The subscriptions of this node whose last record could not be written, until one can. Each life leaves here what the next one
-/// needs.
+/// Carries state from an actor whose write failed to its next incarnation on this node. An entry stays until a write succeeds.
 /// </summary>
-/// <param name="longestWait">The longest that POSTs are held back.</param>
-public sealed class WriteFailures(TimeSpan longestWait)
+/// <param name="maxBackoff">The longest that POSTs are delayed.</param>
+public sealed class WriteFailures(TimeSpan maxBackoff)
 {
-    /// <summary>Later failures wait no longer.</summary>
-    private const int CountedAtMost = 20;
+    /// <summary>Keeps the exponential backoff from overflowing.</summary>
+    private const int MaxDoublings = 20;
 
-    private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(2);
 
-    /// <summary>Subscriptions that moved to another node meanwhile are forgotten after this time.</summary>
-    private static readonly TimeSpan KeptFor = TimeSpan.FromHours(1);
+    /// <summary>Entries expire, because the subscription may have moved to another node.</summary>
+    private static readonly TimeSpan EntryLifetime = TimeSpan.FromHours(1);
 
     private static readonly TimeSpan CleanupInterval = TimeSpan.FromMinutes(1);
 
     private readonly ConcurrentDictionary<string, WriteFailure> _bySubscription = new(StringComparer.Ordinal);
     private long _cleanedAt;
 
-    /// <summary>A record of <paramref name="id"/> could not be written.</summary>
+    /// <summary>Registers a failed write.</summary>
     /// <param name="id">The subscription.</param>
-    /// <param name="state">What this life knew.</param>
-    /// <param name="hasAttempts">Whether a POST was made whose outcome has no record. Then the next life waits, twice as long
-    /// with each failure: a database that can be read and not written would otherwise have every endpoint get its events again
-    /// every few seconds.</param>
-    /// <param name="now">The present time, UTC.</param>
-    public void Note(string id, SubscriptionSnapshot state, bool hasAttempts, DateTimeOffset now)
+    /// <param name="state">Its last durable state.</param>
+    /// <param name="hasUnrecordedAttempts">Whether the outcome of a POST was lost. The next incarnation then backs off
+    /// exponentially; otherwise a read-only database would make every endpoint get its events every few seconds.</param>
+    /// <param name="now">The current time.</param>
+    public void Add(string id, SubscriptionSnapshot state, bool hasUnrecordedAttempts, DateTimeOffset now)
     {
-        ForgetOld(now);
-        _bySubscription.AddOrUpdate(id, _ => After(null), (_, before) => After(before));
+        RemoveExpired(now);
+        _bySubscription.AddOrUpdate(id, _ => Next(null), (_, previous) => Next(previous));
 
-        WriteFailure After(WriteFailure? before)
+        WriteFailure Next(WriteFailure? previous)
         {
-            if (!hasAttempts)
+            if (!hasUnrecordedAttempts)
             {
-                return new WriteFailure(state, now, before?.Attempts ?? 0, before?.Wait);
+                return new WriteFailure(state, now, previous?.Attempts ?? 0, previous?.Backoff);
             }
 
-            var isNext = before?.Wait is { } last && now - last.Until <= longestWait;
-            var attempts = isNext ? Math.Min(before!.Attempts + 1, CountedAtMost) : 1;
-            var wait = FirstWait * Math.Pow(2, attempts - 1);
-            return new WriteFailure(state, now, attempts, new Backoff(now, now + (wait < longestWait ? wait : longestWait)));
+            var isConsecutive = previous?.Backoff is { } last && now - last.Until <= maxBackoff;
+            var attempts = isConsecutive ? Math.Min(previous!.Attempts + 1, MaxDoublings) : 1;
+            var delay = InitialBackoff * Math.Pow(2, attempts - 1);
+            return new WriteFailure(state, now, attempts, new Backoff(now, now + (delay < maxBackoff ? delay : maxBackoff)));
         }
     }
 
-    /// <summary>What the last life of <paramref name="id"/> left; null if its last record was written.</summary>
+    /// <summary>The subscription's failure; null if its last write succeeded.</summary>
     /// <param name="id">The subscription.</param>
-    /// <param name="recovered">Number of the last record that the database has. A state that knows no more is forgotten.</param>
+    /// <param name="recovered">The journal's highest sequence number. A saved state that is no newer is released.</param>
     public WriteFailure? Find(string id, long recovered)
     {
-        if (!_bySubscription.TryGetValue(id, out var failure) || failure.Lost is null || failure.Lost.State.Sequence > recovered)
+        if (!_bySubscription.TryGetValue(id, out var failure)
+            || failure.LastKnown is null
+            || failure.LastKnown.State.Sequence > recovered)
         {
             return failure;
         }
 
-        var rest = failure with { Lost = null };
-        _bySubscription.TryUpdate(id, rest, failure);
-        return rest;
+        var withoutState = failure with { LastKnown = null };
+        _bySubscription.TryUpdate(id, withoutState, failure);
+        return withoutState;
     }
 
-    /// <summary>A record of <paramref name="id"/> was written.</summary>
-    public void Forget(string id) => _bySubscription.TryRemove(id, out _);
+    public void Remove(string id) => _bySubscription.TryRemove(id, out _);
 
-    private void ForgetOld(DateTimeOffset now)
+    private void RemoveExpired(DateTimeOffset now)
     {
         if (Math.Abs(now.UtcTicks - Volatile.Read(ref _cleanedAt)) < CleanupInterval.Ticks)
         {
@@ -77,7 +76,7 @@ public sealed class WriteFailures(TimeSpan longestWait)
         Volatile.Write(ref _cleanedAt, now.UtcTicks);
         foreach (var (id, failure) in _bySubscription)
         {
-            if (now - failure.At > KeptFor)
+            if (now - failure.At > EntryLifetime)
             {
                 _bySubscription.TryRemove(id, out _);
             }
@@ -85,10 +84,10 @@ public sealed class WriteFailures(TimeSpan longestWait)
     }
 }
 
-/// <summary>A record that could not be written.</summary>
-/// <param name="Lost">What the subscription knew. The database may lack a part of it, if it failed over to a standby that lagged
-/// behind. Null if it has all.</param>
-/// <param name="At">When that was, UTC.</param>
-/// <param name="Attempts">How often in a row POSTs were made whose outcomes have no record.</param>
-/// <param name="Wait">Nothing is sent before it is over; null for none.</param>
-public sealed record WriteFailure(SubscriptionSnapshot? Lost, DateTimeOffset At, int Attempts, Backoff? Wait);
+/// <summary>A failed journal write.</summary>
+/// <param name="LastKnown">The last durable state, which the database may partly lack after a failover. Null once the database
+/// is known to have all of it.</param>
+/// <param name="At">When the write failed.</param>
+/// <param name="Attempts">How many consecutive failures lost the outcome of a POST.</param>
+/// <param name="Backoff">Delays all POSTs; null if no outcome was lost.</param>
+public sealed record WriteFailure(SubscriptionSnapshot? LastKnown, DateTimeOffset At, int Attempts, Backoff? Backoff);

@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Subscriptions.Serialization;
 /// <summary>How nodes write the messages that subscriptions take and answer with.</summary>
 public static class SubscriptionMessages
 {
-    private const string HandedBackManifest = "hb1";
+    private const string ReroutedManifest = "hb1";
 
     /// <summary>The format of each message.</summary>
     public static readonly IReadOnlyList<RecordFormat> Formats =
@@ -89,8 +89,8 @@ public static class SubscriptionMessages
         RecordFormat.Of("aa1", SubscriptionMessagesJson.Default.AttemptList),
         RecordFormat.Of("ho1", SubscriptionMessagesJson.Default.HandOff),
         RecordFormat.Of("sp1", SubscriptionMessagesJson.Default.StopPassivated),
-        RecordFormat.Of<HandedBack, HandedBackHeader>(
-            HandedBackManifest, SubscriptionMessagesJson.Default.HandedBackHeader, Split, Join),
+        RecordFormat.Of<Rerouted, ReroutedHeader>(
+            ReroutedManifest, SubscriptionMessagesJson.Default.ReroutedHeader, Split, Join),
     ];
 
     /// <summary>Finds the format of a message that is handed back.</summary>
@@ -107,19 +107,19 @@ public static class SubscriptionMessages
     private static RecordFormat Creation(string manifest) => RecordFormat.Of<CreateSubscription, PutShape>(
         manifest, SubscriptionMessagesJson.Default.PutShape, PutShape.Of, static shape => shape.ToCreation());
 
-    private static (HandedBackHeader Header, ReadOnlyMemory<byte> Payload) Split(HandedBack back) =>
-        (new HandedBackHeader(Table.ManifestOf(back.Message)), Table.Write(back.Message));
+    private static (ReroutedHeader Header, ReadOnlyMemory<byte> Payload) Split(Rerouted back) =>
+        (new ReroutedHeader(Table.ManifestOf(back.Message)), Table.Write(back.Message));
 
-    private static HandedBack Join(HandedBackHeader header, ReadOnlyMemory<byte> message)
+    private static Rerouted Join(ReroutedHeader header, ReadOnlyMemory<byte> message)
     {
-        if (header.Manifest == HandedBackManifest)
+        if (header.Manifest == ReroutedManifest)
         {
             // Never written; read, a few thousand of them inside each other would use up the stack and end the process.
             throw new SerializationException("A command that is handed back holds another one that is.");
         }
 
         return Table.Read(message.ToArray(), header.Manifest) is ISubscriptionMessage command
-            ? new HandedBack(command)
+            ? new Rerouted(command)
             : throw new SerializationException(
                 $"What is handed back under manifest {header.Manifest} is not a command or query.");
     }

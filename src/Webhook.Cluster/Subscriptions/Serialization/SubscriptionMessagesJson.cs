@@ -19,7 +19,7 @@ internal sealed record FoundHeader(
     string? Transformation = null,
     long? CompleteUntil = null);
 
-internal sealed record HandedBackHeader(string Manifest);
+internal sealed record ReroutedHeader(string Manifest);
 
 // compat: 0.3
 /// <summary>
@@ -45,7 +45,7 @@ internal sealed record PutShape(SettingsChange Change, bool Discard, string Subs
     UseStringEnumConverter = true)]
 [JsonSerializable(typeof(AcceptHeader))]
 [JsonSerializable(typeof(FoundHeader))]
-[JsonSerializable(typeof(HandedBackHeader))]
+[JsonSerializable(typeof(ReroutedHeader))]
 [JsonSerializable(typeof(PutShape))]
 [JsonSerializable(typeof(CancelSubscription))]
 [JsonSerializable(typeof(PauseSubscription))]

@@ -63,7 +63,7 @@ public abstract class ActorSpec : TestKit
             DeletePayloads: _ => Task.CompletedTask,
             _rows.Enqueue,
             new MemoryBudget(long.MaxValue),
-            WriteAgain: (_, _) => Task.FromResult(0L));
+            RestoreLostRecords: (_, _) => Task.FromResult(0L));
     }
 
     /// <summary>What the next actor gets, and shares with those before it. A test replaces what it is about.</summary>

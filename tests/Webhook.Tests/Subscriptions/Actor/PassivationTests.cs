@@ -47,7 +47,7 @@ public sealed class PassivationTests : ActorSpec
         var actor = StartSubscription();
         Passivated(actor);
         actor.Tell(Event(1), TestActor);
-        var back = Region.ExpectMsg<HandedBack>();
+        var back = Region.ExpectMsg<Rerouted>();
         Assert.Equal(Event(1).EventId, Assert.IsType<AcceptEvent>(back.Message).EventId);
         Assert.Equal(TestActor, Region.LastSender);
         actor.Tell(StopPassivated.Instance);
@@ -89,7 +89,7 @@ public sealed class PassivationTests : ActorSpec
         var actor = StartSubscription();
         Passivated(actor);
         actor.Tell(Event(1), TestActor);
-        actor.Tell(Region.ExpectMsg<HandedBack>(), TestActor);
+        actor.Tell(Region.ExpectMsg<Rerouted>(), TestActor);
         ExpectMsg<Accepted>();
         Posts.Next().Answer(200);
         AwaitPhase(actor, Phase.Idle);

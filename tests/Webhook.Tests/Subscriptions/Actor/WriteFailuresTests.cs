@@ -15,7 +15,7 @@ public class WriteFailuresTests
     public void While_it_lasts_nothing_starts_and_the_subscription_wakes_at_its_end()
     {
         var state = Holding("a");
-        var flight = InFlightAttempts.None with { HeldUntil = TwoSeconds };
+        var flight = InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds };
         var plan = DeliveryPlanner.Next(state, state, flight, TestSubscription.Epoch.AddSeconds(1.9));
         Assert.Equal((0, TwoSeconds), (plan.Start.Count, plan.Wake));
         Assert.Equal("a", Assert.Single(DeliveryPlanner.Next(state, state, flight, TestSubscription.Epoch.AddSeconds(2)).Start).EventId);
@@ -25,7 +25,7 @@ public class WriteFailuresTests
     public void A_timer_ends_it_though_the_clock_was_set_back_meanwhile()
     {
         var state = Holding("a");
-        var flight = (InFlightAttempts.None with { HeldUntil = TwoSeconds }).Ripen(state, TwoSeconds.Until, TwoSeconds.Until);
+        var flight = (InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }).MarkDue(state, TwoSeconds.Until, TwoSeconds.Until);
         Assert.Single(DeliveryPlanner.Next(state, state, flight, TestSubscription.Epoch.AddDays(-1)).Start);
     }
 
@@ -35,7 +35,7 @@ public class WriteFailuresTests
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
-        var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Durable, InFlightAttempts.None with { HeldUntil = TwoSeconds }, TestSubscription.Epoch.AddSeconds(3));
+        var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Durable, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch.AddSeconds(3));
         Assert.Equal(subscription.Durable.Retry!.Wait, plan.Wake);
         Assert.Empty(plan.Start);
     }
@@ -44,7 +44,7 @@ public class WriteFailuresTests
     public void A_subscription_that_holds_nothing_does_not_wait_for_anything()
     {
         var state = TestSubscription.Active().Durable;
-        Assert.Same(DeliveryPlan.Nothing, DeliveryPlanner.Next(state, state, InFlightAttempts.None with { HeldUntil = TwoSeconds }, TestSubscription.Epoch));
+        Assert.Same(DeliveryPlan.Nothing, DeliveryPlanner.Next(state, state, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch));
     }
 
     [Fact]
@@ -53,37 +53,37 @@ public class WriteFailuresTests
         var seconds = new List<double>();
         for (var failure = 0; failure < 9; failure++)
         {
-            Note(TestSubscription.Epoch);
+            Fail(TestSubscription.Epoch);
             seconds.Add(WaitOf("a")!.Remaining(TestSubscription.Epoch).TotalSeconds);
         }
 
         Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 300], seconds);
         Assert.Null(WaitOf("b"));
-        _failures.Forget("a");
+        _failures.Remove("a");
         Assert.Null(WaitOf("a"));
-        Note(TestSubscription.Epoch);
+        Fail(TestSubscription.Epoch);
         Assert.Equal(TwoSeconds, WaitOf("a"));
         // What is long past is another failure, not the next.
         var later = TestSubscription.Epoch.AddDays(1);
-        Note(later);
+        Fail(later);
         Assert.Equal(new Backoff(later, later.AddSeconds(2)), WaitOf("a"));
     }
 
     [Fact]
     public void A_state_is_kept_while_the_database_has_less_and_for_an_hour_at_most()
     {
-        Note(TestSubscription.Epoch, sequence: 7);
-        Assert.Equal(7, _failures.Find("a", recovered: 6)?.Lost?.State.Sequence);
+        Fail(TestSubscription.Epoch, sequence: 7);
+        Assert.Equal(7, _failures.Find("a", recovered: 6)?.LastKnown?.State.Sequence);
         Assert.NotNull(_failures.Find("a", recovered: 7));
-        Assert.Null(_failures.Find("a", recovered: 6)!.Lost);
-        _failures.Note("b", new SubscriptionSnapshot(SubscriptionState.Initial, []), hasAttempts: false, TestSubscription.Epoch.AddHours(2));
+        Assert.Null(_failures.Find("a", recovered: 6)!.LastKnown);
+        _failures.Add("b", new SubscriptionSnapshot(SubscriptionState.Initial, []), hasUnrecordedAttempts: false, TestSubscription.Epoch.AddHours(2));
         Assert.Null(_failures.Find("a", recovered: 6));
     }
 
-    private void Note(DateTimeOffset now, long sequence = 0) =>
-        _failures.Note("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = sequence }, []), hasAttempts: true, now);
+    private void Fail(DateTimeOffset now, long sequence = 0) =>
+        _failures.Add("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = sequence }, []), hasUnrecordedAttempts: true, now);
 
-    private Backoff? WaitOf(string id) => _failures.Find(id, recovered: 0)?.Wait;
+    private Backoff? WaitOf(string id) => _failures.Find(id, recovered: 0)?.Backoff;
 
     private static SubscriptionState Holding(string eventId)
     {

@@ -1,0 +1,49 @@
+using Akka.Actor;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+
+namespace Webhook.Cluster.Subscriptions.Actor;
+
+/// <summary>The outcome of an attempt. <paramref name="Result"/> is null if the POST was withdrawn or abandoned.</summary>
+internal sealed record PostEnded(Attempt Attempt, PostResult? Result) : INoSerializationVerificationNeeded;
+
+internal sealed record TestEnded(object ReplyTo, string WebhookId, PostResult? Result) : INoSerializationVerificationNeeded;
+
+internal sealed record TimerFired(SubscriptionTimer Timer) : INoSerializationVerificationNeeded;
+
+/// <summary>The receipt for an operator notification; null if none arrived.</summary>
+internal sealed record NotificationEnded(Receipt? Receipt) : INoSerializationVerificationNeeded;
+
+internal sealed record PayloadsDeleted(Exception? Failure) : INoSerializationVerificationNeeded;
+
+/// <summary>Unless the check failed, the database now has all records up to <paramref name="State"/>.</summary>
+internal sealed record DatabaseChecked(SubscriptionState State, long RestoredRecords, Exception? Failure)
+    : INoSerializationVerificationNeeded;
+
+/// <summary>The memory budget needs this subscription's memory.</summary>
+internal sealed record EvictionRequested : INoSerializationVerificationNeeded
+{
+    public static readonly EvictionRequested Instance = new();
+}
+
+/// <summary>The shard is moving to another node: finish the POSTs in flight, then stop.</summary>
+public sealed record HandOff
+{
+    public static readonly HandOff Instance = new();
+}
+
+/// <summary>The stop message with which the shard confirms a passivation.</summary>
+public sealed record StopPassivated
+{
+    public static readonly StopPassivated Instance = new();
+}
+
+/// <summary>
+/// A message that arrived during passivation, and is sent through the region again to reach the next incarnation. If it returns
+/// to the same incarnation, the shard has ignored the passivation request.
+/// </summary>
+public sealed record Rerouted(ISubscriptionMessage Message) : ISubscriptionMessage
+{
+    public string SubscriptionId => Message.SubscriptionId;
+}

@@ -1,0 +1,35 @@
+using Akka.Actor;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+
+namespace Webhook.Cluster.Subscriptions.Actor;
+
+/// <summary>Registers <see cref="SubscriptionActor"/> with Akka.Hosting.</summary>
+internal static class SubscriptionSharding
+{
+    /// <summary>Starts the shard region. The actor registry has it under <see cref="SubscriptionActor"/>.</summary>
+    public static AkkaConfigurationBuilder WithSubscriptionRegion(
+        this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRegistry, SubscriptionServices> createServices) =>
+        builder.WithShardRegion<SubscriptionActor>(
+            SubscriptionMessageExtractor.TypeName,
+            (system, registry, _) =>
+            {
+                var services = createServices(system, registry);
+                return id => SubscriptionActor.Props(id, services);
+            },
+            new SubscriptionMessageExtractor(),
+            ShardOptions());
+
+    /// <summary>The remaining sharding settings are in <c>webhook.hocon</c>.</summary>
+    /// <param name="handOffStopMessage">Replaces <see cref="HandOff"/> in tests that use another entity.</param>
+    public static ShardOptions ShardOptions(object? handOffStopMessage = null) => new()
+    {
+        RememberEntities = true,
+        RememberEntitiesStore = RememberEntitiesStore.Eventsourced,
+        StateStoreMode = StateStoreMode.DData,
+        HandOffStopMessage = handOffStopMessage ?? HandOff.Instance,
+        // Only the actor knows whether a retry is pending, so it passivates itself.
+        ShouldPassivateIdleEntities = false,
+    };
+}

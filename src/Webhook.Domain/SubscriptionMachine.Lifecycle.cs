@@ -1,0 +1,226 @@
+using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
+
+namespace Webhook.Domain;
+
+// How a subscription enters and leaves memory: recovery, snapshots, passivation, eviction and hand-off.
+public sealed partial class SubscriptionMachine
+{
+    private static readonly TimeSpan HandOffTimeout = TimeSpan.FromSeconds(15);
+
+    private bool _isEvictable;
+
+    /// <summary>The state that the database was last seen to have.</summary>
+    private (long Sequence, long ControlVersion, long LastNumber) _verified;
+
+    // compat: 0.4
+    /// <summary>How many records recovery found missing. Older versions kept writing after a failover lost some.</summary>
+    public long MissingRecords { get; private set; }
+
+    /// <summary>The durable state, in the form that the snapshot store keeps.</summary>
+    public SubscriptionSnapshot Snapshot => _snapshots.Of(Durable);
+
+    /// <summary>Whether a POST was started whose outcome is not durable yet.</summary>
+    public bool HasUnrecordedAttempts => HasOpenAttempts || _writes.IsWritingAttempt;
+
+    /// <summary>
+    /// Whether the actor must check, before it stops, that a database failover has not lost its latest records. The next write
+    /// would notice, but there may be none. A lost delivery record alone is harmless: the event is delivered again.
+    /// </summary>
+    public bool NeedsDatabaseCheck =>
+        Durable.Generation > 0
+        && Durable.Sequence > _verified.Sequence
+        && (Durable.Held.Count > 0
+            || Durable.ControlVersion != _verified.ControlVersion
+            || Durable.LastNumber != _verified.LastNumber);
+
+    private bool HasOpenAttempts =>
+        !InFlight.Attempts.IsEmpty || !InFlight.Unrecorded.IsEmpty || InFlight.FailureAwaitingProbe is not null;
+
+    /// <summary>Whether no POST and no journal write is in progress.</summary>
+    private bool IsQuiet => !HasOpenAttempts && !_writes.IsWriting && !_isTesting;
+
+    /// <summary>Starts recovery from a snapshot that covers all records up to <paramref name="sequence"/>.</summary>
+    public void Recover(SubscriptionSnapshot snapshot, long sequence)
+    {
+        Durable = snapshot.State;
+        _snapshots.Recover(snapshot, sequence);
+    }
+
+    /// <summary>Applies a journal record during recovery.</summary>
+    public void Recover(SubscriptionEvent record, long sequence)
+    {
+        if (sequence > Durable.Sequence + 1)
+        {
+            MissingRecords += sequence - Durable.Sequence - 1;
+            Durable = Durable with { Sequence = sequence - 1 };
+        }
+
+        _snapshots.NoteDiscarded(Durable, record);
+        // If the creation record is missing, later records have nothing to apply to.
+        Durable = Durable.Generation == 0 && record is not SubscriptionCreated
+            ? SubscriptionRules.BeginRecord(Durable)
+            : SubscriptionRules.Apply(Durable, record);
+    }
+
+    /// <summary>Resumes delivery after recovery. A pending retry keeps its number and due time.</summary>
+    /// <param name="writeFailureBackoff">Delays all POSTs if the previous incarnation failed to record an attempt.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="isUnconfirmed">Whether the previous incarnation's last write failed. It may still be committed.</param>
+    public void Recovered(Backoff? writeFailureBackoff, DateTimeOffset now, bool isUnconfirmed = false)
+    {
+        _writes.Ahead = Durable;
+        _writes.IsLastRecordUnconfirmed = isUnconfirmed;
+        DatabaseVerified(Durable);
+        if (writeFailureBackoff is not null)
+        {
+            // Conditional, so that idle subscriptions share one InFlightAttempts instance.
+            InFlight = InFlight with { WriteFailureBackoff = writeFailureBackoff };
+        }
+
+        _readySince = Durable.Attempts is [.., var last] ? last.EndedAt : DateTimeOffset.MinValue;
+        _list.Assume(Durable, now);
+        _snapshots.DeleteDiscarded(Durable);
+        // compat: 0.4
+        if (Durable.Held.HasUnnumbered)
+        {
+            _writes.Append(new EventsNumbered(now), now);
+        }
+
+        Drive(now);
+    }
+
+    /// <summary>Notes that the database has every record up to <paramref name="state"/>.</summary>
+    public void DatabaseVerified(SubscriptionState state) =>
+        _verified = (state.Sequence, state.ControlVersion, state.LastNumber);
+
+    /// <summary>The snapshot store saved the snapshot at <paramref name="sequence"/>.</summary>
+    public void SnapshotSaved(long sequence)
+    {
+        _snapshots.Saved(sequence, Durable);
+        UpdateEvictable();
+    }
+
+    /// <summary>The snapshot store failed to save the latest snapshot.</summary>
+    public void SnapshotFailed()
+    {
+        _snapshots.Failed(Durable);
+        UpdateEvictable();
+    }
+
+    /// <summary>The snapshot store deleted all snapshots before <paramref name="sequence"/>.</summary>
+    public void OlderSnapshotsDeleted(long sequence) => _snapshots.ContinueDeletion(sequence);
+
+    /// <summary>The snapshot store failed to delete older snapshots.</summary>
+    public void SnapshotDeletionFailed() => _snapshots.SnapshotDeletionFailed();
+
+    /// <summary>A deletion of payloads from the journal has ended.</summary>
+    public void PayloadsDeleted(bool succeeded)
+    {
+        _snapshots.PayloadsDeleted(succeeded, Durable);
+        UpdateEvictable();
+    }
+
+    private void DeleteExpired(DeleteExpired command, object replyTo, DateTimeOffset now)
+    {
+        var remaining = _writes.IsWriting ? Durable : RetentionRules.Expire(Durable, command.EndedBefore);
+        var isChanged = !ReferenceEquals(remaining, Durable);
+        if (isChanged)
+        {
+            Durable = _writes.Ahead = remaining;
+            _list.Report(Durable, now, always: true);
+        }
+
+        _snapshots.DeleteExpired(replyTo, command.EndedBefore, Durable, isChanged);
+    }
+
+    /// <summary>Whether nothing is in progress and nothing is scheduled, so that the actor may be passivated.</summary>
+    public bool IsIdle(DateTimeOffset now) =>
+        IsQuiet && !_snapshots.IsBusy && !HasScheduledWork(DeliveryPlanner.Next(Durable, Ahead, InFlight, now));
+
+    /// <summary>Writes the subscription's list row, which must stay correct while the actor is passivated.</summary>
+    public void Passivating(DateTimeOffset now) => _list.Report(Durable, now, always: Durable.Generation > 0);
+
+    /// <summary>The memory budget asks for this subscription's memory. Declines if work has become due meanwhile.</summary>
+    public void EvictionRequested(DateTimeOffset now)
+    {
+        _isEvictable = false;
+        var plan = DeliveryPlanner.Next(Durable, Ahead, InFlight, now);
+        if (_memory.ShouldBeEvicted && IsQuiet && !_snapshots.IsBusy && !HasWorkNow(plan))
+        {
+            _list.CorrectCount(Durable, now);
+            _effects.Evict(plan.Wake?.Remaining(now));
+        }
+        else
+        {
+            Drive(now);
+        }
+    }
+
+    /// <summary>The shard is moving to another node: lets the POSTs in flight finish, records them, and then stops.</summary>
+    public void HandOff(DateTimeOffset now)
+    {
+        InFlight = InFlight with { IsStopping = true };
+        WithdrawAllPosts();
+        _effects.SetTimer(SubscriptionTimer.HandOff, HandOffTimeout);
+        _writes.FlushDeliveries(now);
+        Drive(now);
+    }
+
+    /// <summary>
+    /// Cleans up after the actor stopped. POSTs that have not started are withdrawn, since the next incarnation plans its own.
+    /// Pending requests get a temporary rejection; if an event was stored anyway, the sender's retry gets <c>Duplicate</c>.
+    /// </summary>
+    public void Stopped()
+    {
+        WithdrawAllPosts();
+        _writes.RejectAll(TemporaryRejection);
+        _snapshots.Stopped(TemporaryRejection(new EraseEvents(_id, [])));
+        _memory.Release();
+    }
+
+    private void UpdateLifecycle(DeliveryPlan plan, DateTimeOffset now)
+    {
+        _memory.Hold(Ahead.Held, _writes.BufferedBytes);
+        if (!InFlight.IsStopping)
+        {
+            // An actor with a pending retry must stay alive: after a crash, the shard restarts only entities that it remembers.
+            _effects.AllowPassivation(IsQuiet && !HasScheduledWork(plan));
+            UpdateEvictable();
+        }
+        else if (IsQuiet)
+        {
+            Stop(now);
+        }
+    }
+
+    /// <summary>Ends a hand-off. The next incarnation may not start for a long time, so the list row is corrected now.</summary>
+    private void Stop(DateTimeOffset now)
+    {
+        _list.CorrectCount(Durable, now);
+        _effects.Stop();
+    }
+
+    private void UpdateEvictable()
+    {
+        var isEvictable =
+            _memory.Bytes > 0 && IsQuiet && !_snapshots.IsBusy && !InFlight.IsStopping && !_notifications.HasWork(Durable);
+        if (isEvictable != _isEvictable)
+        {
+            _isEvictable = isEvictable;
+            _effects.SetEvictable(isEvictable);
+        }
+    }
+
+    private bool HasScheduledWork(DeliveryPlan plan) => plan.Wake is not null || HasWorkNow(plan);
+
+    private bool HasWorkNow(DeliveryPlan plan) => plan.Start.Count > 0 || _notifications.HasWork(Durable);
+
+    private void WithdrawAllPosts()
+    {
+        foreach (var attempt in InFlight.Attempts)
+        {
+            _effects.WithdrawPost(attempt);
+        }
+    }
+}

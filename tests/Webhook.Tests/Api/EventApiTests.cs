@@ -84,21 +84,29 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task A_full_outbox_whose_endpoint_took_an_event_of_late_says_when_to_try_again()
+    public async Task A_full_queue_whose_endpoint_works_returns_Retry_After_unless_it_is_paused()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:OutboxLimit=1");
         await node.CreateAsync("full-2", endpoint.Url);
         await node.SendAsync("full-2", "event-1");
         await node.AwaitAsync("full-2", view => view.GetProperty("delivered").GetInt64() == 1, "the endpoint took one");
-        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/full-2/pause");
+        endpoint.Answer = _ => 422;
         await node.SendAsync("full-2", "event-2");
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/full-2/events") { Content = new ByteArrayContent(LessonPayload.Render(Lessons.Sample("full-2", "event-3"))) };
-        request.Content.Headers.ContentType = new("application/json");
-        request.Headers.Add("Idempotency-Key", "event-3");
-        using var answer = await node.Http.SendAsync(request);
-        Assert.Equal(HttpStatusCode.TooManyRequests, answer.StatusCode);
-        Assert.True(answer.Headers.RetryAfter?.Delta >= TimeSpan.FromSeconds(1));
+        Assert.True(await RetryAfterAsync() >= TimeSpan.FromSeconds(1));
+
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/full-2/pause");
+        Assert.Null(await RetryAfterAsync());
+
+        async Task<TimeSpan?> RetryAfterAsync()
+        {
+            using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/subscriptions/full-2/events") { Content = new ByteArrayContent(LessonPayload.Render(Lessons.Sample("full-2", "event-3"))) };
+            request.Content.Headers.ContentType = new("application/json");
+            request.Headers.Add("Idempotency-Key", "event-3");
+            using var response = await node.Http.SendAsync(request);
+            Assert.Equal(HttpStatusCode.TooManyRequests, response.StatusCode);
+            return response.Headers.RetryAfter?.Delta;
+        }
     }
 
     [Fact]

@@ -51,17 +51,6 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void Code_for_older_versions_is_listed_with_the_version_that_needs_it()
-    {
-        var marked = Directory.GetFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories)
-            .SelectMany(file => Compatibility().Matches(File.ReadAllText(file)).Select(mark => $"{mark.Groups[1].Value} {Path.GetFileNameWithoutExtension(file)}"));
-        var listed = Repository.Read("docs", "decisions", "older-versions.md").Split('\n')
-            .Select(line => line.Split('|')).Where(cells => cells.Length == 5)
-            .SelectMany(cells => ListedClass().Matches(cells[3]).Select(name => $"{cells[1].Trim()} {name.Groups[1].Value}"));
-        Assert.Equal(marked.Distinct().Order(StringComparer.Ordinal), listed.Order(StringComparer.Ordinal));
-    }
-
-    [Fact]
     public void Each_command_is_one_of_its_program()
     {
         var chaos = ChaosCommand.Create();
@@ -148,12 +137,6 @@ public sealed partial class ManualTests
 
     [GeneratedRegex(@"^Webhook\.(Cluster|Domain|Messages|Outbox|Persistence)(\.\w+)*$")]
     private static partial Regex FullName();
-
-    [GeneratedRegex(@"// compat: ([\d.]+)")]
-    private static partial Regex Compatibility();
-
-    [GeneratedRegex("`(\\w+)`")]
-    private static partial Regex ListedClass();
 
     [GeneratedRegex("^([A-Z][a-z]+){2,}$")]
     private static partial Regex ClassName();

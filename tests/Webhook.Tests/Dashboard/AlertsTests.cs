@@ -2,7 +2,6 @@ using MudBlazor;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Overview;
 using Webhook.Cluster.Subscriptions.Listing;
-using Webhook.Domain;
 
 namespace Webhook.Tests.Dashboard;
 
@@ -11,7 +10,6 @@ public sealed class AlertsTests
     private const string First = "akka.tcp://webhook@10.0.0.1:4053";
     private const string Second = "akka.tcp://webhook@10.0.0.2:4053";
 
-    private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
     private static readonly NodeReport Well = new(100, [5, 5], [5, 5], [0, 0], [0, 0], [0, 0], 2, 0, 0.1, []);
     private static readonly SubscriptionTotals Calm = new(new Dictionary<string, PhaseCount> { ["Idle"] = new(10, 0, 0), ["Paused"] = new(1, 4, 2) }, 9_000);
 
@@ -76,21 +74,23 @@ public sealed class AlertsTests
     }
 
     [Fact]
-    public void Endpoints_that_take_nothing_are_told_and_for_long_are_a_warning()
+    public void An_endpoint_that_is_within_its_retry_schedule_is_only_information()
     {
-        Assert.Equal(Severity.Info, Failing(TimeSpan.FromMinutes(4)).Severity);
-        var alert = Failing(TimeSpan.FromHours(4));
-        Assert.Equal((Severity.Warning, "subscriptions?failing=true"), (alert.Severity, alert.Href));
-        Assert.StartsWith("1 endpoint fails at present", alert.Text, StringComparison.Ordinal);
-
-        static Alert Failing(TimeSpan span) => Assert.Single(In(Overview(Calm with
-        {
-            Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0, Failing: 1) },
-            FailingLongest = [new SubscriptionListRow("customer-1", "example.com", "Waiting", 1, 0, null, 1, 1) { FailingSince = Now - span }],
-        })));
+        var alert = Assert.Single(In(Overview(Calm with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0, Failing: 1) } })));
+        Assert.Equal((Severity.Info, "subscriptions?failing=true"), (alert.Severity, alert.Href));
     }
 
-    private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.In(overview, Now);
+    [Theory]
+    [InlineData("Suspended")]
+    [InlineData("Waiting")]
+    [InlineData("Idle")]
+    public void An_endpoint_that_has_outlasted_its_retries_is_one_error_even_if_new_events_end_each_suspension(string phase)
+    {
+        var down = Calm with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingLong: 1) } };
+        Assert.Equal(Severity.Error, Assert.Single(In(Overview(down))).Severity);
+    }
+
+    private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.In(overview);
 
     private static MemberView Member(string address) => new(address, [], "Up", true, "0.1.0", false);
 

@@ -19,11 +19,8 @@ internal static class Alerts
 {
     private const double LongLag = 10;
 
-    /// <summary>Most endpoints that fail are back after a few retries.</summary>
-    private static readonly TimeSpan LongFailing = TimeSpan.FromHours(1);
-
-    public static IReadOnlyList<Alert> In(OverviewData overview, DateTimeOffset now) =>
-        [.. OfNodes(overview).Concat(OfTable(overview.Table, now)).OrderByDescending(t => t.Severity)];
+    public static IReadOnlyList<Alert> In(OverviewData overview) =>
+        [.. OfNodes(overview).Concat(OfTable(overview.Table)).OrderByDescending(t => t.Severity)];
 
     private static IEnumerable<Alert> OfNodes(OverviewData overview)
     {
@@ -104,7 +101,7 @@ internal static class Alerts
         }
     }
 
-    private static IEnumerable<Alert> OfTable(SubscriptionTotals? table, DateTimeOffset now)
+    private static IEnumerable<Alert> OfTable(SubscriptionTotals? table)
     {
         if (table is null)
         {
@@ -135,14 +132,22 @@ internal static class Alerts
                 "subscriptions?phase=Suspended");
         }
 
-        if (table.Failing - table.Of(Phase.Suspended).Subscriptions is > 0 and var failing)
+        // A busy subscription is hardly ever seen as suspended, because each new event ends the suspension.
+        var down = table.FailingLong - table.Of(Phase.Suspended).FailingLong;
+        if (down > 0)
         {
             yield return new Alert(
-                table.FailingLongest.FirstOrDefault(r => r.Phase != nameof(Phase.Suspended))?.FailingSince < now - LongFailing
-                    ? Severity.Warning
-                    : Severity.Info,
-                $"{DisplayText.Of(failing, "endpoint")} {(failing == 1 ? "fails" : "fail")} at present "
-                    + $"and {(failing == 1 ? "is" : "are")} tried again.",
+                Severity.Error,
+                $"{DisplayText.Of(down, "endpoint")} {(down == 1 ? "has" : "have")} been failing for longer than the retry "
+                    + "schedule. Events are queued, and retries continue while new events arrive.",
+                "subscriptions?failing=true");
+        }
+
+        if (table.Failing - table.Of(Phase.Suspended).Subscriptions - down is > 0 and var failing)
+        {
+            yield return new Alert(
+                Severity.Info,
+                $"{DisplayText.Of(failing, "endpoint")} {(failing == 1 ? "is" : "are")} failing and will be retried.",
                 "subscriptions?failing=true");
         }
 

@@ -36,7 +36,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                     NearlyFull = g.Count(r => r.Undelivered + r.Parked >= nearlyFullFrom),
                     Overdue = g.Count(r => r.DueAt < dueBefore),
                     Failing = g.Count(r => r.FailingSince != null),
-                    FailingLong = g.Count(r => r.FailingSince < failingBefore),
+                    FailingLong = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
                 })
                 .ToListAsync(cancellationToken),
             cancellationToken);
@@ -56,7 +56,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="NearlyFull">Those that hold nearly as many events as they may.</param>
 /// <param name="Overdue">Those for which something was due a minute ago.</param>
 /// <param name="Failing">Those that have delivered nothing since an attempt failed.</param>
-/// <param name="FailingLong">Those of them for which that is longer ago than all retries take.</param>
+/// <param name="FailingLong">Those that have queued events and have been failing for longer than all retries take.</param>
 public sealed record PhaseCount(
     int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0, int FailingLong = 0);
 

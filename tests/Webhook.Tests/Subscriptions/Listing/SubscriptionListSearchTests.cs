@@ -47,7 +47,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         await _table.UpsertAsync(
         [
-            Row("well"), Row("new") with { FailingSince = Now.AddMinutes(-1) }, Row("old", phase: "Suspended") with { FailingSince = Now.AddDays(-1) },
+            Row("well"), Row("new") with { FailingSince = Now.AddMinutes(-1) }, Row("old", phase: "Suspended", undelivered: 1) with { FailingSince = Now.AddDays(-1) },
             Row("paused", phase: "Paused") with { FailingSince = Now.AddDays(-9) },
         ]);
         Assert.Equal(["old", "new"], (await _search.FailingLongestAsync(5)).Select(r => r.Id));
@@ -55,6 +55,14 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.Equal(2, await _search.CountAsync(new SubscriptionListFilter(Failing: true)));
         var totals = await CountAsync(new DeliveryOptions());
         Assert.Equal((2, 1), (totals.Failing, totals.FailingLong));
+    }
+
+    [Fact]
+    public async Task An_outage_counts_by_its_duration_in_any_active_phase_until_nothing_is_queued()
+    {
+        SubscriptionListRow[] rows = [Row("waiting", "Waiting", undelivered: 40), Row("just-woken", undelivered: 40), Row("all-dropped")];
+        await _table.UpsertAsync([.. rows.Select(row => row with { FailingSince = Now.AddMinutes(-16) })]);
+        Assert.Equal(2, (await CountAsync(new DeliveryOptions())).FailingLong);
     }
 
     [Theory]

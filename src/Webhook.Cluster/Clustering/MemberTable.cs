@@ -40,8 +40,8 @@ public sealed class MemberTable(Database database)
         {
             var now = await NowAsync(connection, cancellationToken);
             var (past, future) = (now - (long)Retention.TotalMilliseconds, now + (long)Retention.TotalMilliseconds);
-            await connection.GetTable<MemberRow>().Where(r => r.SeenAt < past || r.SeenAt > future)
-                .DeleteAsync(cancellationToken);
+            await DeleteAsync(
+                connection.GetTable<MemberRow>().Where(r => r.SeenAt < past || r.SeenAt > future), cancellationToken);
             await connection
                 .InsertOrReplaceAsync(
                     new MemberRow
@@ -58,7 +58,7 @@ public sealed class MemberTable(Database database)
     /// <exception cref="DbException">The database does not answer.</exception>
     public Task ForgetAsync(string process, CancellationToken cancellationToken) =>
         database.WriteAsync(
-            connection => connection.GetTable<MemberRow>().Where(r => r.Process == process).DeleteAsync(cancellationToken),
+            connection => DeleteAsync(connection.GetTable<MemberRow>().Where(r => r.Process == process), cancellationToken),
             cancellationToken);
 
     /// <summary>
@@ -133,6 +133,17 @@ public sealed class MemberTable(Database database)
     /// </summary>
     private static Task AddProcessAsync(DataConnection connection, string provider, CancellationToken cancellationToken) =>
         TableDefinition.AddColumnAsync(connection, Name, "process", ProcessType, cancellationToken);
+
+    /// <summary>
+    /// Deletes by primary key: InnoDB locks every row that a DELETE scans, and would wait for other nodes' heartbeats.
+    /// </summary>
+    private static async Task DeleteAsync(IQueryable<MemberRow> rows, CancellationToken cancellationToken)
+    {
+        foreach (var address in await rows.Select(r => r.Address).ToListAsync(cancellationToken))
+        {
+            await rows.Where(r => r.Address == address).DeleteAsync(cancellationToken);
+        }
+    }
 
     private static Task<List<MemberRow>> RowsAsync(DataConnection connection, CancellationToken cancellationToken) =>
         connection.GetTable<MemberRow>().OrderBy(r => r.Address).ToListAsync(cancellationToken);

@@ -111,7 +111,7 @@ tests:
         alertname: WebhookMemoryFull
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 'Waiting events take 60% of their memory on a: new ones are turned away.', runbook: docs/monitoring.md#webhookmemoryfull }
+            exp_annotations: { summary: 'Queued events are using 60% of the memory budget on a: subscriptions with a large backlog get Overloaded.', runbook: docs/monitoring.md#webhookmemoryfull }
       - { eval_time: 2m, alertname: WebhookSummaryLagging, exp_alerts: [] }
       - eval_time: 10m
         alertname: WebhookSummaryLagging
@@ -129,3 +129,15 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, certificate: https, instance: a }
             exp_annotations: { summary: 'The certificate for https of a ends in 10d 0h 0m 0s.', runbook: docs/monitoring.md#webhookcertificateending }
+
+  - interval: 30s
+    input_series:
+      - { series: 'webhook_health{check="member",instance="never-joins"}', values: '0x20' }
+      - { series: 'webhook_health{check="member",instance="restarts"}', values: '1 0x2 1x17' }
+    alert_rule_test:
+      - { eval_time: 90s, alertname: WebhookNodeNotInCluster, exp_alerts: [] }
+      - eval_time: 150s
+        alertname: WebhookNodeNotInCluster
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: never-joins }
+            exp_annotations: { summary: 'never-joins is running but is not a cluster member. Its /healthz/ready and its log say why.', runbook: docs/monitoring.md#webhooknodenotincluster }

@@ -57,7 +57,7 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Waiting events take {{ $value | humanizePercentage }} of their memory on {{ $labels.instance }}: new ones are turned away."
+          summary: "Queued events are using {{ $value | humanizePercentage }} of the memory budget on {{ $labels.instance }}: subscriptions with a large backlog get Overloaded."
           runbook: docs/monitoring.md#webhookmemoryfull
 
       - alert: WebhookNodeCannotSend
@@ -75,6 +75,15 @@ groups:
         annotations:
           summary: "{{ $value }} members of the cluster are unreachable and not removed."
           runbook: docs/monitoring.md#webhooknodeunreachable
+
+      - alert: WebhookNodeNotInCluster
+        # Longer than a restart after a crash (50 s) or a graceful shutdown (90 s).
+        expr: min by (instance) (webhook_health{check="member"}) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is running but is not a cluster member. Its /healthz/ready and its log say why."
+          runbook: docs/monitoring.md#webhooknodenotincluster
 
       - alert: WebhookNodeDown
         expr: up{job="webhook"} == 0

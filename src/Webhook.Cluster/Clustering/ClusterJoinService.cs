@@ -1,18 +1,21 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Joins the cluster of the seed nodes or founds one, writes down that this node is a member until its actors have ended, and
-/// ends the node when others work on the same database without it.
+/// Joins the cluster that shares this node's database, or bootstraps one. Then writes heartbeats until the actor system
+/// terminates, and shuts the node down if another cluster takes over the database.
 /// </summary>
 internal sealed partial class ClusterJoinService(
     ClusterOptions options,
     RemotingOptions remoting,
     IServiceProvider services,
     MemberTable members,
+    Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
+    JoinStatus status,
     TimeProvider clock,
     ILogger<ClusterJoinService> log
 ) : BackgroundService
@@ -25,8 +28,13 @@ internal sealed partial class ClusterJoinService(
     /// <summary>How long a node that has no other to join waits for those on its database to end.</summary>
     private static readonly TimeSpan ReplacementTimeout = TimeSpan.FromSeconds(30);
 
+    /// <summary>Akka's own retries are off (see <c>webhook.hocon</c>): each attempt needs a current proof.</summary>
+    private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromSeconds(5);
+
     private readonly Address[] _seeds = [.. options.SeedNodes.Select(Address.Parse)];
     private long? _warnedAt;
+    private long? _joinRequestedAt;
+    private string? _databaseFault;
 
     /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -45,41 +53,69 @@ internal sealed partial class ClusterJoinService(
     /// <summary>Gives whether the node has written itself down; it does so when it claims to be the founder.</summary>
     private async Task<bool> JoinAsync(Akka.Cluster.Cluster cluster, ProcessIdentity process, CancellationToken stopping)
     {
-        var founding = new FoundingClaim(cluster.SelfAddress, _seeds, process, clock);
-        IReadOnlyList<Address> asked = [];
+        var self = cluster.SelfAddress;
+        Address[] otherSeeds = [.. _seeds.Where(seed => !seed.Equals(self))];
+        var founding = new FoundingClaim(self, _seeds, process, clock);
+        var heartbeats = new LiveHeartbeats(clock);
         var written = false;
         long? stuckSince = null;
-        while (cluster is { IsTerminated: false, SelfMember.Status: MemberStatus.Removed } && !stopping.IsCancellationRequested)
+        long? unprovenSince = null;
+        // The first lookup of the seed nodes can take seconds, and the health check should have a reason by then.
+        status.Report(SeedNodePolicy.ObstacleFor(self, _seeds, [], [], unprovenFor: null), $"{self}", options.SeedNodes, []);
+        while (IsOutside(cluster) && !stopping.IsCancellationRequested)
         {
+            // Members cannot write heartbeats to a read-only database either, so that time must not count against them.
+            var rows = await CanWriteAsync(cluster.System, stopping) ? await ReadAsync(stopping) : null;
+            var others = rows?.Where(row => row.Process != process.Text).ToList();
+            var live = heartbeats.Observe(others);
+            var mayClaim = founding.Observe(rows);
+            var contacts = SeedNodePolicy.Contacts(self, _seeds, live);
+
+            // A node with a wrong connection string must neither bootstrap a cluster nor join one that it finds in that database.
+            var hasUnprovenCluster =
+                rows is not null && !contacts.Intersect(otherSeeds).Any()
+                && await MemberLookup.FindAsync(cluster, otherSeeds, stopping) is not null;
+            unprovenSince = hasUnprovenCluster ? unprovenSince ?? clock.GetTimestamp() : null;
+            if (!hasUnprovenCluster)
+            {
+                await RequestJoinAsync(cluster, contacts, stopping);
+            }
+
+            if (!IsOutside(cluster))
+            {
+                break;
+            }
+
             var claimed = false;
-            if (founding.Observe(await ReadAsync(stopping)))
+            var founds = founding.IsMature;
+            if (mayClaim && !hasUnprovenCluster)
             {
                 // The row may be there, too, when the answer came too late.
                 written = true;
                 claimed = await TryAsync(
-                        token =>
-                            members.ClaimAsync($"{cluster.SelfAddress}", process.Text, founding.Dead, founding.IsMature, token),
-                        stopping);
+                    token => members.ClaimAsync($"{self}", process.Text, founding.Dead, founds, token), stopping);
             }
             else if (written)
             {
                 written = !await ForgetAsync(process.Text, stopping);
             }
 
-            var founds = claimed && founding.IsMature;
             founding.NoteClaim(claimed);
-            var contacts = SeedNodePolicy.Contacts(cluster.SelfAddress, _seeds, founding.Alive, founds);
-            // It may have been let in while the database was asked.
-            if (contacts.Count > 0 && !contacts.SequenceEqual(asked) && cluster.SelfMember.Status == MemberStatus.Removed)
+            if (claimed && founds)
             {
-                LogContacts(
-                    string.Join(", ", contacts),
-                    founds ? "this node founds a cluster if none of the others has one" : "this node founds no cluster now");
-                cluster.JoinSeedNodes(contacts);
-                asked = contacts;
+                Bootstrap(cluster, founding.Dead.Where(row => !process.Replaces(row.Process)));
             }
 
-            stuckSince = contacts.Count == 0 && founding.Alive.Count > 0 ? stuckSince ?? StartWaiting(founding.Alive) : null;
+            var obstacle = claimed && founds
+                ? JoinObstacle.Searching
+                : SeedNodePolicy.ObstacleFor(
+                    self, _seeds, rows is null ? null : founding.Alive, live,
+                    unprovenSince is { } unproven ? clock.GetElapsedTime(unproven) : null);
+            status.Report(obstacle, $"{self}", options.SeedNodes, others ?? []);
+
+            var isStuck =
+                otherSeeds is [] && founding.Alive.Count > 0 && SeedNodePolicy.Contacts(self, _seeds, founding.Alive) is [];
+            stuckSince = isStuck ? stuckSince ?? StartWaiting(founding.Alive) : null;
             if (stuckSince is { } since && clock.GetElapsedTime(since) >= ReplacementTimeout)
             {
                 _ = CoordinatedShutdown.Get(cluster.System).Run(new AnotherNodeReason(founding.Alive.Select(m => m.Address)));
@@ -92,6 +128,35 @@ internal sealed partial class ClusterJoinService(
         return written;
     }
 
+    private static bool IsOutside(Akka.Cluster.Cluster cluster) =>
+        cluster is { IsTerminated: false, SelfMember.Status: MemberStatus.Removed };
+
+    private async Task RequestJoinAsync(Akka.Cluster.Cluster cluster, IReadOnlyList<Address> contacts, CancellationToken stopping)
+    {
+        if (_joinRequestedAt is { } last && clock.GetElapsedTime(last) < JoinRetryInterval)
+        {
+            return;
+        }
+
+        if (await MemberLookup.FindAsync(cluster, contacts, stopping) is { } member && IsOutside(cluster))
+        {
+            _joinRequestedAt = clock.GetTimestamp();
+            LogContacts($"{member}", "its heartbeats prove that it shares this node's database");
+            cluster.Join(member);
+        }
+    }
+
+    private void Bootstrap(Akka.Cluster.Cluster cluster, IEnumerable<MemberHeartbeat> stale)
+    {
+        if (string.Join(", ", stale.Select(row => row.Address)) is { Length: > 0 } addresses)
+        {
+            LogStaleMembers(addresses);
+        }
+
+        LogContacts($"{cluster.SelfAddress}", "this node is bootstrapping a new cluster");
+        cluster.Join(cluster.SelfAddress);
+    }
+
     private long StartWaiting(IEnumerable<MemberHeartbeat> others)
     {
         LogWaiting(string.Join(", ", others.Select(m => m.Address)), ReplacementTimeout.TotalSeconds);
@@ -102,6 +167,7 @@ internal sealed partial class ClusterJoinService(
     {
         var self = $"{cluster.SelfAddress}";
         var strangers = new PresenceTimer<string>(clock);
+        var silent = new SilentMembers(clock);
         while (!cluster.System.WhenTerminated.IsCompleted && !stopping.IsCancellationRequested)
         {
             var rows = await ReadAsync(stopping);
@@ -122,9 +188,14 @@ internal sealed partial class ClusterJoinService(
 
             // Only after a successful read: whoever replaced this node has deleted its row, and writing that again unseen would
             // hide it.
-            written |=
-                rows is not null
-                && await TryAsync(token => members.SeenAsync(self, process, token), stopping);
+            var hasWritten = rows is not null && await TryAsync(token => members.SeenAsync(self, process, token), stopping);
+            written |= hasWritten;
+            var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
+            foreach (var member in silent.Observe(reachable, hasWritten ? rows : null))
+            {
+                LogSilentMember(member);
+            }
+
             await PauseAsync(HeartbeatInterval, cluster.System, stopping);
         }
     }
@@ -147,6 +218,21 @@ internal sealed partial class ClusterJoinService(
             // As the split-brain resolver does it; the process ends with Akka's code for it and can be started again.
             cluster.Down(cluster.SelfAddress);
         }
+    }
+
+    /// <summary>
+    /// Writes to the health check's table. A row in the member table would look like a second cluster to the members.
+    /// </summary>
+    private async Task<bool> CanWriteAsync(ActorSystem system, CancellationToken stopping)
+    {
+        var result = await TryAsync<HealthCheckResult?>(async token => await checkDatabase(system, token), stopping);
+        if (result?.Description is { } fault && fault != _databaseFault)
+        {
+            LogDatabaseCheckFailed(fault);
+        }
+
+        _databaseFault = result?.Description;
+        return result?.Status == HealthStatus.Healthy;
     }
 
     private Task<IReadOnlyList<MemberHeartbeat>?> ReadAsync(CancellationToken stopping) =>
@@ -193,8 +279,25 @@ internal sealed partial class ClusterJoinService(
         return default;
     }
 
-    [LoggerMessage(LogLevel.Information, "Joining by {Contacts}: {Role}.")]
+    [LoggerMessage(LogLevel.Information, "Joining {Contacts}: {Role}.")]
     private partial void LogContacts(string contacts, string role);
+
+    [LoggerMessage(LogLevel.Warning, "{Fault} This node will not join a cluster until it can read and write the database.")]
+    private partial void LogDatabaseCheckFailed(string fault);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Not joining {Members}: their heartbeats are not advancing, so they have crashed or this database is a copy. "
+            + "Bootstrapping a new cluster instead."
+    )]
+    private partial void LogStaleMembers(string members);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Member {Member} is reachable but is not writing heartbeats to this database. It cannot reach the database, or it is "
+            + "using a different one. Check its Webhook:Persistence:ConnectionString, and stop it if the setting is wrong."
+    )]
+    private partial void LogSilentMember(string member);
 
     [LoggerMessage(
         LogLevel.Warning,
@@ -215,10 +318,7 @@ internal sealed partial class ClusterJoinService(
     )]
     private partial void LogSecondCluster(string members, string outcome);
 
-    [LoggerMessage(
-        LogLevel.Warning,
-        "The table of members could not be read or written: {Fault}. This node founds no cluster until the database answers."
-    )]
+    [LoggerMessage(LogLevel.Warning, "Failed to read or write the member table: {Fault}. Will retry.")]
     private partial void LogFault(string fault);
 }
 

@@ -17,25 +17,35 @@ public static class SeedNodePolicy
     public static readonly TimeSpan HeadStart = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// The nodes to ask. A node that stands first in this list founds a cluster when none of them answers, so a node is in its
-    /// own list only when it may. A member that speaks TLS where this node does not, or the other way round, cannot be asked.
+    /// The nodes that this node may join. Being a seed node is not enough, since its cluster may use another database. A node
+    /// with a different TLS setting cannot be contacted.
     /// </summary>
     /// <param name="self">This node.</param>
     /// <param name="seeds">The configured seed nodes; none: a node that works alone, and joins no other.</param>
-    /// <param name="others">Members that the database knows.</param>
-    /// <param name="founds">Whether this node may found a cluster now.</param>
+    /// <param name="live">Nodes that share the database.</param>
     public static IReadOnlyList<Address> Contacts(
-        Address self, IReadOnlyList<Address> seeds, IEnumerable<MemberHeartbeat> others, bool founds)
-    {
-        var strangers = seeds.Where(s => !s.Equals(self));
-        return founds ? [self, .. strangers]
-            : seeds is [] ? []
-            :
-            [
-                .. strangers.Union(
-                    others.Select(o => Address.Parse(o.Address)).Where(o => o.Protocol == self.Protocol && !o.Equals(self))),
-            ];
-    }
+        Address self, IReadOnlyList<Address> seeds, IEnumerable<MemberHeartbeat> live) =>
+        seeds is []
+            ? []
+            : [.. live.Select(o => Address.Parse(o.Address)).Where(o => o.Protocol == self.Protocol && !o.Equals(self))];
+
+    /// <summary>Why a node has neither joined nor bootstrapped a cluster.</summary>
+    /// <param name="self">This node.</param>
+    /// <param name="seeds">The configured seed nodes.</param>
+    /// <param name="listed">Other nodes that are not yet considered dead; null if the database is unusable.</param>
+    /// <param name="live">Those whose heartbeats are advancing.</param>
+    /// <param name="unprovenFor">How long a seed node has been a member without advancing heartbeats; null if none is.</param>
+    public static JoinObstacle ObstacleFor(
+        Address self, IReadOnlyList<Address> seeds, IReadOnlyList<MemberHeartbeat>? listed, IReadOnlyList<MemberHeartbeat> live,
+        TimeSpan? unprovenFor) =>
+        listed is null ? JoinObstacle.DatabaseUnusable
+        : unprovenFor >= LiveHeartbeats.Validity ? JoinObstacle.DifferentDatabase
+        : unprovenFor is not null ? JoinObstacle.Searching
+        : live is not [] ? JoinObstacle.NotAdmitted
+        : FoundingDelays(self, seeds) is null ? JoinObstacle.NotASeedNode
+        : listed is not [] ? JoinObstacle.StaleHeartbeats
+        : seeds is [var first, ..] && !first.Equals(self) ? JoinObstacle.AwaitingFirstSeedNode
+        : JoinObstacle.Searching;
 
     // compat: 0.3
     /// <summary>

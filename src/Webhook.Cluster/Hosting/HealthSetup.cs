@@ -20,13 +20,12 @@ public static class HealthSetup
 
     /// <summary>Adds the checks. The host needs <c>services.AddHealthChecks()</c> beside it.</summary>
     public static AkkaConfigurationBuilder WithWebhookHealth(
-        this AkkaConfigurationBuilder builder, Database database, NodeShutdown shutdown, MemoryBudget memory)
-    {
-        var journal = new JournalHealthCheck(database);
-        return builder.WithActorSystemLivenessCheck(HealthStatus.Unhealthy, [Live])
+        this AkkaConfigurationBuilder builder, JournalHealthCheck journal, JoinStatus join, NodeShutdown shutdown,
+        MemoryBudget memory) =>
+        builder.WithActorSystemLivenessCheck(HealthStatus.Unhealthy, [Live])
             .WithHealthCheck(
                 "member",
-                (system, _, _) => Task.FromResult(Member(Akka.Cluster.Cluster.Get(system), shutdown)),
+                (system, _, _) => Task.FromResult(Member(Akka.Cluster.Cluster.Get(system), join, shutdown)),
                 HealthStatus.Unhealthy,
                 [Ready])
             .WithHealthCheck(
@@ -35,7 +34,6 @@ public static class HealthSetup
                 HealthStatus.Unhealthy,
                 [Ready])
             .WithHealthCheck("memory", (_, _, _) => Task.FromResult(Memory(memory)), HealthStatus.Unhealthy, [Ready]);
-    }
 
     /// <summary>
     /// Maps <c>/healthz/live</c> and <c>/healthz/ready</c>: 200 or 503, with a word for the state and what is wrong. Needs no
@@ -51,18 +49,22 @@ public static class HealthSetup
     // Akka.Hosting's own cluster check stays healthy once the node has joined, even when it leaves or is downed. The member is
     // Up until its subscriptions are handed off, so the shutdown is asked, too: who reads "not ready" is turned away from then
     // on.
-    private static HealthCheckResult Member(Akka.Cluster.Cluster cluster, NodeShutdown shutdown) =>
+    private static HealthCheckResult Member(Akka.Cluster.Cluster cluster, JoinStatus join, NodeShutdown shutdown) =>
         cluster.IsTerminated ? HealthCheckResult.Unhealthy("The node left the cluster.")
         : shutdown.Begun.IsCancellationRequested ? HealthCheckResult.Unhealthy("The node is leaving the cluster.")
         : cluster.SelfMember.Status == MemberStatus.Up ? HealthCheckResult.Healthy()
+        // Akka reports a node that has never joined as Removed.
+        : cluster.SelfMember.Status == MemberStatus.Removed
+            ? HealthCheckResult.Unhealthy($"The node has not joined a cluster. {join.Reason}")
         : HealthCheckResult.Unhealthy($"The node is {cluster.SelfMember.Status}.");
 
     private static HealthCheckResult Memory(MemoryBudget memory) =>
         memory.IsUsedUp
-            ? HealthCheckResult.Unhealthy("Waiting events take all the memory that they may, so new ones are turned away.")
+            ? HealthCheckResult.Unhealthy(
+                "Queued events have used up the memory budget; all new events are rejected as Overloaded.")
         : memory.IsScarce
             ? HealthCheckResult.Degraded(
-                "Waiting events take over half of the memory that they may, so those for endpoints that fail are turned away.")
+                "Queued events are using over half of the memory budget; subscriptions with a large backlog get Overloaded.")
         : HealthCheckResult.Healthy();
 
     private static void Map(IEndpointRouteBuilder routes, string tag) =>

@@ -10,6 +10,7 @@ using Webhook.Cluster.Mail;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
@@ -141,12 +142,15 @@ public static partial class Node
                 .WithPersistence(database)
                 .WithWebhookSerializers(services.GetRequiredService<WebhookMeter>())
                 .WithWebhookHealth(
-                    database, services.GetRequiredService<NodeShutdown>(), services.GetRequiredService<MemoryBudget>())
+                    services.GetRequiredService<JournalHealthCheck>(), services.GetRequiredService<JoinStatus>(),
+                    services.GetRequiredService<NodeShutdown>(), services.GetRequiredService<MemoryBudget>())
                 .WithWebhookActors(services);
             AddPetabridgeCmd(akka);
         });
-        builder.Services.AddHostedService<ClusterJoinService>().AddHostedService<GracefulLeaveService>();
+        builder.Services.AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
+            .AddHostedService<GracefulLeaveService>();
         builder.Services.AddSingleton<RetentionSweep>().AddHostedService(s => s.GetRequiredService<RetentionSweep>());
+        builder.Services.AddSingleton<OverdueSearch>().AddHostedService<WakeSweep>();
         if (options.Mail.IsOn)
         {
             builder.Services.AddHostedService(s => s.GetRequiredService<MailSweep>());

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Clustering;
@@ -13,6 +14,7 @@ using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
@@ -42,6 +44,12 @@ internal static class ServiceSetup
         .AddSingleton(options.Cluster)
         .AddSingleton(options.Remoting)
         .AddSingleton<MemberTable>()
+        .AddSingleton<JournalHealthCheck>()
+        .AddSingleton<JoinStatus>()
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
+            s,
+            new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
+                s.GetRequiredService<JournalHealthCheck>().CheckAsync)))
         .AddSingleton<NodeShutdown>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
             s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
@@ -65,7 +73,8 @@ internal static class ServiceSetup
                     Statement = options.Persistence.Statement,
                 })
             .AddSingleton(MemoryBudget.OfProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
-            .AddSingleton<SubscriptionDirectory>().AddSingleton<SubscriptionClient>()
+            .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
+            .AddSingleton<SubscriptionClient>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<SettingsWriter>(
                 s, new Func<SubscriptionView, CancellationToken, Task>(s.GetRequiredService<ContactChange>().LookAsync)))
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
@@ -100,4 +109,7 @@ internal static class ServiceSetup
             s.GetRequiredService<ILogger<SubscriptionListWriter>>()))
         // Before the actors, so that it ends after them and writes their last rows.
         .AddHostedService(s => s.GetRequiredService<SubscriptionListWriter>());
+
+    private static bool HasJoined(IServiceProvider services) =>
+        Akka.Cluster.Cluster.Get(services.GetRequiredService<ActorSystem>()).SelfMember.Status != MemberStatus.Removed;
 }

@@ -33,8 +33,17 @@ public sealed class SubscriptionDirectory : IDisposable
     private readonly CancellationToken _stopping;
 
     /// <summary>Looks subscriptions up in the journal of <paramref name="database"/>.</summary>
-    public SubscriptionDirectory(Database database)
-        : this((persistenceIds, cancellation) => ExistingIds.OfAsync(database, persistenceIds, cancellation))
+    /// <param name="database">The journal's database.</param>
+    /// <param name="hasJoined">Whether the node has joined a cluster. Until then its database may be the wrong one, so a missing
+    /// subscription is a transient error: senders do not retry <c>NoSubscription</c>.</param>
+    public SubscriptionDirectory(Database database, Func<bool>? hasJoined = null)
+        : this(async (persistenceIds, cancellation) =>
+        {
+            var found = await ExistingIds.OfAsync(database, persistenceIds, cancellation);
+            return found.Count == persistenceIds.Length || hasJoined?.Invoke() != false
+                ? found
+                : throw new TimeoutException("This node has not joined a cluster yet; retry on another node.");
+        })
     {
     }
 
@@ -79,7 +88,7 @@ public sealed class SubscriptionDirectory : IDisposable
     /// Those of <paramref name="ids"/> that were ever created, cancelled or not. The database is asked after this call, never
     /// before it.
     /// </summary>
-    /// <exception cref="TimeoutException">Too many ids wait for the database.</exception>
+    /// <exception cref="TimeoutException">Too many ids wait for the database, or the node has not joined a cluster.</exception>
     /// <exception cref="System.Data.Common.DbException">The database did not answer.</exception>
     public Task<HashSet<string>> FindAsync(IReadOnlyCollection<string> ids, CancellationToken cancellation = default)
     {

@@ -53,8 +53,9 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     [Fact]
     public async Task A_killed_member_is_shown_unreachable_cannot_leave_and_goes_when_it_is_declared_dead()
     {
-        await using var first = await ApiNode.StartAsync();
-        using var second = new NodeProcess($"--Webhook:Cluster:SeedNodes:0={first.Address}");
+        using var folder = new TempFolder();
+        await using var first = await ApiNode.StartAsync(folder);
+        using var second = new NodeProcess($"--Webhook:Cluster:SeedNodes:0={first.Address}", $"--Webhook:Persistence:ConnectionString=Data Source={folder.File}");
         await second.StartAsync();
         await Eventually.TrueAsync(async () => await RegionsAsync(first) == 2, "both nodes hold a region");
         second.Kill();

@@ -5,8 +5,9 @@ public sealed class ClusterCommandTests
     [Fact]
     public async Task An_operator_sees_two_nodes_their_leader_and_their_shards_and_has_one_leave()
     {
-        await using var first = await ApiNode.StartAsync("--Webhook:Cluster:Roles:0=web", "--Webhook:Cluster:Roles:1=jobs");
-        await using var second = await ApiNode.StartAsync($"--Webhook:Cluster:SeedNodes:0={first.Address}");
+        using var folder = new TempFolder();
+        await using var first = await ApiNode.StartAsync(folder, "--Webhook:Cluster:Roles:0=web", "--Webhook:Cluster:Roles:1=jobs");
+        await using var second = await ApiNode.StartAsync(folder, $"--Webhook:Cluster:SeedNodes:0={first.Address}");
         await Eventually.TrueAsync(async () => (await ShowAsync(first)).Count(l => l.Contains("| up |", StringComparison.Ordinal)) == 2, "both are up");
 
         var lines = await ShowAsync(first);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using Akka.Actor;
 using Akka.Cluster;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Clustering;
@@ -32,6 +33,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         akka.coordinated-shutdown.exit-clr = off
         """);
     private ClusterJoinService? _join;
+    private volatile bool _isReadOnly;
 
     public ClusterJoinServiceTests()
     {
@@ -79,10 +81,26 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         Assert.Contains(_lines, l => l.Contains("another one took its place", StringComparison.Ordinal));
     }
 
+    [Fact]
+    public async Task Time_in_which_the_database_was_read_only_does_not_count_against_its_members()
+    {
+        await _table.SeenAsync(B, B, CancellationToken.None);
+        _isReadOnly = true;
+        await JoinAsync();
+        await UntilAsync(() => _lines.Count(l => l.Contains("read-only replica", StringComparison.Ordinal)) >= 2, "a minute has passed");
+        var writableAt = _clock.GetUtcNow();
+        _isReadOnly = false;
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it bootstrapped a cluster");
+        Assert.True(_clock.GetUtcNow() - writableAt > SeedNodePolicy.MemberWindow);
+    }
+
+    private Task<HealthCheckResult> CheckDatabaseAsync(ActorSystem system, CancellationToken cancellationToken) =>
+        Task.FromResult(_isReadOnly ? HealthCheckResult.Unhealthy("read-only") : HealthCheckResult.Healthy());
+
     private Task JoinAsync()
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, _clock, _logging.CreateLogger<ClusterJoinService>());
+        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), _clock, _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 

@@ -10,23 +10,31 @@ public sealed class SeedNodePolicyTests
     private static readonly Address C = Address.Parse("akka.tcp://webhook@node-c:4053");
 
     [Fact]
-    public void A_node_that_may_found_a_cluster_asks_the_other_seed_nodes_first() =>
-        Assert.Equal([B, A, C], SeedNodePolicy.Contacts(B, [A, B, C], [], founds: true));
-
-    [Fact]
-    public void Any_other_asks_seed_nodes_and_members_and_is_not_in_its_own_list() =>
-        Assert.Equal([B, C], SeedNodePolicy.Contacts(A, [A, B], [Member(A), Member(B), Member(C)], founds: false));
+    public void A_node_joins_through_nodes_that_share_its_database_whether_or_not_they_are_seed_nodes() =>
+        Assert.Equal([C], SeedNodePolicy.Contacts(A, [A, B], [Member(A), Member(C)]));
 
     [Fact]
     public void Nobody_asks_a_member_that_speaks_another_protocol() =>
-        Assert.Equal([B], SeedNodePolicy.Contacts(A, [A, B], [Member(C.WithProtocol("akka.ssl.tcp"))], founds: false));
+        Assert.Empty(SeedNodePolicy.Contacts(A, [A, B], [Member(C.WithProtocol("akka.ssl.tcp"))]));
 
     [Fact]
-    public void A_node_without_seed_nodes_joins_nobody_but_itself()
+    public void A_node_without_seed_nodes_joins_no_other_node() => Assert.Empty(SeedNodePolicy.Contacts(A, [], [Member(B)]));
+
+    [Fact]
+    public void A_node_reports_the_obstacle_that_the_operator_must_remove_first()
     {
-        Assert.Empty(SeedNodePolicy.Contacts(A, [], [Member(B)], founds: false));
-        Assert.Equal([A], SeedNodePolicy.Contacts(A, [], [], founds: true));
+        MemberHeartbeat[] listed = [Member(B)];
+        Assert.Equal(JoinObstacle.DatabaseUnusable, SeedNodePolicy.ObstacleFor(C, [A, B], null, [], null));
+        Assert.Equal(JoinObstacle.NotAdmitted, SeedNodePolicy.ObstacleFor(C, [A, B], listed, listed, null));
+        Assert.Equal(JoinObstacle.DifferentDatabase, SeedNodePolicy.ObstacleFor(C, [A, B], listed, listed, LiveHeartbeats.Validity));
+        Assert.Equal(JoinObstacle.NotASeedNode, SeedNodePolicy.ObstacleFor(C, [A, B], listed, [], null));
+        Assert.Equal(JoinObstacle.StaleHeartbeats, SeedNodePolicy.ObstacleFor(A, [A, B], listed, [], null));
+        Assert.Equal(JoinObstacle.AwaitingFirstSeedNode, SeedNodePolicy.ObstacleFor(B, [A, B], [], [], null));
     }
+
+    [Fact]
+    public void The_database_is_not_blamed_before_the_next_heartbeat_is_due() =>
+        Assert.Equal(JoinObstacle.Searching, SeedNodePolicy.ObstacleFor(C, [A, B], [Member(B)], [], TimeSpan.FromSeconds(2)));
 
     [Fact]
     public void The_first_seed_node_founds_at_once_the_others_later_and_nodes_that_are_no_seed_node_never()

@@ -7,6 +7,7 @@ using Akka.Persistence;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
@@ -60,7 +61,7 @@ internal sealed class TestNode : IAsyncDisposable
             .WithWebhookNetwork(options.Cluster, options.Remoting)
             .AddStartup((system, _) => Akka.Cluster.Cluster.Get(system).Join(Akka.Cluster.Cluster.Get(system).SelfAddress))
             .WithPersistence(database)
-            .WithWebhookHealth(database, new NodeShutdown(), new MemoryBudget(long.MaxValue))
+            .WithWebhookHealth(new JournalHealthCheck(database), new JoinStatus(TimeProvider.System, NullLogger<JoinStatus>.Instance), new NodeShutdown(), new MemoryBudget(long.MaxValue))
             .WithClusterClientReceptionist()
             .AddHocon(hocon, HoconAddMode.Prepend)
             .WithShardRegion<Counter>(

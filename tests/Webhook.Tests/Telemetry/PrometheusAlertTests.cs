@@ -55,10 +55,8 @@ public sealed partial class PrometheusAlertTests
         await using var prometheus = await PrometheusServer.StartAsync(Lasting().Replace(Rules, ""), $"127.0.0.1:{node.Setup.HttpPort}", Key);
         IReadOnlyDictionary<string, string> firing = new Dictionary<string, string>();
         await Eventually.TrueAsync(
-            async () => (firing = await prometheus.FiringAsync()).ContainsKey("WebhookSubscriptionsSuspended"),
-            () => $"the alert fires; these do: {string.Join(", ", firing.Keys)}",
-            TimeSpan.FromSeconds(20));
-        Assert.Equal(["WebhookSubscriptionsSuspended"], firing.Keys);
+            async () => (firing = await prometheus.FiringAsync()).Keys.SequenceEqual(["WebhookSubscriptionsSuspended"]),
+            () => $"only this alert fires; these do: {string.Join(", ", firing.Keys)}");
         Assert.StartsWith("1 subscriptions deliver nothing", firing["WebhookSubscriptionsSuspended"], StringComparison.Ordinal);
 
         var metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative));

@@ -32,7 +32,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
 
     public Address Address => Akka.Cluster.Cluster.Get(_node.System).SelfAddress;
 
-    public async Task InitializeAsync() => _node = await ApiNode.StartAsync(Settings());
+    public async Task InitializeAsync() => _node = await ApiNode.StartAsync(_folder, Settings());
 
     public async Task DisposeAsync() => await _node.DisposeAsync();
 
@@ -48,7 +48,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
     /// <summary>Has a second node join and leave, and an event sent, accepted and delivered.</summary>
     public async Task JoinsAndDeliversAsync()
     {
-        await using (var second = await ApiNode.StartAsync(Settings($"--Webhook:Cluster:SeedNodes:0={Address}")))
+        await using (var second = await ApiNode.StartAsync(_folder, Settings($"--Webhook:Cluster:SeedNodes:0={Address}")))
         {
             Assert.Equal(2, (await second.GetAsync("/v1/cluster")).GetProperty("members").GetArrayLength());
             await DeliversAsync($"tls-{++_subscriptions}");

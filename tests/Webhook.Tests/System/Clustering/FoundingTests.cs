@@ -20,8 +20,7 @@ public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<Share
         await using var node = new LocalNode(setup with { SeedNodes = [setup.ContactPoint, "127.0.0.1:2"] });
         var starting = node.StartAsync();
 
-        // Akka says so each time that nobody answered for as long as a first seed node waits before it founds.
-        await Eventually.TrueAsync(() => node.Output.Contains("after [2] attempts", StringComparison.Ordinal), () => $"nobody let it in twice; {node.Output}", seconds: 60);
+        await Eventually.TrueAsync(() => node.Output.Contains("none has admitted", StringComparison.Ordinal), () => $"it reports the unreachable member; {node.Output}", seconds: 60);
         Assert.False(await node.IsReadyAsync());
 
         await seen.CancelAsync();

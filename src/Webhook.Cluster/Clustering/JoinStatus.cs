@@ -1,0 +1,94 @@
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Why a node has not joined a cluster.</summary>
+public enum JoinObstacle
+{
+    /// <summary>Nothing is known to be wrong.</summary>
+    Searching,
+
+    /// <summary>The node cannot read and write its database.</summary>
+    DatabaseUnusable,
+
+    /// <summary>A seed node is a cluster member, but its heartbeats do not advance in this node's database.</summary>
+    DifferentDatabase,
+
+    /// <summary>Other nodes share the database, but none has admitted this node.</summary>
+    NotAdmitted,
+
+    /// <summary>The database lists members whose heartbeats do not advance.</summary>
+    StaleHeartbeats,
+
+    /// <summary>There is no cluster, and only seed nodes may bootstrap one.</summary>
+    NotASeedNode,
+
+    /// <summary>There is no cluster, and the first seed node has a head start.</summary>
+    AwaitingFirstSeedNode,
+}
+
+/// <summary>Explains in the health check and the log why this node has not joined a cluster.</summary>
+public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> log)
+{
+    /// <summary>A normal start passes through several obstacles too quickly to be worth a warning.</summary>
+    private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
+
+    private volatile JoinObstacle _obstacle;
+    private long _since = clock.GetTimestamp();
+    private long? _warnedAt;
+
+    /// <summary>The problem and its fix. Contains no addresses, because the health check needs no API key.</summary>
+    public string Reason => _obstacle switch
+    {
+        JoinObstacle.DatabaseUnusable =>
+            "This node cannot read and write its database. Check that the database is available and that "
+                + "Webhook:Persistence:ConnectionString does not point to a read-only replica.",
+        JoinObstacle.DifferentDatabase =>
+            "A seed node belongs to a running cluster, but that cluster's heartbeats do not appear in this node's database. "
+                + "Either this node is using a copy or a different database, or the cluster cannot write to the database. "
+                + "Check Webhook:Persistence:ConnectionString and Webhook:Cluster:SeedNodes.",
+        JoinObstacle.NotAdmitted =>
+            "Other nodes are using this database, but none has admitted this node yet. If this persists, check that "
+                + "Webhook:Cluster:SeedNodes is set, that each node is reachable at its Webhook:Remoting:PublicHostName, "
+                + "and that all nodes have the same TLS settings.",
+        JoinObstacle.StaleHeartbeats =>
+            "The database lists members whose heartbeats are not advancing: they have crashed, or the database is a copy. "
+                + "Unless the heartbeats resume, a seed node will bootstrap a new cluster on this database.",
+        JoinObstacle.NotASeedNode =>
+            "No cluster was found on this database, and this node cannot bootstrap one because its address is not in "
+                + "Webhook:Cluster:SeedNodes. Start a seed node. If this node is meant to be one, make "
+                + "Webhook:Remoting:PublicHostName and Webhook:Remoting:Port match its entry exactly.",
+        JoinObstacle.AwaitingFirstSeedNode =>
+            "No cluster was found on this database. This node will bootstrap one unless another node in "
+                + "Webhook:Cluster:SeedNodes does so first.",
+        _ => "Looking for a cluster that uses this node's database.",
+    };
+
+    /// <summary>Sets the current obstacle, and logs a warning if it persists.</summary>
+    /// <param name="obstacle">The obstacle.</param>
+    /// <param name="self">This node's address.</param>
+    /// <param name="seeds">The configured seed nodes.</param>
+    /// <param name="members">The other nodes that the database lists.</param>
+    internal void Report(JoinObstacle obstacle, string self, IEnumerable<string> seeds, IEnumerable<MemberHeartbeat> members)
+    {
+        if (obstacle != _obstacle)
+        {
+            (_obstacle, _since, _warnedAt) = (obstacle, clock.GetTimestamp(), null);
+        }
+
+        var isDue = _warnedAt is { } last
+            ? clock.GetElapsedTime(last) >= WarningInterval
+            : clock.GetElapsedTime(_since) >= WarningDelay;
+        if (isDue && obstacle != JoinObstacle.Searching)
+        {
+            _warnedAt = clock.GetTimestamp();
+            LogNotJoined(self, Reason, string.Join(", ", seeds), string.Join(", ", members.Select(m => m.Address)));
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "{Address} has not joined a cluster. {Reason} Seed nodes: [{SeedNodes}]. Members in the database: [{Members}]."
+    )]
+    private partial void LogNotJoined(string address, string reason, string seedNodes, string members);
+}

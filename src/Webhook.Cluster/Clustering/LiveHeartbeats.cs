@@ -1,0 +1,28 @@
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>
+/// Tracks which nodes provably share this node's database: those whose heartbeats it sees advance. A row alone proves nothing,
+/// because a copy of the database contains it too.
+/// </summary>
+internal sealed class LiveHeartbeats(TimeProvider clock)
+{
+    /// <summary>How long an observed advance counts as proof: three heartbeat intervals.</summary>
+    public static readonly TimeSpan Validity = TimeSpan.FromSeconds(6);
+
+    private Dictionary<string, (MemberHeartbeat Row, long? AdvancedAt)> _previous = [];
+
+    /// <summary>Returns the rows that have advanced within <see cref="Validity"/>.</summary>
+    /// <param name="rows">The other nodes' rows. Null if this node cannot read and write the database, which voids every proof:
+    /// heartbeats also advance on a read-only replica.</param>
+    public IReadOnlyList<MemberHeartbeat> Observe(IEnumerable<MemberHeartbeat>? rows)
+    {
+        // Old rows also change when a newer dump is restored over them.
+        _previous = (rows ?? []).Where(row => row.Recent).ToDictionary(row => row.Address, row => (row, AdvancedAt(row)));
+        return [.. _previous.Values.Where(p => p.AdvancedAt is { } at && clock.GetElapsedTime(at) < Validity).Select(p => p.Row)];
+    }
+
+    private long? AdvancedAt(MemberHeartbeat row) =>
+        !_previous.TryGetValue(row.Address, out var previous) || previous.Row.Process != row.Process ? null
+        : previous.Row.SeenAt == row.SeenAt ? previous.AdvancedAt
+        : clock.GetTimestamp();
+}

@@ -26,7 +26,7 @@ internal static class Repository
         return options!;
     }
 
-    private static string FindRoot(string folder) => File.Exists(Path.Combine(folder, "Webhook.Actors.slnx"))
+    private static string FindRoot(string folder) => File.Exists(Path.Combine(folder, "Webhook.Actors.sln"))
         ? folder
         : FindRoot(Path.GetDirectoryName(folder.TrimEnd('/', '\\')) ?? throw new InvalidOperationException("The tests do not run inside the repository."));
 }

@@ -4,7 +4,6 @@ using System.Net.Http.Headers;
 using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Webhook.Cluster.Problems;
 
 namespace Webhook.Cluster.Cli;
 
@@ -164,7 +163,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         && Parse(await response.Content.ReadAsByteArrayAsync()) is { } problem
         && (response.StatusCode is HttpStatusCode.Unauthorized
             ? TextOf(problem, "field") == "Authorization"
-            : TextOf(problem, "type") == ProblemType.TooManyCalls);
+            : TextOf(problem, "type") == "urn:webhook-actors:problem:too-many-calls");
 
     private HttpRequestMessage RequestOf(
         HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers)

@@ -4,7 +4,6 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Delivery;
@@ -40,7 +39,7 @@ internal sealed class TokenServer : IDisposable
     private static readonly TimeSpan LongestLifetime = TimeSpan.FromDays(1);
 
     private readonly TimeSpan _timeout;
-    private readonly SecretVault _secrets;
+    private readonly ISecretDecryptor _secrets;
     private readonly TimeProvider _clock;
     private readonly HttpClient _http;
 
@@ -48,7 +47,7 @@ internal sealed class TokenServer : IDisposable
     /// <param name="connector">Opens connections as for POSTs.</param>
     /// <param name="secrets">Decrypts client secrets.</param>
     /// <param name="clock">Measures time.</param>
-    public TokenServer(DeliveryOptions options, EndpointConnector connector, SecretVault secrets, TimeProvider clock)
+    public TokenServer(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
     {
         (_timeout, _secrets, _clock) = (options.Timeout, secrets, clock);
         _http = new HttpClient(new SocketsHttpHandler
@@ -75,7 +74,7 @@ internal sealed class TokenServer : IDisposable
         var exchange = new HttpExchange(deadline, _timeout, _clock);
         try
         {
-            var secret = _secrets.Open(client.ClientSecret).Value;
+            var secret = _secrets.Decrypt(client.ClientSecret).Value;
             var answer = await AskAsync(client, secret, isInBody: false, exchange, deadline.Token);
             if (!answer.MayWantBody)
             {

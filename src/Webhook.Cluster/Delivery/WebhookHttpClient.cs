@@ -6,7 +6,6 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.ObjectPool;
 using Webhook.Cluster.Delivery.Transformations;
-using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Delivery;
@@ -32,7 +31,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     private static readonly TimeSpan NoticeableTime = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _timeout;
-    private readonly SecretVault _secrets;
+    private readonly ISecretDecryptor _secrets;
     private readonly TimeProvider _clock;
     private readonly HttpMessageInvoker _pooled;
     private readonly HttpMessageInvoker _unpooled;
@@ -47,13 +46,13 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// <param name="secrets">Decrypts a request's secrets for the moment of its POST, and nowhere else.</param>
     /// <param name="clock">Gives start times and the <c>webhook-timestamp</c>.</param>
     public WebhookHttpClient(
-        DeliveryOptions options, EgressPolicy policy, INameResolver names, SecretVault secrets, TimeProvider clock)
+        DeliveryOptions options, EgressPolicy policy, INameResolver names, ISecretDecryptor secrets, TimeProvider clock)
         : this(options, new EndpointConnector(policy, names, ForwardProxy.Of(options, names)), secrets, clock)
     {
     }
 
     /// <summary>The same with a connector of the caller's.</summary>
-    internal WebhookHttpClient(DeliveryOptions options, EndpointConnector connector, SecretVault secrets, TimeProvider clock)
+    internal WebhookHttpClient(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
     {
         _timeout = options.Timeout;
         _secrets = secrets;
@@ -146,7 +145,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     {
         try
         {
-            var settings = _secrets.Open(request.Settings, _clock.GetUtcNow());
+            var settings = _secrets.Decrypt(request.Settings, _clock.GetUtcNow());
             request = ReferenceEquals(settings, request.Settings) ? request : request with { Settings = settings };
             return null;
         }

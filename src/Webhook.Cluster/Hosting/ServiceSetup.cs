@@ -6,6 +6,7 @@ using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Cluster.Subscriptions.History;
@@ -30,6 +31,7 @@ internal static class ServiceSetup
         return services.AddSingleton<INameResolver, SystemNameResolver>()
             .AddSingleton(s => new EgressPolicy(
                 s.GetRequiredService<DeliveryOptions>().AllowedNetworks, s.GetRequiredService<DeliveryOptions>().AllowHttp))
+            .AddSingleton<ISecretDecryptor>(s => s.GetRequiredService<SecretVault>())
             .AddSingleton<IWebhookPoster, WebhookHttpClient>()
             .AddSingleton(s => new DeliveryLimiter(
                 s.GetRequiredService<DeliveryOptions>().MaxInFlightPerNode,

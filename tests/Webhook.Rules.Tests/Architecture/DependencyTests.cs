@@ -18,8 +18,8 @@ public sealed class DependencyTests
         ["Subscriptions"],
         ["Clustering"],
         ["Telemetry"],
-        ["Delivery"],
         ["Security"],
+        ["Delivery"],
         ["Problems", "Sweeps"],
     ];
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.DataProtection;
+using Webhook.Cluster.Delivery;
 using Secret = Webhook.Domain.Secret;
 
 namespace Webhook.Cluster.Security.Encryption;
@@ -10,7 +11,7 @@ namespace Webhook.Cluster.Security.Encryption;
 /// </summary>
 /// <param name="load">Gives the key ring as it is now; reads it again each time.</param>
 /// <param name="clock">Says when the key ring may be read again.</param>
-public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider clock)
+public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider clock) : ISecretDecryptor
 {
     /// <summary>Part of what is sealed, so never changed.</summary>
     private const string Purpose = "Webhook.Subscriptions.Secret";
@@ -31,7 +32,7 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
 
     /// <summary>What <paramref name="secret"/> says in clear.</summary>
     /// <exception cref="CryptographicException">The key that sealed it is not at hand, or it was tampered with.</exception>
-    public Secret Open(Secret secret)
+    public Secret Decrypt(Secret secret)
     {
         if (!secret.IsSealed)
         {
@@ -55,7 +56,7 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     {
         try
         {
-            return Seal(Open(secret));
+            return Seal(Decrypt(secret));
         }
         catch (CryptographicException)
         {
@@ -71,7 +72,7 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     {
         try
         {
-            return Open(one).Value == Open(other).Value;
+            return Decrypt(one).Value == Decrypt(other).Value;
         }
         catch (CryptographicException)
         {

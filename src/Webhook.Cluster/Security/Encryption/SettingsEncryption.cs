@@ -37,34 +37,4 @@ public static class SettingsEncryption
     public static SettingsChange Unify(this SecretVault vault, SettingsChange change, SubscriptionSettings? current) =>
         change.SelectSecrets(
             (given, replaced) => replaced is not null && vault.AreSame(given, replaced) ? replaced : given, current);
-
-    /// <summary>
-    /// The settings with the secrets in clear that are sent at <paramref name="now"/>. One that signs beside a newer one is left
-    /// out where no key opens it. That of an OAuth client stays sealed, since it is not sent.
-    /// </summary>
-    /// <exception cref="CryptographicException">No key opens another secret.</exception>
-    public static SubscriptionSettings Open(this SecretVault vault, SubscriptionSettings settings, DateTimeOffset now)
-    {
-        if (settings.OAuth is { } client)
-        {
-            return vault.Open(settings with { OAuth = null }, now) with { OAuth = client };
-        }
-
-        if (settings is { Authorization: null, SigningSecret: null, Headers: null })
-        {
-            return settings;
-        }
-
-        Secret? previous = null;
-        try
-        {
-            previous = settings.OverlapAt(now) is null ? null : vault.Open(settings.PreviousSecret!);
-        }
-        catch (CryptographicException)
-        {
-            // The newer one signs.
-        }
-
-        return (settings with { PreviousSecret = previous }).SelectSecrets(vault.Open);
-    }
 }

@@ -118,7 +118,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
     {
         try
         {
-            return [.. secrets.Select(vault.Open)];
+            return [.. secrets.Select(vault.Decrypt)];
         }
         catch (CryptographicException)
         {

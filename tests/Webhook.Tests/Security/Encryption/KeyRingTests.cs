@@ -21,7 +21,7 @@ public sealed class KeyRingTests : IDisposable
     public void The_keys_of_one_node_lie_beside_its_database_readable_by_its_user_alone_and_outlive_it()
     {
         var secret = Vault(Options()).Seal(Clear);
-        Assert.Equal(Clear, Vault(Options()).Open(secret));
+        Assert.Equal(Clear, Vault(Options()).Decrypt(secret));
         var keys = Path.Combine(_folder.Path, KeyRing.FolderName);
         Assert.Single(Directory.GetFiles(keys));
         if (!OperatingSystem.IsWindows())
@@ -48,9 +48,9 @@ public sealed class KeyRingTests : IDisposable
         Assert.Contains("encryptedSecret", key, StringComparison.Ordinal);
         Assert.Empty(WarningsOfAStart(Options(first)));
 
-        Assert.Equal(Clear, Vault(Options(second, first)).Open(secret));
-        Assert.ThrowsAny<Exception>(() => Vault(Options(second)).Open(secret));
-        Assert.ThrowsAny<Exception>(() => Vault(Options(first)).Open(clear));
+        Assert.Equal(Clear, Vault(Options(second, first)).Decrypt(secret));
+        Assert.ThrowsAny<Exception>(() => Vault(Options(second)).Decrypt(secret));
+        Assert.ThrowsAny<Exception>(() => Vault(Options(first)).Decrypt(clear));
     }
 
     [Fact]
@@ -64,7 +64,7 @@ public sealed class KeyRingTests : IDisposable
             File.WriteAllBytes(path, ended.Export(X509ContentType.Pkcs12, "trial"));
         }
 
-        Assert.Equal(Clear, Vault(Options(path)).Open(Vault(Options(path)).Seal(Clear)));
+        Assert.Equal(Clear, Vault(Options(path)).Decrypt(Vault(Options(path)).Seal(Clear)));
         Assert.Contains("encryptedSecret", File.ReadAllText(Assert.Single(KeyFiles())), StringComparison.Ordinal);
     }
 
@@ -83,8 +83,8 @@ public sealed class KeyRingTests : IDisposable
         Assert.Equal(2, KeyFiles().Length);
         var vault = Vault(options);
         var moved = vault.Reseal(old);
-        Assert.Equal(Clear, vault.Open(old));
-        Assert.Equal(Clear, vault.Open(moved));
+        Assert.Equal(Clear, vault.Decrypt(old));
+        Assert.Equal(Clear, vault.Decrypt(moved));
         Assert.NotEqual(KeyIdOf(old), KeyIdOf(moved));
     }
 
@@ -96,7 +96,7 @@ public sealed class KeyRingTests : IDisposable
             var vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
             return (Vault: vault, Secret: vault.Seal(Clear));
         })));
-        Assert.All(vaults, mine => Assert.All(vaults, other => Assert.Equal(Clear, mine.Vault.Open(other.Secret))));
+        Assert.All(vaults, mine => Assert.All(vaults, other => Assert.Equal(Clear, mine.Vault.Decrypt(other.Secret))));
         Assert.Equal(1, CountKeys());
     }
 
@@ -112,7 +112,7 @@ public sealed class KeyRingTests : IDisposable
         }
 
         vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
-        Assert.Equal(Clear, vault.Open(secret));
+        Assert.Equal(Clear, vault.Decrypt(secret));
         Assert.NotEqual(KeyIdOf(secret), KeyIdOf(vault.Seal(Clear)));
         Assert.Equal(2, CountKeys());
     }

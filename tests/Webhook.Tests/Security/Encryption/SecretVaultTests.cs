@@ -18,7 +18,7 @@ public sealed class SecretVaultTests
         Assert.True(one.IsSealed);
         Assert.DoesNotContain("Bearer", one.Value, StringComparison.Ordinal);
         Assert.NotEqual(one, two);
-        Assert.Equal(Clear, vault.Open(one));
+        Assert.Equal(Clear, vault.Decrypt(one));
         Assert.True(vault.AreSame(one, two));
         Assert.False(vault.AreSame(one, vault.Seal(new Secret("Bearer other"))));
     }
@@ -28,11 +28,11 @@ public sealed class SecretVaultTests
     {
         var vault = Vaults.InMemory();
         var strange = Vaults.InMemory().Seal(Clear);
-        Assert.Throws<CryptographicException>(() => vault.Open(strange));
+        Assert.Throws<CryptographicException>(() => vault.Decrypt(strange));
         var mine = vault.Seal(Clear);
         var changed = mine with { Value = mine.Value[..^2] + (mine.Value[^2] == 'A' ? "BA" : "AA") };
-        Assert.Throws<CryptographicException>(() => vault.Open(changed));
-        Assert.Throws<CryptographicException>(() => vault.Open(mine with { Value = "no base64 at all!" }));
+        Assert.Throws<CryptographicException>(() => vault.Decrypt(changed));
+        Assert.Throws<CryptographicException>(() => vault.Decrypt(mine with { Value = "no base64 at all!" }));
         Assert.False(vault.AreSame(strange, strange));
         Assert.Equal(strange, vault.Reseal(strange));
     }
@@ -54,13 +54,13 @@ public sealed class SecretVaultTests
         var secret = new SecretVault(() => lost, clock).Seal(Clear);
         for (var i = 0; i < 100; i++)
         {
-            Assert.Throws<CryptographicException>(() => vault.Open(secret));
+            Assert.Throws<CryptographicException>(() => vault.Decrypt(secret));
         }
 
         Assert.Equal(1, readings);
         ring = lost;
         clock.Seconds += 11;
-        Assert.Equal(Clear, vault.Open(secret));
+        Assert.Equal(Clear, vault.Decrypt(secret));
         Assert.Equal(2, readings);
     }
 

@@ -68,5 +68,5 @@ public sealed class SecretTests : ActorSpec
         ExpectMsg<SubscriptionStored>();
     }
 
-    private static string Opened(Secret secret) => Vaults.Shared.Open(secret).Value;
+    private static string Opened(Secret secret) => Vaults.Shared.Decrypt(secret).Value;
 }

@@ -1,0 +1,45 @@
+using System.Security.Cryptography;
+using Webhook.Domain;
+
+namespace Webhook.Cluster.Delivery;
+
+/// <summary>Decrypts a subscription's secrets just before they are sent.</summary>
+public interface ISecretDecryptor
+{
+    /// <summary>The plaintext of <paramref name="secret"/>. An unencrypted secret is returned unchanged.</summary>
+    /// <exception cref="CryptographicException">Its key is unavailable, or the secret was tampered with.</exception>
+    Secret Decrypt(Secret secret);
+}
+
+internal static class SecretDecryptorExtensions
+{
+    /// <summary>
+    /// Decrypts the secrets that a POST needs at <paramref name="now"/>. During a rotation, a previous signing secret that cannot
+    /// be decrypted is omitted. The OAuth client secret stays encrypted, since it is not sent to the endpoint.
+    /// </summary>
+    /// <exception cref="CryptographicException">Any other secret cannot be decrypted.</exception>
+    public static SubscriptionSettings Decrypt(this ISecretDecryptor decryptor, SubscriptionSettings settings, DateTimeOffset now)
+    {
+        if (settings.OAuth is { } client)
+        {
+            return decryptor.Decrypt(settings with { OAuth = null }, now) with { OAuth = client };
+        }
+
+        if (settings is { Authorization: null, SigningSecret: null, Headers: null })
+        {
+            return settings;
+        }
+
+        Secret? previous = null;
+        try
+        {
+            previous = settings.OverlapAt(now) is null ? null : decryptor.Decrypt(settings.PreviousSecret!);
+        }
+        catch (CryptographicException)
+        {
+            // The current secret signs alone.
+        }
+
+        return (settings with { PreviousSecret = previous }).SelectSecrets(decryptor.Decrypt);
+    }
+}

@@ -4,6 +4,8 @@ ARG PetabridgeCmd=false
 WORKDIR /source
 # The project files first: packages are restored again only when these change.
 COPY global.json Directory.Build.props Directory.Packages.props ./
+COPY src/Webhook.Cli/Webhook.Cli.csproj src/Webhook.Cli/
+COPY src/Webhook.Delivery/Webhook.Delivery.csproj src/Webhook.Delivery/
 COPY src/Webhook.Domain/Webhook.Domain.csproj src/Webhook.Domain/
 COPY src/Webhook.Messages/Webhook.Messages.csproj src/Webhook.Messages/
 COPY src/Webhook.Outbox/Webhook.Outbox.csproj src/Webhook.Outbox/

@@ -13,13 +13,12 @@ public sealed class DependencyTests
     private static readonly string[][] Layers =
     [
         ["Hosting"],
-        ["Api", "Dashboard", "Cli"],
+        ["Api", "Dashboard"],
         ["Ingestion", "Mail"],
         ["Subscriptions"],
         ["Clustering"],
         ["Telemetry"],
         ["Security"],
-        ["Delivery"],
         ["Problems", "Sweeps"],
     ];
 

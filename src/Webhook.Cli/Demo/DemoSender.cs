@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Reflection;
 
 namespace Webhook.Cluster.Cli.Demo;
 
@@ -27,7 +28,7 @@ internal sealed class DemoSender : IAsyncDisposable
         // Under `dotnet run` the process is the program itself; under `dotnet Webhook.Cluster.dll` it is dotnet.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
         {
-            start.ArgumentList.Add(typeof(DemoSender).Assembly.Location);
+            start.ArgumentList.Add(Assembly.GetEntryAssembly()!.Location);
         }
 
         start.ArgumentList.Add(DemoSenderCommand.Name);

@@ -1,7 +1,7 @@
 using BenchmarkDotNet.Attributes;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.MicroBench;

@@ -5,7 +5,7 @@ using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>Calls a node's HTTP API for a command and prints what went wrong.</summary>
 internal sealed class ApiConnection(Uri url, string? key) : IDisposable

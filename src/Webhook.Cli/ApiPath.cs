@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using System.Globalization;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>
 /// Paths of the API with ids from the command line. The command line refuses what is no id, since an empty one or ".." makes the

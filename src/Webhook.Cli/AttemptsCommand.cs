@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>subscription attempts ID</c>: the latest attempts, and with <c>--follow</c> each one as it ends.</summary>
 internal static class AttemptsCommand

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>certificates create FOLDER</c>: an authority and certificates for remoting and for sealed keys.</summary>
 internal static class CertificateCommands

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>cluster show | status | leader | leave | down</c> and <c>cluster-sharding region-stats</c>.</summary>
 internal static class ClusterCommands

@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>
 /// Prints the cluster in the lines of <c>pbm</c>: address, roles, status, reachability, version. Never wrapped, since

@@ -1,11 +1,11 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
-using Webhook.Cluster.Cli.Demo;
-using Webhook.Cluster.Cli.Sample;
+using Webhook.Cli.Demo;
+using Webhook.Cli.Sample;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>Every command but starting a node, which needs none.</summary>
 internal static class CommandLine

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>The question that a destructive command asks on a terminal before it does anything. A script is not asked.</summary>
 internal static class Confirmation

@@ -5,7 +5,7 @@ using Spectre.Console;
 using Spectre.Console.Rendering;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>Prints the API's answers for people.</summary>
 internal static class ConsoleOutput

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>subscription contact | verify-contact</c>.</summary>
 internal static class ContactCommands

@@ -1,8 +1,7 @@
 using System.CommandLine;
-using Webhook.Cluster.Problems;
 using Webhook.Persistence;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>database migrate</c>.</summary>
 internal static class DatabaseCommands

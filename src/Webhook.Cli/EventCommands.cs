@@ -1,10 +1,10 @@
 using System.CommandLine;
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
-using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>event send | list | show | compare | drop | statement</c>.</summary>
 internal static class EventCommands

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>What the value of an option must be, and the error message otherwise.</summary>
 internal static class OptionRules

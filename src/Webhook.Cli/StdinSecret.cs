@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>A value that <c>-</c> has read from standard input, so that no process list shows it.</summary>
 internal static class StdinSecret

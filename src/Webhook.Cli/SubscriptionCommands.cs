@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>
 /// <c>subscription list | show | attempts | set | cancel | pause | resume | replay | test | secret | preview | link | unlink |

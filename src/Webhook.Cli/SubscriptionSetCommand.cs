@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary><c>subscription set ID</c>: create a subscription or change its settings.</summary>
 internal static class SubscriptionSetCommand

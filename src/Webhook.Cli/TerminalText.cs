@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>Makes text of users and endpoints safe to print: a terminal takes escape sequences as commands.</summary>
 internal static class TerminalText

@@ -2,7 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 
-namespace Webhook.Cluster.Cli;
+namespace Webhook.Cli;
 
 /// <summary>
 /// Says what is wrong with a command line by the names of its options and never by their values, which may be secrets.

@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Problems;
+namespace Webhook.Cli;
 
 /// <summary>The configuration is wrong; nothing was started.</summary>
 /// <param name="faults">A sentence for each fault.</param>

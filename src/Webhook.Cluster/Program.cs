@@ -1,4 +1,4 @@
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 
 LoopbackBypass.Install();

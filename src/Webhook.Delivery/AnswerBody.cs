@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>The body of an answer as people see it, without the request's secrets.</summary>
 /// <param name="Text">In its own lines. Of an HTML page it is the title and the text.</param>

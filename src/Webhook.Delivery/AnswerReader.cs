@@ -1,6 +1,6 @@
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>What an answer says beside its status.</summary>
 internal static class AnswerReader

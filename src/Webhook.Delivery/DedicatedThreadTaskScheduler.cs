@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Runs calls that block on threads of its own, so that none of them holds a thread of the pool, which everything else in the

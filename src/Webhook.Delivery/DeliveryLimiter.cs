@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Limits the POSTs in flight per node and per host. Permits go by due time among the hosts that have room. A host without a

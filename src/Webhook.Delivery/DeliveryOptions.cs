@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Section <c>Webhook:Delivery</c>.</summary>
 public sealed class DeliveryOptions

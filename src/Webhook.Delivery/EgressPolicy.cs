@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Security.AntiSSRF;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Says which addresses a POST may reach. The list of what is not public is the one that Microsoft.Security.AntiSSRF keeps;

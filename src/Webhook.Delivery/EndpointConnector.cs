@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Opens connections for the HTTP client: looks the name up itself, checks every address of the answer, and dials exactly

@@ -1,7 +1,7 @@
 using System.Net.Sockets;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Why a POST got no answer, in sentences for people. Never holds anything that was sent.</summary>
 internal static class FailureText

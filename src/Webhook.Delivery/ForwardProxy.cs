@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Opens connections through an HTTP proxy with <c>CONNECT</c>, for networks that nothing may leave in another way.

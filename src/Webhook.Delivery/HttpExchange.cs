@@ -1,7 +1,7 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>A request that leads whoever connects for it to its exchange.</summary>
 internal sealed class PostMessage(Uri url, HttpExchange exchange) : HttpRequestMessage(HttpMethod.Post, url)

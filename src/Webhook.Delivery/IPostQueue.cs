@@ -1,6 +1,6 @@
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Makes POSTs under the limits per node and host.</summary>
 public interface IPostQueue

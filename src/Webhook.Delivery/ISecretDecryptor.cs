@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Decrypts a subscription's secrets just before they are sent.</summary>
 public interface ISecretDecryptor

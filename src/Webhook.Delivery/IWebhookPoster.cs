@@ -1,6 +1,6 @@
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Makes one POST and says how it ended. Never throws for what an endpoint, a network or a name server does.</summary>
 public interface IWebhookPoster

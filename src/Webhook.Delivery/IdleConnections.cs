@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Connections between two POSTs. If there are too many, the one that has waited longest is closed.</summary>
 /// <param name="most">How many there may be.</param>

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.Json;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>What a JSON answer says to people. Its begin may be a stack trace or an echo of the request.</summary>
 internal static class JsonTexts

@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Net;
 using System.Text;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Reads answers that are not quite HTTP, which the HTTP client refuses.</summary>
 internal static class LenientReader

@@ -1,7 +1,7 @@
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>This node lacks what every POST needs. The endpoint has nothing to do with it.</summary>
 /// <param name="reason">What is missing, in sentences for its operators.</param>

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Unicode;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// The body of a POST in ASCII. Many receivers read a body without a charset as ISO-8859-1, and would then find its signature

@@ -3,7 +3,7 @@ using System.Text;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// The POST of an event as a command that people run. It makes the same request, so that a firewall or a server treats it alike.

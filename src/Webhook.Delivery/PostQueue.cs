@@ -1,7 +1,7 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Makes POSTs, each with a permit. What this node lacks is no attempt: such a POST is held back and made again, and the health

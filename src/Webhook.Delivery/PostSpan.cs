@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Webhook.Domain;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// The span of a POST, which the endpoint gets as <c>traceparent</c>. The first attempt of an event belongs to the trace that

@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Text;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Sends callback URLs as they were registered. <see cref="Uri"/> rewrites what means the same by its rules, such as <c>%7E</c>

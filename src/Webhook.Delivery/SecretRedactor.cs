@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.RegularExpressions;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Strikes out what an endpoint shows of the secrets it was sent, in whole or in parts: as they are, in base64 or hexadecimal, in

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>
 /// Asks the system's resolver, which blocks whoever asks (on Unix the runtime, too, only hides that on a thread of the pool), and

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Keeps the token of each client until it ends. POSTs that need one at the same time wait for one request.</summary>
 /// <param name="ask">Asks the token server; never throws.</param>

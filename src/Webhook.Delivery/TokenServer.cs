@@ -6,7 +6,7 @@ using System.Text;
 using System.Text.Json;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>A token, or why there is none.</summary>
 /// <param name="Authorization">Value of the <c>Authorization</c> header; null without a token.</param>

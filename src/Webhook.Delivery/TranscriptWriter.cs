@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Writes down what a test sent and got, without secrets. It passes between nodes, so everything is bounded.</summary>
 internal static class TranscriptWriter

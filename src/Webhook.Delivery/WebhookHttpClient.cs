@@ -5,10 +5,10 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.ObjectPool;
-using Webhook.Cluster.Delivery.Transformations;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Makes POSTs over pooled connections, each under one deadline.</summary>
 public sealed class WebhookHttpClient : IWebhookPoster, IDisposable

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Delivery;
 
 /// <summary>Signatures as Standard Webhooks 1.0 defines them.</summary>
 public static class WebhookSignature

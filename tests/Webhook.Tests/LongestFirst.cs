@@ -30,7 +30,7 @@ internal sealed class LongestFirst(
         nameof(Cli.SubscriptionCommandTests), nameof(Api.ClusterApiTests), nameof(Hosting.StartupErrorTests),
         nameof(Messages.BurstTests), nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
         nameof(Security.RedactionTests), nameof(Security.SecretsAtRestTests), nameof(Persistence.MySqlTests),
-        nameof(Subscriptions.Actor.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
+        nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Delivery.OutcomeTests), nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
     ];
 

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary><c>demo</c>: the main job on its own, nothing to set up.</summary>
 internal static class DemoCommand

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>The customers' endpoint, one path for each subscription, which fails as the script says.</summary>
 internal sealed class DemoEndpoint : IAsyncDisposable

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Spectre.Console;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>What happened to each event, printed as it happens and as a table at the end.</summary>
 internal sealed class DemoLedger(TimeProvider clock)

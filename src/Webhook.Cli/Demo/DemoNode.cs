@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>A node like any other, on free ports and a database that is thrown away, with a shortened interval.</summary>
 internal sealed class DemoNode : IAsyncDisposable

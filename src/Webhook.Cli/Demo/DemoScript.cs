@@ -1,6 +1,6 @@
 using System.Text.Json;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>Four customers: one is well, one stumbles, one is down for long, one dislikes an event.</summary>
 internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpoint endpoint, DemoLedger ledger)

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Reflection;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>Starts the sender process and talks to it by lines.</summary>
 internal sealed class DemoSender : IAsyncDisposable

@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Webhook.Cluster.Cli.Sample;
+using Webhook.Cli.Sample;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Cli.Demo;
+namespace Webhook.Cli.Demo;
 
 /// <summary>
 /// The demo's sender, in a process of its own: reads <c>subscription event</c> lines, hands each over by remoting, and prints

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Cli.Sample;
+namespace Webhook.Cli.Sample;
 
 /// <summary><c>sample endpoint | sender</c>: the two ends of a trial cluster, each in a process of its own.</summary>
 internal static class SampleCommands

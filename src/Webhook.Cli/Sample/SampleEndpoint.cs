@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 
-namespace Webhook.Cluster.Cli.Sample;
+namespace Webhook.Cli.Sample;
 
 /// <summary>
 /// A customer's endpoint that prints what it gets. Prints neither body nor <c>Authorization</c>: they are the customer's.

@@ -2,7 +2,7 @@ using Microsoft.Data.Sqlite;
 using Webhook.Messages;
 using Webhook.Outbox;
 
-namespace Webhook.Cluster.Cli.Sample;
+namespace Webhook.Cli.Sample;
 
 /// <summary>What a service does that has an outbox: the database is its own, and this is its transaction.</summary>
 internal sealed class SampleOutbox : IAsyncDisposable

@@ -1,7 +1,7 @@
 using Microsoft.Data.Sqlite;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Cli.Sample;
+namespace Webhook.Cli.Sample;
 
 /// <summary>An event sender that uses nothing but the sender's libraries, and prints each receipt.</summary>
 internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSender, IAsyncDisposable

@@ -1,6 +1,6 @@
 using System.CommandLine;
 
-namespace Webhook.Cluster.Cli.Sample;
+namespace Webhook.Cli.Sample;
 
 /// <summary>Creates the sample sender's subscription.</summary>
 internal static class SampleSubscription

@@ -3,7 +3,7 @@ using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>The outcome of an attempt. <paramref name="Result"/> is null if the POST was withdrawn or abandoned.</summary>
 internal sealed record PostEnded(Attempt Attempt, PostResult? Result) : INoSerializationVerificationNeeded;

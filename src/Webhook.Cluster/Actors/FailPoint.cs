@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Points at which a crash test has the process kill itself: <c>WEBHOOK_FAULT_POINT=name:n</c> kills it when it passes the

@@ -2,13 +2,13 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Security.Encryption;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Writes a subscription's state again where the database lacks its last records, as after a failover to a standby that lagged

@@ -3,7 +3,7 @@ using Akka.Persistence;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be evicted: it drops

@@ -5,7 +5,7 @@ using Akka.Persistence;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 // Failed writes, and repair after a database failover. A standby that lagged behind lacks records that the primary had already
 // confirmed. The actor still has their state in memory, and restores it: after a failed write, or before it stops.

@@ -3,7 +3,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 // Snapshots, and the deletion of payloads that follows them.
 public sealed partial class SubscriptionActor

@@ -1,14 +1,14 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Persistence;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// The sharded persistent actor of one subscription. It owns the callback URL, the <c>Authorization</c> value, the queued events

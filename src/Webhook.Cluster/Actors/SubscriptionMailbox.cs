@@ -3,7 +3,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Dispatch.MessageQueues;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// A mailbox that takes next to no memory while nothing waits in it. Akka's own holds room for 32 messages from the beginning,

@@ -3,7 +3,7 @@ using Akka.Cluster.Sharding;
 using Akka.Util;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>Names the shard region and tells which actor a message is for. Also its key in the actor registry.</summary>
 public sealed class SubscriptionMessageExtractor : IMessageExtractor

@@ -1,12 +1,12 @@
 using Akka.Actor;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Telemetry;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>The dependencies that all subscription actors on a node share.</summary>
 /// <param name="Policy">The retry interval, the number of retries and the limits.</param>

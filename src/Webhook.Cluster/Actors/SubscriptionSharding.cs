@@ -3,7 +3,7 @@ using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>Registers <see cref="SubscriptionActor"/> with Akka.Hosting.</summary>
 internal static class SubscriptionSharding

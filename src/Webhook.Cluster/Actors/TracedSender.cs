@@ -3,7 +3,7 @@ using Akka.Actor;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>The sender of a traced event, with the spans that stay open until its receipt is sent.</summary>
 internal sealed class TracedSender(IActorRef sender, Activity accepting) : IDisposable

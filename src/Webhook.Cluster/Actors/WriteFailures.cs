@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Subscriptions.Actor;
+namespace Webhook.Cluster.Actors;
 
 /// <summary>
 /// Carries state from an actor whose write failed to its next incarnation on this node. An entry stays until a write succeeds.

@@ -1,6 +1,6 @@
 using System.Security.Claims;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Telemetry;
+using Webhook.Delivery;
 
 namespace Webhook.Cluster.Clustering;
 

@@ -6,9 +6,9 @@ using Webhook.Cluster.Dashboard.Links;
 using Webhook.Cluster.Dashboard.Overview;
 using Webhook.Cluster.Dashboard.SignIn;
 using Webhook.Cluster.Dashboard.Subscription;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard;

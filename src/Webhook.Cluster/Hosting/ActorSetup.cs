@@ -1,16 +1,16 @@
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Hosting;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Telemetry;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Messages.Serialization;
 

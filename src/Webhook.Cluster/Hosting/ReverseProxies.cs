@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.HttpOverrides;
 using Webhook.Cluster.Api;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 
 namespace Webhook.Cluster.Hosting;
 

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Ingestion;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using Akka.Remote;
 using Microsoft.AspNetCore.Connections;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Cluster.Problems;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;

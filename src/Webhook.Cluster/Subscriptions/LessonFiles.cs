@@ -1,4 +1,4 @@
-namespace Webhook.Cluster.Delivery;
+namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>What <c>docs/</c> says to customers' engineers and their programs, as this node was built with it.</summary>
 internal static class LessonFiles

@@ -1,7 +1,7 @@
 using LinqToDB.Data;
 using LinqToDB.Mapping;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Persistence;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using LinqToDB;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 

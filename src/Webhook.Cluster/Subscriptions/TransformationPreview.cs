@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Webhook.Cluster.Delivery.Transformations;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

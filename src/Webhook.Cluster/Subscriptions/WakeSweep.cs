@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Telemetry;

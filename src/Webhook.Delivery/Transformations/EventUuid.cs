@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>
 /// A UUID for each event, the same in every attempt: by name (RFC 9562, version 5), from subscription and event id. Others can

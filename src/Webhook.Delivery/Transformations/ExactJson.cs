@@ -3,7 +3,7 @@ using System.Text.Json;
 using DevLab.JmesPath.Utils;
 using Newtonsoft.Json.Linq;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>
 /// JSON as JMESPath works on it and back, with every number and date as it was written: <c>2.50</c> stays <c>2.50</c>.

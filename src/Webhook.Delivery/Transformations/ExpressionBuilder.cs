@@ -6,7 +6,7 @@ using DevLab.JmesPath;
 using DevLab.JmesPath.Expressions;
 using DevLab.JmesPath.Interop;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>Builds an expression from what the library's parser reads, with each part metered.</summary>
 internal sealed partial class ExpressionBuilder : IJmesPathGenerator

@@ -5,7 +5,7 @@ using System.Text.Json;
 using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>What an expression makes of a payload, or why it makes nothing of it.</summary>
 /// <param name="Body">JSON; empty when it failed.</param>

@@ -5,7 +5,7 @@ using DevLab.JmesPath.Interop;
 using DevLab.JmesPath.Utils;
 using Newtonsoft.Json.Linq;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>The event that an expression works on, as its POST names it.</summary>
 internal sealed class TransformedEvent

@@ -1,7 +1,7 @@
 using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
 
-namespace Webhook.Cluster.Delivery.Transformations;
+namespace Webhook.Delivery.Transformations;
 
 /// <summary>
 /// Bounds what an expression may do, by counting and not by the clock: <c>[@,@]|[@,@]|…</c> doubles its result with each part,

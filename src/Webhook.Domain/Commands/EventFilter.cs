@@ -1,6 +1,4 @@
-using Webhook.Domain;
-
-namespace Webhook.Cluster.Subscriptions.History;
+namespace Webhook.Domain.Commands;
 
 /// <summary>Which events are wanted.</summary>
 /// <param name="State">One of <see cref="States"/>.</param>

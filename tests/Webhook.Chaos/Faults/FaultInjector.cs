@@ -1,6 +1,6 @@
 using Webhook.Chaos.Fleet;
 using Webhook.Chaos.Report;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Harness.Databases;
 
 namespace Webhook.Chaos.Faults;

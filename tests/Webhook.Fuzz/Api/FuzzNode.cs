@@ -1,8 +1,8 @@
 using System.Text;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Hosting;
+using Webhook.Delivery;
 using Webhook.Harness.Waiting;
 
 namespace Webhook.Fuzz.Api;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.RegularExpressions;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Fuzz.Surfaces;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Configuration;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Hosting.Options;
+using Webhook.Delivery;
 using Webhook.Fuzz.Surfaces;
 
 namespace Webhook.Fuzz.Parsing;

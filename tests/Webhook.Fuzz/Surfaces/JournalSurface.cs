@@ -1,7 +1,7 @@
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
 using Webhook.Domain;
 using Webhook.Domain.Events;
-using Webhook.Cluster.Subscriptions.Serialization;
 
 namespace Webhook.Fuzz.Surfaces;
 

@@ -1,6 +1,6 @@
 using System.Runtime.Serialization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Fuzz.Surfaces;

@@ -1,6 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 
 namespace Webhook.Harness.CommandLine;
 

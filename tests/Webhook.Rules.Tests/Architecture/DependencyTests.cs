@@ -1,5 +1,6 @@
 using ArchUnitNET.Loader;
 using Webhook.Cluster.Hosting;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Outbox;
 
@@ -16,6 +17,7 @@ public sealed class DependencyTests
         ["Api", "Dashboard"],
         ["Ingestion", "Mail"],
         ["Subscriptions"],
+        ["Actors"],
         ["Clustering"],
         ["Telemetry"],
         ["Security"],
@@ -23,7 +25,7 @@ public sealed class DependencyTests
     ];
 
     private static readonly Lazy<ArchUnitNET.Domain.Architecture> Code =
-        new(() => new ArchLoader().LoadAssemblies(typeof(Node).Assembly, typeof(SubscriptionState).Assembly, typeof(LessonOutbox).Assembly).Build());
+        new(() => new ArchLoader().LoadAssemblies(typeof(Node).Assembly, typeof(SubscriptionState).Assembly, typeof(LessonOutbox).Assembly, typeof(WebhookHttpClient).Assembly).Build());
 
     [Fact]
     public void Folders_use_only_those_below_them() => Assert.Empty(Uses(Product)
@@ -36,6 +38,13 @@ public sealed class DependencyTests
 
     [Fact]
     public void The_rules_use_no_actors() => Assert.DoesNotContain(Uses("Webhook.Domain."), use => use.Target.StartsWith("Akka.", StringComparison.Ordinal));
+
+    [Fact]
+    public void Delivery_uses_no_actors()
+    {
+        Assert.NotEmpty(Uses("Webhook.Delivery."));
+        Assert.DoesNotContain(Uses("Webhook.Delivery."), use => use.Target.StartsWith("Akka.", StringComparison.Ordinal));
+    }
 
     [Fact]
     public void The_outbox_uses_the_sender_and_nothing_of_the_cluster_nor_of_a_database() => Assert.All(Uses("Webhook.Outbox."), use =>

@@ -6,15 +6,15 @@ using Akka.Persistence.TestKit;
 using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Tests.Domain;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>One actor on an in-memory journal, in virtual time.</summary>
 public abstract class ActorSpec : TestKit

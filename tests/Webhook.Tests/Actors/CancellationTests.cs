@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.Persistence;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Domain.Commands;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class CancellationTests : ActorSpec
 {

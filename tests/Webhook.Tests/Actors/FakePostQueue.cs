@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>Stands in for HTTP in the actor's own specs: keeps each POST until the test says how it ended.</summary>
 internal sealed class FakePostQueue(Func<DateTimeOffset> now) : IPostQueue

@@ -1,7 +1,7 @@
 using Akka.Persistence;
 using Akka.Persistence.TestKit;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>Holds what the journal does for each record, and counts.</summary>
 internal sealed class HeldJournal(Task until, Exception? end = null) : IJournalInterceptor

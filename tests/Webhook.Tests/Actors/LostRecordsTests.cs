@@ -2,14 +2,14 @@ using System.Net;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>
 /// Records vanish behind the back of a running node, as they do when the database fails over to a standby that lagged behind.

@@ -1,7 +1,7 @@
 using Webhook.Domain;
 using Webhook.Messages;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>A subscription that shares the node's memory with others.</summary>
 public sealed class MemoryTests : ActorSpec

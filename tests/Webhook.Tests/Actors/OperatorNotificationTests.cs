@@ -1,12 +1,12 @@
 using System.Collections.Concurrent;
 using Akka.Actor;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Domain.Commands;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Tests.Domain;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class OperatorNotificationTests : ActorSpec
 {

@@ -1,10 +1,10 @@
 using Akka.Actor;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Domain.Commands;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class PassivationTests : ActorSpec
 {

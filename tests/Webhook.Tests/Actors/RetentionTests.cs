@@ -4,7 +4,7 @@ using Akka.Persistence.TestKit;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>What a subscription has deleted from the journal, and when.</summary>
 public sealed class RetentionTests : ActorSpec

@@ -1,7 +1,7 @@
-using Webhook.Domain.Commands;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class RetryTimeTests : ActorSpec
 {

@@ -3,7 +3,7 @@ using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>The actor between sealed secrets and a core that compares them.</summary>
 public sealed class SecretTests : ActorSpec

@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Persistence.TestKit;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Messages;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>Events that come in while a record is being written.</summary>
 public sealed class SharedRecordTests : ActorSpec

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using Akka.Dispatch.MessageQueues;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class SubscriptionMailboxTests
 {

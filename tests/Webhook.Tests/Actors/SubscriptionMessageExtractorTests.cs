@@ -1,9 +1,9 @@
 using System.Globalization;
 using Akka.Cluster.Sharding;
 using Akka.Util;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 public sealed class SubscriptionMessageExtractorTests
 {

@@ -1,6 +1,6 @@
 using Webhook.Messages;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>What becomes of POSTs whose outcome the journal does not take.</summary>
 public sealed class WriteFailureTests : ActorSpec

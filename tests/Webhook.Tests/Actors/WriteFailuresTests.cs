@@ -1,8 +1,8 @@
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Tests.Domain;
 
-namespace Webhook.Tests.Subscriptions.Actor;
+namespace Webhook.Tests.Actors;
 
 /// <summary>A journal that takes no records does not make endpoints get the same events every few seconds.</summary>
 public class WriteFailuresTests

@@ -2,7 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Api;

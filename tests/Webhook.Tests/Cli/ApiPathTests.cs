@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;

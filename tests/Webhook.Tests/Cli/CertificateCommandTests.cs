@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 using Webhook.Messages;
 

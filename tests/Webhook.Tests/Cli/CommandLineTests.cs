@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 
 namespace Webhook.Tests.Cli;
 

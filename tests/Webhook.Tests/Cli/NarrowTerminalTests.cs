@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Spectre.Console;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 
 namespace Webhook.Tests.Cli;
 

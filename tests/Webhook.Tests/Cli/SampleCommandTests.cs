@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Webhook.Cluster.Cli.Sample;
+using Webhook.Cli.Sample;
 using Webhook.Cluster.Hosting;
 using Webhook.Messages;
 using Webhook.Tests.Messages;

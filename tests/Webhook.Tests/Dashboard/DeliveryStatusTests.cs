@@ -1,6 +1,6 @@
 using System.Net.Sockets;
 using Webhook.Cluster.Dashboard.Subscription;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
 using Webhook.Cluster.Dashboard.Subscription;
-using Webhook.Cluster.Delivery.Transformations;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Dashboard;

@@ -1,6 +1,6 @@
 using System.IO.Compression;
 using System.Text;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;

@@ -1,6 +1,6 @@
 using CsCheck;
 using Microsoft.Extensions.Time.Testing;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 
 namespace Webhook.Tests.Delivery;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Delivery;

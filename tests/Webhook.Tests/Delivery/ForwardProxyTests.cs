@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Harness.Nodes;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;

@@ -1,6 +1,6 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Time.Testing;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;

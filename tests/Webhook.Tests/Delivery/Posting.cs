@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;

@@ -1,6 +1,6 @@
 using System.Text;
 using CsCheck;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Messages;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 
 namespace Webhook.Tests.Delivery;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Microsoft.AspNetCore.Builder;
+using Webhook.Delivery;
 using Webhook.Harness.Databases;
-using Webhook.Cluster.Delivery;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Documentation;

@@ -7,7 +7,7 @@ using System.Text.RegularExpressions;
 using Webhook.Bench.Commands;
 using Webhook.Chaos.Commands;
 using Webhook.Chaos.Waiting;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security;
@@ -135,7 +135,7 @@ public sealed partial class ManualTests
     [GeneratedRegex(@"^(src|tests|bench|docs|docker|hocon|monitoring|\.ci)/[\w./-]*$")]
     private static partial Regex InRepository();
 
-    [GeneratedRegex(@"^Webhook\.(Cluster|Domain|Messages|Outbox|Persistence)(\.\w+)*$")]
+    [GeneratedRegex(@"^Webhook\.(Cli|Cluster|Delivery|Domain|Messages|Outbox|Persistence)(\.\w+)*$")]
     private static partial Regex FullName();
 
     [GeneratedRegex("^([A-Z][a-z]+){2,}$")]

@@ -1,4 +1,4 @@
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;

@@ -8,10 +8,10 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Domain;
 using Webhook.Persistence;
 

@@ -1,11 +1,11 @@
 using Akka.Actor;
 using Akka.TestKit.Xunit2;
-using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Telemetry;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;

@@ -3,10 +3,10 @@ using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Microsoft.Extensions.Configuration;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Released;

@@ -2,9 +2,9 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
-using Webhook.Cluster.Delivery;
-using Webhook.Cluster.Delivery.Transformations;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Messages;
 

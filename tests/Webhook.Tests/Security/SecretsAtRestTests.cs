@@ -3,7 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
-using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
 

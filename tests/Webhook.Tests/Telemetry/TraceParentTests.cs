@@ -1,8 +1,8 @@
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
-using Webhook.Domain.Commands;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Messages;
 using Webhook.Messages.Serialization;
 

@@ -2,7 +2,7 @@ using Akka.Persistence.TestKit;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
-using Webhook.Tests.Subscriptions.Actor;
+using Webhook.Tests.Actors;
 
 namespace Webhook.Tests.Telemetry;
 

@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using Webhook.Domain.Events;
 using Webhook.Messages.Serialization;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>Takes a record of several accepted events apart, and puts it together.</summary>
 internal static class EventsAcceptedFormat

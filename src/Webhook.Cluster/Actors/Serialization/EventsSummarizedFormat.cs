@@ -2,7 +2,7 @@ using System.Runtime.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
 /// Packs summaries into about 15 bytes each beside the event's id: numbers and times as the distance from the one before.

@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Webhook.Domain.Events;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>The line of JSON of an event record; the payload follows it.</summary>
 internal sealed record EventHeader(

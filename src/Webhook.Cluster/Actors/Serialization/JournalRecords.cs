@@ -2,7 +2,7 @@ using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Messages.Serialization;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
 /// Every record of the journal and the snapshot store. A manifest that a released version writes stays here for ever; a changed

@@ -2,7 +2,7 @@ using Akka.Actor;
 using Akka.Serialization;
 using Webhook.Messages.Serialization;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>Writes and reads what a table of records knows.</summary>
 /// <param name="system">The actor system.</param>

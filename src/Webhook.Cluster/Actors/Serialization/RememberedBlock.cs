@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using Webhook.Domain;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
 /// What a snapshot keeps of each remembered id beside the id itself: the hash's two halves, when it was accepted, in ticks of

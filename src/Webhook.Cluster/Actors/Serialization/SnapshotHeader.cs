@@ -5,7 +5,7 @@ using System.Text.Json.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Notifications;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>A held event in a snapshot; its payload stands behind the line of JSON, <paramref name="Bytes"/> long.</summary>
 internal sealed record HeldHeader(

@@ -1,9 +1,8 @@
 using System.Runtime.Serialization;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Domain.Commands;
 using Webhook.Messages.Serialization;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>How nodes write the messages that subscriptions take and answer with.</summary>
 public static class SubscriptionMessages

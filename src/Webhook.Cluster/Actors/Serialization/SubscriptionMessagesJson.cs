@@ -1,9 +1,8 @@
 using System.Text.Json.Serialization;
-using Webhook.Cluster.Subscriptions.Actor;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
-namespace Webhook.Cluster.Subscriptions.Serialization;
+namespace Webhook.Cluster.Actors.Serialization;
 
 internal sealed record AcceptHeader(
     string SubscriptionId, string EventId, string? TraceParent = null, DateTimeOffset? HappenedAt = null, long? ReadAt = null,

@@ -3,9 +3,10 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;
-using Webhook.Cluster.Delivery;
-using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Delivery;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Description;
 

@@ -1,8 +1,8 @@
 using System.Security.Claims;
 using System.Text.Json.Serialization;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

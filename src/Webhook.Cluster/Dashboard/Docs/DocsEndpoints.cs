@@ -1,6 +1,6 @@
 using Microsoft.AspNetCore.Http.HttpResults;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Dashboard.Docs;
 

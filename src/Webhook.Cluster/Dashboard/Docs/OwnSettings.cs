@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Docs;

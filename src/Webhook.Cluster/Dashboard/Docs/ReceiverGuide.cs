@@ -4,7 +4,7 @@ using Markdig.Renderers;
 using Markdig.Renderers.Html;
 using Markdig.Syntax;
 using Markdig.Syntax.Inlines;
-using Webhook.Cluster.Delivery;
+using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Dashboard.Docs;
 

@@ -1,7 +1,7 @@
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Webhook.Cluster.Clustering;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Hosting.Options;

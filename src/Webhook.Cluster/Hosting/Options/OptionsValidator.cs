@@ -1,9 +1,9 @@
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Dashboard.Branding;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
 using Webhook.Messages;
 using Webhook.Persistence;
 

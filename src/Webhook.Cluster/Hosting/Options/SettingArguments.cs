@@ -1,4 +1,4 @@
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 
 namespace Webhook.Cluster.Hosting.Options;
 

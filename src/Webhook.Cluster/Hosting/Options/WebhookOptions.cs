@@ -1,10 +1,10 @@
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Branding;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
 
 namespace Webhook.Cluster.Hosting.Options;
 

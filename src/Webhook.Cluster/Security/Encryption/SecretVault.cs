@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Microsoft.AspNetCore.DataProtection;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Secret = Webhook.Domain.Secret;
 
 namespace Webhook.Cluster.Security.Encryption;

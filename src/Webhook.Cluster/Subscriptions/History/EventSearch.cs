@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
-using Webhook.Cluster.Delivery;
-using Webhook.Cluster.Delivery.Transformations;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

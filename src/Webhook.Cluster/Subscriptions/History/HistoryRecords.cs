@@ -1,4 +1,4 @@
-using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 

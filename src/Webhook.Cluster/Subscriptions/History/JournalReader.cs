@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 

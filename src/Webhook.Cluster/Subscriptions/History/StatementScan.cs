@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 

@@ -1,6 +1,6 @@
 using LinqToDB;
 using LinqToDB.Async;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;

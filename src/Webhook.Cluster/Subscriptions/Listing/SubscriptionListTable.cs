@@ -1,6 +1,6 @@
 using LinqToDB.Data;
 using LinqToDB.Mapping;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Persistence;
 

@@ -1,5 +1,5 @@
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;

@@ -1,9 +1,9 @@
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Persistence;

@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;

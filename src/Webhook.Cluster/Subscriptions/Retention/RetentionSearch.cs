@@ -1,8 +1,8 @@
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
-using Webhook.Cluster.Subscriptions.Actor;
-using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Persistence;

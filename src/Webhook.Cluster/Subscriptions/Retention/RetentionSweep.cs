@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Hosting;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Domain.Commands;

@@ -4,12 +4,12 @@ using System.Runtime.Serialization;
 using System.Security.Cryptography;
 using System.Text;
 using CsCheck;
-using Webhook.Cluster.Subscriptions.Serialization;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Domain.Notifications;
 
-namespace Webhook.Tests.Subscriptions.Serialization;
+namespace Webhook.Tests.Actors.Serialization;
 
 public sealed class JournalRecordTests
 {

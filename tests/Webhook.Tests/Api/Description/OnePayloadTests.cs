@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Api.Description;

@@ -1,6 +1,6 @@
 using Webhook.Cluster.Dashboard.Docs;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Mail;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Dashboard.Docs;

@@ -1,5 +1,5 @@
 using System.Text;
-using Webhook.Cluster.Delivery.Transformations;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Harness.Databases;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text;
-using Webhook.Cluster.Delivery.Transformations;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Messages;
 

@@ -1,7 +1,7 @@
 using LinqToDB.Data;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.History;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;

@@ -1,9 +1,9 @@
 using System.Text;
 using LinqToDB;
 using LinqToDB.Data;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Retention;
-using Webhook.Cluster.Subscriptions.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Persistence;

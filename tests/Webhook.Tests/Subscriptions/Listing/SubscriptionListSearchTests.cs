@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Dashboard.Subscriptions;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;

@@ -1,6 +1,6 @@
 using CsCheck;
-using Webhook.Cluster.Delivery;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Persistence;
 

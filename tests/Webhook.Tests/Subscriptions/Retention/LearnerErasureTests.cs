@@ -1,6 +1,6 @@
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.Retention;

@@ -7,7 +7,7 @@ using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;

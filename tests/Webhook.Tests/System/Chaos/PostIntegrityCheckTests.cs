@@ -1,6 +1,6 @@
 using System.Text;
 using Webhook.Chaos.Endpoints;
-using Webhook.Cluster.Delivery;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Messages;
 

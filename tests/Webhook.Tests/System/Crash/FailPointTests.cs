@@ -1,4 +1,4 @@
-using Webhook.Cluster.Subscriptions.Actor;
+using Webhook.Cluster.Actors;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
 

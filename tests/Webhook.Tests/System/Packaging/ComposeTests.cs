@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Webhook.Cluster.Cli;
+using Webhook.Cli;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 

@@ -1,9 +1,9 @@
-using Webhook.Cluster.Cli;
+using k8s;
+using k8s.Models;
+using Webhook.Cli;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security;
 using Webhook.Persistence;
-using k8s;
-using k8s.Models;
 
 namespace Webhook.Tests.Packaging;
 

@@ -54,9 +54,7 @@ public static class PersistenceSetup
         return ConfigurationFactory.ParseString($$"""
             akka.persistence {
               max-concurrent-recoveries = {{recoveries}}
-              # Each life of an actor writes an id of its own, so a second writer can be noticed.
-              journal.sql { {{plugin}}{{journal}}
-                replay-filter.mode = warn }
+              journal.sql { {{plugin}}{{journal}} }
               snapshot-store.sql { {{plugin}}{{snapshots}} }
             }
             """);

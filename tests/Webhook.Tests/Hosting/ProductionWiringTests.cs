@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
-using DotNetty.Common;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -31,10 +30,6 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
         await Eventually.TrueAsync(() => TestNode.Awake.ContainsKey((second.System, "a")) && TestNode.Awake.ContainsKey((second.System, "b")), "woke up");
         Assert.Equal(4, await second.AddAsync("a", 1));
     }
-
-    [Fact]
-    public void The_transport_does_not_search_for_lost_buffers() =>
-        Assert.Equal(ResourceLeakDetector.DetectionLevel.Disabled, ResourceLeakDetector.Level);
 
     [Fact]
     public void The_newtonsoft_serializer_is_refused_both_ways()

@@ -65,7 +65,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     public static string PersistenceIdOf(string subscriptionId) => $"subscription-{subscriptionId}";
 
     public static Props Props(string id, SubscriptionServices services) =>
-        Akka.Actor.Props.Create(() => new SubscriptionActor(id, services)).WithMailbox(SubscriptionMailbox.Section);
+        Akka.Actor.Props.Create(() => new SubscriptionActor(id, services));
 
     protected override void OnCommand(object message)
     {

@@ -7,7 +7,6 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Actors;
-using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -35,15 +34,12 @@ public abstract class ActorSpec : TestKit
         akka.persistence.snapshot-store.test.plugin-dispatcher = "akka.actor.default-dispatcher"
         """);
 
-    /// <summary>The production configuration's own section; the rest of it is for nodes.</summary>
-    private static readonly Config Mailbox = ConfigurationFactory.ParseString($"webhook {{ {NetworkSetup.Hocon.GetConfig("webhook")} }}");
-
     private const int AdmittedEvents = 500;
 
     private readonly ConcurrentQueue<SubscriptionListRow> _rows = new();
 
     protected ActorSpec()
-        : base(Virtual.WithFallback(Mailbox))
+        : base(Virtual)
     {
         Parent = CreateTestProbe("shard");
         Region = CreateTestProbe("region");

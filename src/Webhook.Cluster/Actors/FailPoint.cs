@@ -1,30 +1,29 @@
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
-/// Points at which a crash test has the process kill itself: <c>WEBHOOK_FAULT_POINT=name:n</c> kills it when it passes the
-/// point for the n-th time. Unset, as always in production, it costs one comparison.
+/// Fault injection for crash tests: <c>WEBHOOK_FAULT_POINT=name:n</c> kills the process when it reaches the named point for the
+/// nth time. When the variable is unset, a point costs one comparison.
 /// </summary>
 public static class FailPoint
 {
-    /// <summary>A record is durable and its receipt not sent.</summary>
+    /// <summary>An event is durable, but its receipt has not been sent.</summary>
     public const string BeforeReceipt = "before-receipt";
 
-    /// <summary>A 2xx came in and its record is not written.</summary>
+    /// <summary>The endpoint returned 2xx, but the delivery has not been recorded.</summary>
     public const string BeforeDeliveryRecord = "before-delivery-record";
 
-    /// <summary>A snapshot is stored and what it replaces not deleted.</summary>
+    /// <summary>A snapshot is saved, but the older ones have not been deleted.</summary>
     public const string BeforeDelete = "before-delete";
 
-    /// <summary>Passivation was asked for and the stop message has not come.</summary>
+    /// <summary>Passivation was requested, but the stop message has not arrived.</summary>
     public const string BeforePassivationStop = "before-passivation-stop";
 
-    /// <summary>A record is being recovered.</summary>
+    /// <summary>A journal record is being replayed.</summary>
     public const string DuringRecovery = "during-recovery";
 
     private static readonly (string Name, int Pass)? Armed = Parse(Environment.GetEnvironmentVariable("WEBHOOK_FAULT_POINT"));
     private static int _passes;
 
-    /// <summary>Kills the process if this is the pass that the test asked for.</summary>
     public static void Reach(string name)
     {
         if (Armed is { } armed && armed.Name == name && Interlocked.Increment(ref _passes) == armed.Pass)

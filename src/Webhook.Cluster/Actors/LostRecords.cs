@@ -11,19 +11,15 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
-/// Writes a subscription's state again where the database lacks its last records, as after a failover to a standby that lagged
-/// behind.
+/// Restores a subscription's state if the database lacks its latest records, as after a failover to a lagging standby.
 /// </summary>
-/// <param name="database">The journal's database.</param>
-/// <param name="keys">What sealed the secrets in a state.</param>
-/// <param name="clock">Gives the time.</param>
 public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock)
 {
     private readonly HighestSequenceNumbers _highest = new(database);
 
-    /// <summary>Stores <paramref name="known"/>, all of which was durable, unless the database has it.</summary>
-    /// <returns>How many records were missing.</returns>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Stores <paramref name="known"/>, a state that was already durable, unless the database still has it.</summary>
+    /// <returns>The number of missing records.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known)
     {
         var id = SubscriptionActor.PersistenceIdOf(subscriptionId);
@@ -33,12 +29,13 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
             return 0;
         }
 
+        // The failover may also have lost the key that encrypted the secrets in this state.
         keys.StoreAgain();
         var missing = 0L;
         await database
             .WriteAsync(async connection =>
             {
-                // Once more: a proxy may have sent the first question to a replica.
+                // Check again in the transaction: a proxy may have sent the first query to a replica.
                 var highest = await HighestAsync(connection, id);
                 if (highest < last)
                 {

@@ -10,20 +10,19 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Ingestion;
 
 /// <summary>
-/// Takes in the events of senders, at the fixed path <c>/user/lesson-events</c> of every node.
-/// An event passes through <see cref="Admit"/>, which checks its ids and whether its subscription exists, <see cref="Check"/>,
-/// which checks its payload, and <see cref="HandOver"/>, which sends it to the subscription. The receipt goes from there to
-/// the sender. An event whose subscription is not known here waits between the first two while that is looked up.
+/// Receives senders' events at <c>/user/lesson-events</c> on every node. <see cref="Admit"/> validates the ids and checks that
+/// the subscription exists, <see cref="ValidatePayload"/> validates the payload, and <see cref="Forward"/> sends the event to its
+/// <c>SubscriptionActor</c>, which replies with the receipt.
 /// </summary>
 public sealed class LessonGateway : UntypedActor, IWithTimers
 {
-    /// <summary>The actor's name below <c>/user</c>; senders know it.</summary>
+    /// <summary>Part of the path that senders use, so it must not change.</summary>
     public const string Name = EventSenderActor.GatewayName;
 
-    /// <summary>How many events may wait until their subscriptions are looked up.</summary>
+    /// <summary>The limit on events that are waiting for a subscription lookup.</summary>
     internal const int MaxWaiting = 10_000;
 
-    /// <summary>How many bytes their payloads may have together.</summary>
+    /// <summary>The limit on the total payload size of events that are waiting for a lookup.</summary>
     internal const int MaxWaitingBytes = 64 * 1024 * 1024;
 
     private readonly IActorRef _region;
@@ -31,29 +30,21 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     private readonly WebhookMeter _meter;
     private readonly ReceiptAggregator _receipts = new(Context);
 
-    /// <summary>
-    /// Events whose subscription is being looked up. Those of each subscription keep their order, and later ones wait behind
-    /// them.
-    /// </summary>
-    private readonly Dictionary<string, Queue<Arrival>> _waiting = new(StringComparer.Ordinal);
+    /// <summary>Events whose subscription is being looked up. Later events queue behind them, to keep the order.</summary>
+    private readonly Dictionary<string, Queue<IncomingEvent>> _waiting = new(StringComparer.Ordinal);
 
-    /// <summary>Keys of <see cref="_waiting"/> that are looked up when this turn ends.</summary>
+    /// <summary>Subscriptions to look up once the current message has been handled.</summary>
     private readonly List<string> _toLookUp = [];
     private int _waitingEvents;
     private int _waitingBytes;
     private bool _isClosed;
 
-    /// <summary>Creates the gateway of a node.</summary>
-    /// <param name="region">The node's shard region of subscriptions.</param>
-    /// <param name="directory">Tells which subscriptions exist.</param>
-    /// <param name="meter">Counts the events that are rejected here.</param>
     public LessonGateway(IActorRef region, SubscriptionDirectory directory, WebhookMeter meter) =>
         (_region, _directory, _meter) = (region, directory, meter);
 
-    /// <inheritdoc />
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>Begins the span of an event that came in. What follows belongs to it; null without a listener.</summary>
+    /// <summary>Starts the gateway's span and makes it the event's trace parent. Null if tracing is off.</summary>
     internal static Activity? BeginSpan(ref RenderedEvent rendered)
     {
         var activity = Tracing.Begin(
@@ -62,16 +53,14 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         return activity;
     }
 
-    /// <inheritdoc />
     protected override void PreStart() =>
         Timers.StartPeriodicTimer(nameof(StopUnused), StopUnused.Instance, ReceiptAggregator.IdleTimeout);
 
-    /// <inheritdoc />
     protected override void OnReceive(object message)
     {
         Handle(message);
-        // What one message leads to is looked up together.
-        LookUp();
+        // All subscriptions of one batch share a lookup.
+        StartLookups();
     }
 
     private void Handle(object message)
@@ -79,31 +68,31 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         switch (message)
         {
             case RenderedEvent rendered:
-                Admit(new Arrival(rendered, Sender));
+                Admit(new IncomingEvent(rendered, Sender));
                 break;
             case EventBatch batch:
-                var receiver = _receipts.ReceiverFor(Sender);
+                var replyTo = _receipts.ReceiverFor(Sender);
                 foreach (var rendered in batch.Events)
                 {
-                    Admit(new Arrival(rendered, receiver));
+                    Admit(new IncomingEvent(rendered, replyTo));
                 }
 
                 break;
             case LessonCompleted lesson:
-                Admit(new Arrival(LessonPayload.ToRendered(lesson), Sender));
+                Admit(new IncomingEvent(LessonPayload.ToRendered(lesson), Sender));
                 break;
             case ForwardedEvents { Batch.Events: var forwarded }:
                 // compat: 0.4
-                // Checked by a gateway of that version.
+                // Already validated by a 0.4 gateway.
                 var forwarder = forwarded.Count > 1 ? _receipts.ReceiverFor(Sender) : Sender;
                 foreach (var rendered in forwarded)
                 {
-                    HandOver(rendered, forwarder);
+                    Forward(rendered, forwarder);
                 }
 
                 break;
-            case LookedUp answer:
-                Release(answer);
+            case LookupResult result:
+                OnLookupResult(result);
                 break;
             case StopUnused:
                 _receipts.StopUnused();
@@ -119,111 +108,110 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
     }
 
-    private void Admit(Arrival arrival)
+    private void Admit(IncomingEvent incoming)
     {
-        var rendered = arrival.Event;
+        var rendered = incoming.Event;
         using var activity = BeginSpan(ref rendered);
         if (EventCheck.CheckIds(rendered) is not null)
         {
-            // The receipt names the payload's faults, too.
-            Reject(arrival, EventCheck.Check(rendered).Fault!);
+            // The receipt lists errors in the payload too.
+            Reject(incoming, EventCheck.Check(rendered).Fault!);
             return;
         }
 
-        arrival = arrival with { Event = rendered };
+        incoming = incoming with { Event = rendered };
         if (_isClosed)
         {
-            Reject(arrival, RejectReason.Overloaded, "This node is leaving the cluster; send the event again.");
+            Reject(incoming, RejectReason.Overloaded, "This node is leaving the cluster; send the event again.");
         }
         else if (_directory.IsKnown(rendered.SubscriptionId) && !_waiting.ContainsKey(rendered.SubscriptionId))
         {
-            Check(arrival);
+            ValidatePayload(incoming);
         }
         else
         {
-            Wait(arrival);
+            AwaitLookup(incoming);
         }
     }
 
-    /// <summary>Lets an event wait until its subscription is looked up.</summary>
-    private void Wait(Arrival arrival)
+    private void AwaitLookup(IncomingEvent incoming)
     {
-        var rendered = arrival.Event;
+        var rendered = incoming.Event;
         if (_waitingEvents >= MaxWaiting || rendered.Payload.Length > MaxWaitingBytes - _waitingBytes)
         {
             Reject(
-                arrival, RejectReason.Overloaded, "Too many events wait for a look-up of their subscription; send it again.");
+                incoming, RejectReason.Overloaded, "Too many events wait for a look-up of their subscription; send it again.");
             return;
         }
 
         if (rendered.Payload.Length > Limits.PayloadBytes && EventCheck.CheckPayload(rendered).Fault is { } tooLarge)
         {
-            Reject(arrival, tooLarge);
+            Reject(incoming, tooLarge);
             return;
         }
 
         if (!_waiting.TryGetValue(rendered.SubscriptionId, out var queue))
         {
-            _waiting[rendered.SubscriptionId] = queue = new Queue<Arrival>(capacity: 1);
+            _waiting[rendered.SubscriptionId] = queue = new Queue<IncomingEvent>(capacity: 1);
             _toLookUp.Add(rendered.SubscriptionId);
         }
 
-        queue.Enqueue(arrival with { Event = rendered with { Payload = PayloadCopy(rendered.Payload) } });
+        queue.Enqueue(incoming with { Event = rendered with { Payload = PayloadCopy(rendered.Payload) } });
         _waitingEvents++;
         _waitingBytes += rendered.Payload.Length;
     }
 
-    private void LookUp()
+    private void StartLookups()
     {
         if (_toLookUp.Count == 0)
         {
             return;
         }
 
-        var asked = _toLookUp.ConvertAll(id => (id, _waiting[id].Count));
+        var requested = _toLookUp.ConvertAll(id => (id, _waiting[id].Count));
         _toLookUp.Clear();
-        FindAsync(asked).PipeTo(Self);
+        FindAsync(requested).PipeTo(Self);
     }
 
-    private async Task<LookedUp> FindAsync(List<(string SubscriptionId, int Events)> asked)
+    private async Task<LookupResult> FindAsync(List<(string SubscriptionId, int Events)> requested)
     {
         try
         {
-            return new LookedUp(asked, await _directory.FindAsync(asked.ConvertAll(a => a.SubscriptionId)));
+            return new LookupResult(requested, await _directory.FindAsync(requested.ConvertAll(a => a.SubscriptionId)));
         }
         catch (Exception)
         {
-            // Senders repeat the events, and the journal reports the fault.
-            return new LookedUp(asked, null);
+            // Senders will retry the events, and the journal logs the database error.
+            return new LookupResult(requested, null);
         }
     }
 
     /// <summary>
-    /// Lets events go on whose subscription was looked up. A "no" counts only for those that waited when the database was asked.
-    /// Later ones may have been sent after the subscription was created, so it is looked up again for them.
+    /// Forwards or rejects the events that were waiting for a lookup. "Not found" applies only to events that arrived before the
+    /// query started. Later events get a new lookup, because the subscription may have been created in between.
     /// </summary>
-    private void Release(LookedUp answer)
+    private void OnLookupResult(LookupResult result)
     {
-        foreach (var (subscriptionId, events) in answer.Asked)
+        foreach (var (subscriptionId, events) in result.Requested)
         {
             var queue = _waiting[subscriptionId];
-            var exists = answer.Existing?.Contains(subscriptionId);
+            var exists = result.Existing?.Contains(subscriptionId);
             for (var left = exists == false ? events : queue.Count; left > 0; left--)
             {
-                var arrival = queue.Dequeue();
+                var incoming = queue.Dequeue();
                 _waitingEvents--;
-                _waitingBytes -= arrival.Event.Payload.Length;
+                _waitingBytes -= incoming.Event.Payload.Length;
                 switch (exists)
                 {
                     case true:
-                        Check(arrival);
+                        ValidatePayload(incoming);
                         break;
                     case false:
-                        Reject(arrival, RejectReason.NoSubscription, SubscriptionRules.NoSubscription);
+                        Reject(incoming, RejectReason.NoSubscription, SubscriptionRules.NoSubscription);
                         break;
                     default:
                         Reject(
-                            arrival, RejectReason.Overloaded,
+                            incoming, RejectReason.Overloaded,
                             "The subscription could not be looked up just now; send the event again.");
                         break;
                 }
@@ -240,62 +228,57 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>
-    /// Checks the payload, only now that the subscription is known to exist: this is most of what an event costs here.
-    /// </summary>
-    private void Check(Arrival arrival)
+    /// <summary>Runs only after the subscription is known to exist, since it is the most expensive step here.</summary>
+    private void ValidatePayload(IncomingEvent incoming)
     {
-        var (canonical, fault) = EventCheck.CheckPayload(arrival.Event);
+        var (canonical, rejection) = EventCheck.CheckPayload(incoming.Event);
         if (canonical is null)
         {
-            Reject(arrival, fault!);
+            Reject(incoming, rejection!);
         }
         else
         {
-            HandOver(canonical, arrival.Receiver);
+            Forward(canonical, incoming.ReplyTo);
         }
     }
 
-    /// <summary>Sends an event to its subscription, wherever in the cluster that is.</summary>
-    private void HandOver(RenderedEvent rendered, IActorRef receiver) =>
+    private void Forward(RenderedEvent rendered, IActorRef replyTo) =>
         _region.Tell(
             new AcceptEvent(rendered.SubscriptionId, rendered.EventId, PayloadCopy(rendered.Payload))
             {
                 TraceParent = rendered.TraceParent,
             },
-            receiver);
+            replyTo);
 
-    private void Reject(Arrival arrival, RejectReason reason, string detail) =>
-        Reject(arrival, new Rejected(arrival.Event.SubscriptionId, arrival.Event.EventId, reason, null, detail));
+    private void Reject(IncomingEvent incoming, RejectReason reason, string detail) =>
+        Reject(incoming, new Rejected(incoming.Event.SubscriptionId, incoming.Event.EventId, reason, null, detail));
 
-    private void Reject(Arrival arrival, Rejected rejected)
+    private void Reject(IncomingEvent incoming, Rejected rejected)
     {
         _meter.Answered(rejected);
-        arrival.Receiver.Tell(rejected);
+        incoming.ReplyTo.Tell(rejected);
     }
 
     /// <summary>
-    /// A copy of a payload that is less than half of the message it came in, else the payload itself. An event may be held for
-    /// days, and would hold the whole message.
+    /// Copies a payload that fills less than half of its buffer. An event can be queued for days, and would otherwise keep its
+    /// whole batch in memory.
     /// </summary>
     internal static ReadOnlyMemory<byte> PayloadCopy(ReadOnlyMemory<byte> payload) =>
         MemoryMarshal.TryGetArray(payload, out var part) && part.Array!.Length > 2 * part.Count ? payload.ToArray() : payload;
 
-    /// <summary>The node leaves: new events are rejected, so that their senders repeat them at another node at once.</summary>
+    /// <summary>Makes the gateway reject new events during shutdown, so that senders retry on another node.</summary>
     internal sealed record Close : INoSerializationVerificationNeeded
     {
         public static readonly Close Instance = new();
     }
 
-    /// <summary>An event on its way through the gateway.</summary>
-    /// <param name="Event">The event.</param>
-    /// <param name="Receiver">Gets the receipt.</param>
-    private readonly record struct Arrival(RenderedEvent Event, IActorRef Receiver);
+    private readonly record struct IncomingEvent(RenderedEvent Event, IActorRef ReplyTo);
 
-    /// <summary>A look-up has ended.</summary>
-    /// <param name="Asked">The subscriptions, and how many events waited for each when the look-up began.</param>
-    /// <param name="Existing">Those that exist; null if the database did not answer.</param>
-    private sealed record LookedUp(List<(string SubscriptionId, int Events)> Asked, HashSet<string>? Existing)
+    /// <summary>The result of a subscription lookup.</summary>
+    /// <param name="Requested">The subscriptions, each with the number of events that were waiting when the query
+    /// started.</param>
+    /// <param name="Existing">The subscriptions that exist; null if the query failed.</param>
+    private sealed record LookupResult(List<(string SubscriptionId, int Events)> Requested, HashSet<string>? Existing)
         : INoSerializationVerificationNeeded;
 
     private sealed record StopUnused : INoSerializationVerificationNeeded

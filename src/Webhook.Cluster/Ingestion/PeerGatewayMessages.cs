@@ -5,27 +5,20 @@ using Webhook.Messages.Serialization;
 namespace Webhook.Cluster.Ingestion;
 
 // compat: 0.4
-/// <summary>What gateways of version 0.4 send each other. Newer ones only take it.</summary>
+/// <summary>A message that 0.4 gateways send to each other. Newer gateways only receive these.</summary>
 public interface IPeerGatewayMessage;
 
-/// <summary>
-/// Checked events of subscriptions that the other node holds. The sender of this message gets their receipts, in batches if there
-/// are several events.
-/// </summary>
-/// <param name="Batch">The events in the order in which they came in.</param>
+/// <summary>Validated events, in order, for subscriptions on the receiving node. The sender gets the receipts.</summary>
 public sealed record ForwardedEvents(EventBatch Batch) : IPeerGatewayMessage;
 
-/// <summary>The sender's node leaves. Newer gateways need not know.</summary>
+/// <summary>Announces that a 0.4 node is leaving. Newer gateways ignore it.</summary>
 public sealed record StopForwarding : IPeerGatewayMessage
 {
-    /// <summary>The only value.</summary>
     public static readonly StopForwarding Instance = new();
 }
 
-/// <summary>How these messages are written.</summary>
 internal static class PeerGatewayMessages
 {
-    /// <summary>The format of each message.</summary>
     public static readonly IReadOnlyList<RecordFormat> Formats =
     [
         RecordFormat.Of<ForwardedEvents, BatchHeader>(

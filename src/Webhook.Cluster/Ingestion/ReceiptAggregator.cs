@@ -4,25 +4,24 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Ingestion;
 
 /// <summary>
-/// Sends the receipts for batches of events in batches, too. Each sender of batches has a child actor here that subscriptions
-/// answer to. Used by the gateway actor only.
+/// Batches the receipts for senders that send batches of events. Each such sender gets a child actor of the gateway, to which the
+/// subscriptions reply. Not thread-safe.
 /// </summary>
 /// <param name="context">The gateway's context.</param>
-/// <param name="maxSenders">How many senders may have a child actor. Others get their receipts one by one.</param>
+/// <param name="maxSenders">The limit on child actors. Further senders get individual receipts.</param>
 internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = ReceiptAggregator.MaxSenders)
 {
     /// <summary>
-    /// How often the actors of senders that sent nothing are stopped. By then such a sender has long repeated every event that
-    /// has no receipt.
+    /// How often idle child actors are stopped. By then, their senders have retried every event without a receipt.
     /// </summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Room for each sender, and for each sender of each other node that forwards events to this one.</summary>
+    /// <summary>Enough for all direct senders, plus the senders whose events other nodes forward.</summary>
     private const int MaxSenders = 10_000;
 
     private readonly Dictionary<IActorRef, Entry> _bySender = [];
 
-    /// <summary>Whom subscriptions answer to for a batch of <paramref name="sender"/>.</summary>
+    /// <summary>The actor that collects the receipts for <paramref name="sender"/>.</summary>
     public IActorRef ReceiverFor(IActorRef sender)
     {
         if (!_bySender.TryGetValue(sender, out var entry))
@@ -39,7 +38,7 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
         return entry.Child;
     }
 
-    /// <summary>Stops the actors whose senders sent no batch since the last call.</summary>
+    /// <summary>Stops the child actors whose senders have sent no batch since the previous call.</summary>
     public void StopUnused()
     {
         foreach (var (sender, entry) in _bySender)
@@ -61,28 +60,26 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
         public bool IsUsed { get; set; }
     }
 
-    /// <summary>
-    /// Takes the receipts for one sender and sends it those that come in at about the same time as one message.
-    /// </summary>
+    /// <summary>Combines receipts for one sender that arrive close together into a single message.</summary>
     private sealed class SenderReceipts : UntypedActor
     {
         private const int MaxReceipts = 128;
 
-        /// <summary>A larger message than a frame of 256,000 bytes would be lost.</summary>
+        /// <summary>Below the frame limit of 256,000 bytes, above which remoting drops a message.</summary>
         private const int MaxBytes = 240_000;
 
-        /// <summary>What a receipt has beside its texts.</summary>
-        private const int Overhead = 200;
+        /// <summary>The size of a receipt's JSON without its strings.</summary>
+        private const int OverheadBytes = 200;
 
-        /// <summary>JSON writes a character with up to six bytes.</summary>
-        private const int BytesOfCharacter = 6;
+        /// <summary>The length of a JSON escape sequence.</summary>
+        private const int MaxBytesPerCharacter = 6;
 
         private readonly ActorBatcher<Receipt> _batcher;
 
         public SenderReceipts(IActorRef sender) => _batcher = new ActorBatcher<Receipt>(
             MaxReceipts,
             MaxBytes,
-            BytesOf,
+            EstimateBytes,
             receipts => sender.Tell(receipts is [var only] ? only : new ReceiptBatch(receipts)),
             TimeProvider.System);
 
@@ -90,8 +87,8 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
         {
             switch (message)
             {
-                case Receipt one:
-                    _batcher.Add(one, Self);
+                case Receipt receipt:
+                    _batcher.Add(receipt, Self);
                     break;
                 case Flush:
                     _batcher.Send();
@@ -104,7 +101,7 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
 
         protected override void PostStop() => _batcher.Send();
 
-        private static int BytesOf(Receipt receipt)
+        private static int EstimateBytes(Receipt receipt)
         {
             var characters = receipt.SubscriptionId.Length + receipt.EventId.Length;
             if (receipt is Rejected rejected)
@@ -112,7 +109,7 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
                 characters += (rejected.Field?.Length ?? 0) + rejected.Detail.Length;
             }
 
-            return Overhead + (BytesOfCharacter * characters);
+            return OverheadBytes + (MaxBytesPerCharacter * characters);
         }
     }
 }

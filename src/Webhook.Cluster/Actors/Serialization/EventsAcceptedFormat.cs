@@ -4,11 +4,11 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>Takes a record of several accepted events apart, and puts it together.</summary>
+/// <summary>Splits a batch of accepted events into a JSON header and a block of payloads, and joins them again.</summary>
 internal static class EventsAcceptedFormat
 {
     public static (EventsAcceptedHeader Header, ReadOnlyMemory<byte> Payloads) Split(EventsAccepted record) => (
-        new EventsAcceptedHeader(HeadersOf(record.Accepted), record.At, record.Delivered),
+        new EventsAcceptedHeader(CreateHeaders(record.Accepted), record.At, record.Delivered),
         record.Accepted is [var only] ? only.Payload : PayloadBlock.Of(record.Accepted, static e => e.Payload));
 
     public static EventsAccepted Join(EventsAcceptedHeader header, ReadOnlyMemory<byte> payloads)
@@ -28,7 +28,7 @@ internal static class EventsAcceptedFormat
         for (var i = 0; i < accepted.Length; i++)
         {
             var e = header.Events[i];
-            number = e.Number ?? After(number);
+            number = e.Number ?? NextNumber(number);
             // Each payload gets its own array: a slice would keep all of them alive until the last one is delivered.
             accepted[i] = new EventAccepted(e.EventId, header.At, payloads.Slice(at, e.Bytes).ToArray())
             {
@@ -42,7 +42,7 @@ internal static class EventsAcceptedFormat
         return new EventsAccepted(header.Delivered, accepted);
     }
 
-    private static AcceptedHeader[] HeadersOf(IReadOnlyList<EventAccepted> accepted)
+    private static AcceptedHeader[] CreateHeaders(IReadOnlyList<EventAccepted> accepted)
     {
         var headers = new AcceptedHeader[accepted.Count];
         var number = 0L;
@@ -50,13 +50,13 @@ internal static class EventsAcceptedFormat
         {
             var e = accepted[i];
             headers[i] = new AcceptedHeader(
-                e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == After(number) ? null : e.Number);
+                e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number);
             number = e.Number;
         }
 
         return headers;
     }
 
-    /// <summary>The number that need not be written after this one; events of earlier versions have none.</summary>
-    private static long After(long number) => number == 0 ? 0 : number + 1;
+    /// <summary>The sequence number that is implied if omitted. Events from before 0.5.0 have number 0.</summary>
+    private static long NextNumber(long number) => number == 0 ? 0 : number + 1;
 }

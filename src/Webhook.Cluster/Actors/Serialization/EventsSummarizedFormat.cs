@@ -4,9 +4,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>
-/// Packs summaries into about 15 bytes each beside the event's id: numbers and times as the distance from the one before.
-/// </summary>
+/// <summary>Delta-encodes the sequence numbers and times of summaries, in about 15 bytes each plus the event id.</summary>
 internal static class EventsSummarizedFormat
 {
     public static (EventsSummarizedHeader Header, ReadOnlyMemory<byte> Block) Split(EventsSummarized record)
@@ -27,7 +25,7 @@ internal static class EventsSummarizedFormat
 
         return (new EventsSummarizedHeader(record.Events.Count, record.At), block.ToArray());
 
-        // The sign stands in the lowest bit, so that a short time before takes no more than one after. 0 is none.
+        // Zigzag encoding keeps small negative deltas short. 0 means null.
         void WriteTime(DateTimeOffset? at)
         {
             if (at?.ToUnixTimeMilliseconds() is not { } milliseconds)
@@ -36,8 +34,8 @@ internal static class EventsSummarizedFormat
                 return;
             }
 
-            var distance = milliseconds - time;
-            writer.Write7BitEncodedInt64(1 + (distance < 0 ? (-distance * 2) - 1 : distance * 2));
+            var delta = milliseconds - time;
+            writer.Write7BitEncodedInt64(1 + (delta < 0 ? (-delta * 2) - 1 : delta * 2));
             time = milliseconds;
         }
     }

@@ -3,36 +3,32 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>The line of JSON of an event record; the payload follows it.</summary>
+/// <summary>The JSON header of a record with one event. The payload follows it.</summary>
 internal sealed record EventHeader(
     string EventId, DateTimeOffset At, string? TraceParent = null, int? NearlyFullOf = null, DateTimeOffset? AcceptedAt = null,
     long? Number = null);
 
-/// <summary>The same of an event that was accepted after deliveries, which the record tells as well.</summary>
+/// <summary>The JSON header of a record with one event and the deliveries that preceded it.</summary>
 internal sealed record EventAfterDeliveriesHeader(
     string EventId, DateTimeOffset At, EventsDelivered Delivered, string? TraceParent = null, int? NearlyFullOf = null);
 
-/// <summary>
-/// The line of JSON of several events that were accepted together; their payloads follow it, one after the other.
-/// </summary>
+/// <summary>The JSON header of a batch of accepted events. Their payloads follow it, in order.</summary>
 internal sealed record EventsAcceptedHeader(
     IReadOnlyList<AcceptedHeader> Events, DateTimeOffset At, EventsDelivered? Delivered = null);
 
-/// <summary>The line of JSON of a record of summaries, which follow it.</summary>
+/// <summary>The JSON header of a record of summaries. The encoded summaries follow it.</summary>
 internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At);
 
-/// <summary>One of them.</summary>
-/// <param name="EventId">Its id.</param>
-/// <param name="Bytes">How long its payload is.</param>
-/// <param name="TraceParent">The span that accepted it; null for none.</param>
-/// <param name="NearlyFullOf">The bound on events, if it made the subscription nearly full; else null.</param>
-/// <param name="Number">Its number; null if it follows that of the event before.</param>
+/// <summary>One event in an <see cref="EventsAcceptedHeader"/>.</summary>
+/// <param name="EventId">The event id.</param>
+/// <param name="Bytes">The size of the payload.</param>
+/// <param name="TraceParent">The span that accepted the event, if it was traced.</param>
+/// <param name="NearlyFullOf">The queue limit, if this event made the queue nearly full.</param>
+/// <param name="Number">The sequence number; null if it directly follows that of the previous event.</param>
 internal sealed record AcceptedHeader(
     string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null);
 
-/// <summary>
-/// How the journal's records are written as JSON; made by the compiler, so no type name is ever read from bytes.
-/// </summary>
+/// <summary>Source-generated JSON for journal records, so that no type name is ever read from stored bytes.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

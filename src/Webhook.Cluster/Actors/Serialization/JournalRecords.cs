@@ -5,76 +5,69 @@ using Webhook.Messages.Serialization;
 namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
-/// Every record of the journal and the snapshot store. A manifest that a released version writes stays here for ever; a changed
-/// format gets a new manifest beside the old one, and a golden file.
+/// All formats of the journal and the snapshot store. A manifest that a released version writes stays here forever. A changed
+/// format gets a new manifest and a golden file.
 /// </summary>
 public static class JournalRecords
 {
-    /// <summary>Manifest of <see cref="EventAccepted"/>, which carries a payload.</summary>
+    /// <summary>An accepted event with its payload.</summary>
     public const string EventAccepted = "ea1";
 
-    /// <summary>The same with a number, which version 0.4.0 would forget.</summary>
+    /// <summary>An accepted event with a sequence number, which 0.4.0 would drop.</summary>
     public const string NumberedEventAccepted = "ea4";
 
     /// <summary><see cref="EventsAccepted"/> with one event after deliveries, as versions up to 0.4.0 wrote it.</summary>
     public const string EventAcceptedAfterDeliveries = "ea2";
 
-    /// <summary>Manifest of <see cref="EventsAccepted"/>, which carries the accepted events' payloads.</summary>
+    /// <summary>A batch of accepted events with their payloads.</summary>
     public const string EventsAccepted = "ea3";
 
-    /// <summary>Manifest of <see cref="DeliveredEventReplayed"/>, which carries a payload.</summary>
+    /// <summary>A delivered event that was replayed, with its payload.</summary>
     public const string DeliveredEventReplayed = "dr1";
 
-    /// <summary>The same with a number, which version 0.4.0 would forget.</summary>
+    /// <summary>A replayed event with a sequence number, which 0.4.0 would drop.</summary>
     public const string NumberedEventReplayed = "dr2";
 
-    /// <summary>Manifest of <see cref="ParkedEventReplayed"/>, which carries a payload.</summary>
+    /// <summary>A parked event that was replayed, with its payload.</summary>
     public const string ParkedEventReplayed = "pr2";
 
-    /// <summary>Manifest of <see cref="EventDropped"/>.</summary>
     public const string EventDropped = "xd1";
 
-    /// <summary>Manifest of <see cref="EventsErased"/>.</summary>
     public const string EventsErased = "xe1";
 
-    /// <summary>Manifest of <see cref="EventsDelivered"/>.</summary>
     public const string EventsDelivered = "ed1";
 
-    /// <summary>Manifest of <see cref="EventRefused"/>.</summary>
     public const string EventRefused = "er1";
 
-    /// <summary>Manifest of <see cref="TransformationFailed"/>.</summary>
     public const string TransformationFailed = "eu1";
 
-    /// <summary>Manifest of <see cref="AttemptFailed"/>.</summary>
     public const string AttemptFailed = "af1";
 
-    /// <summary>Manifest of <see cref="EventsSummarized"/>.</summary>
     public const string EventsSummarized = "es1";
 
     /// <summary>
-    /// Replaces the last record before the snapshot when its content is deleted. It keeps the number, and tells that the
-    /// subscription exists. It is never recovered, so no type belongs to it.
+    /// The tombstone that replaces the last record before a snapshot when its content is deleted. It preserves the sequence
+    /// number and shows that the subscription exists. Recovery never reads it, so it has no type.
     /// </summary>
     public const string Deleted = "deleted";
 
-    /// <summary>Manifest of <see cref="SubscriptionSnapshot"/>.</summary>
     public const string Snapshot = "st4";
 
     // compat: 0.3
     /// <summary>
-    /// The same with what version 0.3.0 does not know: it would forget further settings and events to be erased, and cannot read
-    /// an outcome.
+    /// A snapshot that 0.3.0 must not read: it would drop the newer settings and pending erasures, and does not know the outcome
+    /// <c>TransformationFailed</c>.
     /// </summary>
     public const string SnapshotWithHeaders = "st5";
 
     // compat: 0.4
     /// <summary>
-    /// The same with numbers or OAuth settings: version 0.4.0 would forget them, and number events again or send without a token.
+    /// A snapshot that 0.4.0 must not read: it would drop sequence numbers and OAuth settings, and then reuse numbers or send
+    /// without a token.
     /// </summary>
     public const string SnapshotWithNumbers = "st6";
 
-    /// <summary>Manifests of the records that carry a payload, or may.</summary>
+    /// <summary>Records that can contain a payload.</summary>
     public static readonly IReadOnlyList<string> WithPayloads =
     [
         EventAccepted,
@@ -87,9 +80,7 @@ public static class JournalRecords
         EventsDelivered,
     ];
 
-    /// <summary>
-    /// Manifests of the records that may tell of a learner: by a payload, or by what an endpoint answered to it.
-    /// </summary>
+    /// <summary>Records that can contain personal data, in a payload or in an endpoint's response.</summary>
     public static readonly IReadOnlyList<string> WithPersonalData =
     [
         .. WithPayloads,
@@ -99,7 +90,7 @@ public static class JournalRecords
         EventsSummarized,
     ];
 
-    /// <summary>Manifests of the records that tell when events were accepted or delivered.</summary>
+    /// <summary>Records with the acceptance and delivery times that delivery statements need.</summary>
     public static readonly IReadOnlyList<string> WithSummaries =
     [
         NumberedEventAccepted,
@@ -108,15 +99,16 @@ public static class JournalRecords
         EventsSummarized,
     ];
 
-    /// <summary>The table.</summary>
+    /// <summary>For each type, the last format whose condition holds is written.</summary>
     public static readonly RecordTable Table = new(
         RecordFormat.Of("sc2", JournalJson.Default.SubscriptionCreated),
         RecordFormat.Of("ss2", JournalJson.Default.SettingsChanged),
         RecordFormat.Of("sc3", JournalJson.Default.SubscriptionCreated)
-            .OnlyIf<SubscriptionCreated>(e => HasLaterFields(e.Settings)),
-        RecordFormat.Of("ss3", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => HasLaterFields(e.Settings)),
+            .OnlyIf<SubscriptionCreated>(e => HasSettingsAddedIn040(e.Settings)),
+        RecordFormat.Of("ss3", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => HasSettingsAddedIn040(e.Settings)),
         RecordFormat.Of("sa1", JournalJson.Default.SubscriptionRecreated),
         // compat: 0.4
+        // 0.4.0 would drop the OAuth settings.
         RecordFormat.Of("sc4", JournalJson.Default.SubscriptionCreated)
             .OnlyIf<SubscriptionCreated>(e => e.Settings.OAuth is not null),
         RecordFormat.Of("ss4", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => e.Settings.OAuth is not null),
@@ -163,7 +155,7 @@ public static class JournalRecords
         RecordFormat.Of("an1", JournalJson.Default.OperatorsNotified),
         SnapshotAs(Snapshot),
         SnapshotAs(SnapshotWithHeaders).OnlyIf<SubscriptionSnapshot>(snapshot =>
-            HasLaterFields(snapshot.State.Settings)
+            HasSettingsAddedIn040(snapshot.State.Settings)
             || snapshot.State.Attempts.Any(attempt => attempt.Outcome == Outcome.TransformationFailed)
             || snapshot.Discarded.Any(discarded => discarded.PayloadRecord == StoredPayload.Everywhere)),
         SnapshotAs(SnapshotWithNumbers)
@@ -172,7 +164,7 @@ public static class JournalRecords
     private static RecordFormat Accepted(string manifest) => RecordFormat.Of<EventAccepted, EventHeader>(
         manifest,
         JournalJson.Default.EventHeader,
-        e => (new EventHeader(e.EventId, e.At, e.TraceParent, e.NearlyFullOf, Number: NumberOf(e.Number)), e.Payload),
+        e => (new EventHeader(e.EventId, e.At, e.TraceParent, e.NearlyFullOf, Number: NullIfZero(e.Number)), e.Payload),
         (header, payload) =>
             new EventAccepted(header.EventId, header.At, payload)
             {
@@ -187,7 +179,7 @@ public static class JournalRecords
         e =>
             (
                 new EventHeader(
-                    e.EventId, e.At, NearlyFullOf: e.NearlyFullOf, AcceptedAt: e.AcceptedAt, Number: NumberOf(e.Number)),
+                    e.EventId, e.At, NearlyFullOf: e.NearlyFullOf, AcceptedAt: e.AcceptedAt, Number: NullIfZero(e.Number)),
                 e.Payload),
         (header, payload) =>
             new DeliveredEventReplayed(header.EventId, header.At, payload)
@@ -200,9 +192,10 @@ public static class JournalRecords
     private static RecordFormat SnapshotAs(string manifest) => RecordFormat.Of<SubscriptionSnapshot, SnapshotHeader>(
         manifest, JournalJson.Default.SnapshotHeader, SnapshotHeader.Split, SnapshotHeader.Join);
 
-    private static long? NumberOf(long number) => number == 0 ? null : number;
+    private static long? NullIfZero(long number) => number == 0 ? null : number;
 
     // compat: 0.3
-    private static bool HasLaterFields(SubscriptionSettings? settings) =>
+    /// <summary>Whether the settings include any that 0.3.0 would drop.</summary>
+    private static bool HasSettingsAddedIn040(SubscriptionSettings? settings) =>
         settings is { Headers: not null } or { Transformation: not null } or { ContactEmail: not null };
 }

@@ -4,18 +4,17 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
-/// What a snapshot keeps of each remembered id beside the id itself: the hash's two halves, when it was accepted, in ticks of
-/// UTC, and the record of its payload, eight bytes each, the highest first. As JSON a thousand of them were most of a snapshot,
-/// and of the time that it took.
+/// The binary part of a snapshot's deduplication window. Each entry has four big-endian 64-bit values: the two halves of the
+/// payload hash, the acceptance time in UTC ticks, and the sequence number of the payload's record. As JSON, these entries
+/// dominated the size of a snapshot and the time to write it.
 /// </summary>
 internal static class RememberedBlock
 {
     private const int Bytes = 32;
 
-    /// <summary>How long the block of <paramref name="count"/> ids is, in bytes.</summary>
     public static long LengthOf(int count) => (long)count * Bytes;
 
-    /// <summary>Writes the block of <paramref name="ids"/> to <paramref name="to"/>, which is as long.</summary>
+    /// <summary>Writes the entries into <paramref name="to"/>, which must have the size of the block.</summary>
     public static void Write(IReadOnlyList<RememberedId> ids, Span<byte> to)
     {
         foreach (var id in ids)
@@ -28,8 +27,8 @@ internal static class RememberedBlock
         }
     }
 
-    /// <summary>Puts the ids and their block together again.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">A time is none.</exception>
+    /// <summary>Combines the ids from the snapshot's header with their entries.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">A timestamp is invalid.</exception>
     public static List<RememberedId> Read(IReadOnlyList<string> ids, ReadOnlySpan<byte> from)
     {
         var remembered = new List<RememberedId>(ids.Count);

@@ -7,7 +7,7 @@ using Webhook.Domain.Notifications;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>A held event in a snapshot; its payload stands behind the line of JSON, <paramref name="Bytes"/> long.</summary>
+/// <summary>A queued or parked event in a snapshot. Its payload of <paramref name="Bytes"/> follows the header.</summary>
 internal sealed record HeldHeader(
     long Place,
     [property: JsonPropertyName("payload_at")] long PayloadRecord,
@@ -25,9 +25,9 @@ internal sealed record HeldHeader(
 
 // compat: 0.3
 /// <summary>
-/// The line of JSON of a snapshot. The payloads follow it, the outbox's first, each oldest first, then the
-/// <see cref="RememberedBlock"/> of <paramref name="RememberedIds"/>. <paramref name="Marks"/> is empty: nodes of version 0.3.0
-/// need the list.
+/// The JSON header of a snapshot. It is followed by the payloads of queued and then parked events, oldest first, and by the
+/// <see cref="RememberedBlock"/>. Property names are part of the stored format. <paramref name="Marks"/> is always empty, but
+/// 0.3.0 requires it.
 /// </summary>
 internal sealed record SnapshotHeader(
     long Sequence,
@@ -102,9 +102,9 @@ internal sealed record SnapshotHeader(
 
     public static SubscriptionSnapshot Join(SnapshotHeader header, ReadOnlyMemory<byte> payloads)
     {
-        if (FaultOf(header, payloads.Length) is { } fault)
+        if (Validate(header, payloads.Length) is { } error)
         {
-            throw new SerializationException($"The snapshot is of no life that can have been: {fault}.");
+            throw new SerializationException($"The snapshot is of no life that can have been: {error}.");
         }
 
         var ids = header.RememberedIds!;
@@ -140,22 +140,20 @@ internal sealed record SnapshotHeader(
         return new SubscriptionSnapshot(state, header.Discarded ?? []);
     }
 
-    /// <summary>
-    /// What would surface only later, in the middle of a recovery, a delivery or the next snapshot; null when nothing would.
-    /// </summary>
-    private static string? FaultOf(SnapshotHeader header, int payloadBytes)
+    /// <summary>Finds corruption that would otherwise surface later, in a delivery or the next snapshot. Null if valid.</summary>
+    private static string? Validate(SnapshotHeader header, int payloadBytes)
     {
-        // Far above any journal, and far enough below the end of the numbers to count on.
-        const long highest = long.MaxValue / 2;
+        // Far above any real journal, with room to keep counting without overflow.
+        const long maxNumber = long.MaxValue / 2;
         var events = header.Outbox.Concat(header.Parked).ToList();
         return header.Settings is null ? "it has no settings"
             : header.RememberedIds is null ? "what it remembers is missing"
-            : header.Sequence is < 1 or > highest ? "its sequence number is none"
+            : header.Sequence is < 1 or > maxNumber ? "its sequence number is none"
             : events.Sum(e => (long)e.Bytes) + RememberedBlock.LengthOf(header.RememberedIds.Count) != payloadBytes
                 ? "its payloads are not as long as its events say"
-            : header.LastPlace is null or < 0 or > highest ? "its last place is none"
+            : header.LastPlace is null or < 0 or > maxNumber ? "its last place is none"
             : events.Exists(e => e.Place < 1 || e.Place > header.LastPlace) ? "it holds an event at a later place"
-            : header.LastNumber is < 0 or > highest ? "its last number is none"
+            : header.LastNumber is < 0 or > maxNumber ? "its last number is none"
             : events.Exists(e => e.Number < 0 || e.Number > (header.LastNumber ?? 0)) ? "it holds an event with a later number"
             : events.DistinctBy(e => e.Place).Count() != events.Count
             || events.DistinctBy(e => e.EventId, StringComparer.Ordinal).Count() != events.Count

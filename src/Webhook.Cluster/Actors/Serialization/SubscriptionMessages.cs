@@ -4,12 +4,11 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>How nodes write the messages that subscriptions take and answer with.</summary>
+/// <summary>The wire formats of the commands, queries and replies of subscription actors.</summary>
 public static class SubscriptionMessages
 {
     private const string ReroutedManifest = "hb1";
 
-    /// <summary>The format of each message.</summary>
     public static readonly IReadOnlyList<RecordFormat> Formats =
     [
         RecordFormat.Of<AcceptEvent, AcceptHeader>(
@@ -20,10 +19,10 @@ public static class SubscriptionMessages
                 new AcceptEvent(h.SubscriptionId, h.EventId, payload) { TraceParent = h.TraceParent, HappenedAt = h.HappenedAt }),
         Put("cp2"),
         Creation("cn1"),
-        Put("cp3").OnlyIf<PutSubscription>(HasLaterFields),
-        Creation("cn2").OnlyIf<CreateSubscription>(HasLaterFields),
+        Put("cp3").OnlyIf<PutSubscription>(HasSettingsAddedIn040),
+        Creation("cn2").OnlyIf<CreateSubscription>(HasSettingsAddedIn040),
         // compat: 0.4
-        // A node of version 0.4.0 would change the rest, and say that all is done.
+        // 0.4.0 would ignore the OAuth settings and report success.
         Put("cp4").OnlyIf<PutSubscription>(put => put.Change.OAuth.IsGiven),
         Creation("cn3").OnlyIf<CreateSubscription>(put => put.Change.OAuth.IsGiven),
         RecordFormat.Of("cc1", SubscriptionMessagesJson.Default.CancelSubscription),
@@ -54,7 +53,7 @@ public static class SubscriptionMessages
         RecordFormat.Of("qs1", SubscriptionMessagesJson.Default.GetSubscription),
         RecordFormat.Of("qh1", SubscriptionMessagesJson.Default.GetHeldEvents),
         // compat: 0.3
-        // A node that does not know whose events are asked for would give all, to be erased.
+        // 0.3.0 would ignore the learner filter and return all events, which would then be erased.
         RecordFormat.Of("qh2", SubscriptionMessagesJson.Default.GetHeldEvents)
             .OnlyIf<GetHeldEvents>(query => query.Learner is not null),
         RecordFormat.Of("qe1", SubscriptionMessagesJson.Default.GetEvent),
@@ -92,12 +91,12 @@ public static class SubscriptionMessages
             ReroutedManifest, SubscriptionMessagesJson.Default.ReroutedHeader, Split, Join),
     ];
 
-    /// <summary>Finds the format of a message that is handed back.</summary>
+    /// <summary>For the message inside a <see cref="Rerouted"/>.</summary>
     private static readonly RecordTable Table = new(Formats);
 
     // compat: 0.3
-    /// <summary>A node of version 0.3.0 would change the rest, and say that all is done.</summary>
-    private static bool HasLaterFields(PutSubscription put) =>
+    /// <summary>Whether the change includes settings that 0.3.0 would ignore while reporting success.</summary>
+    private static bool HasSettingsAddedIn040(PutSubscription put) =>
         put.Change is { Headers.IsGiven: true } or { Transformation.IsGiven: true } or { ContactEmail.IsGiven: true };
 
     private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutShape>(
@@ -113,7 +112,7 @@ public static class SubscriptionMessages
     {
         if (header.Manifest == ReroutedManifest)
         {
-            // Never written; read, a few thousand of them inside each other would use up the stack and end the process.
+            // Nodes never nest these. A few thousand levels would overflow the stack and crash the process.
             throw new SerializationException("A command that is handed back holds another one that is.");
         }
 

@@ -22,21 +22,21 @@ internal sealed record ReroutedHeader(string Manifest);
 
 // compat: 0.3
 /// <summary>
-/// A <see cref="PutSubscription"/>. Nodes of earlier versions know only whether to discard, and take what was not said for a no.
+/// The wire form of <see cref="PutSubscription"/>. 0.3.0 knows only <c>Discard</c>, so <c>Keep</c> distinguishes an explicit
+/// false from an omitted value.
 /// </summary>
 internal sealed record PutShape(SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null)
 {
     public static PutShape Of(PutSubscription put) =>
         new(put.Change, put.Discard == true, put.SubscriptionId, put.Discard == false ? true : null);
 
-    public PutSubscription ToCommand() => new(SubscriptionId, Change, Said);
+    public PutSubscription ToCommand() => new(SubscriptionId, Change, DiscardChoice);
 
-    public CreateSubscription ToCreation() => new(SubscriptionId, Change, Said);
+    public CreateSubscription ToCreation() => new(SubscriptionId, Change, DiscardChoice);
 
-    private bool? Said => Discard ? true : Keep == true ? false : null;
+    private bool? DiscardChoice => Discard ? true : Keep == true ? false : null;
 }
 
-/// <summary>How messages to and from subscriptions are written as JSON.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

@@ -78,7 +78,7 @@ public sealed partial class SubscriptionActor
         {
             // Stop instead of throwing: the shard restarts the actor with a backoff, but a supervisor would loop without one.
             Log.Error(
-                "Subscription {0}: the journal ends at record {1}, the state at {2}: records are missing; it is tried again", _id,
+                "Subscription {0}: records are missing (journal at {1}, recovered state at {2}); will retry recovery", _id,
                 LastSequenceNr, _machine.Durable.Sequence);
             Context.Stop(Self);
             return;
@@ -95,8 +95,8 @@ public sealed partial class SubscriptionActor
         if (_machine.MissingRecords > 0)
         {
             Log.Error(
-                "Subscription {0}: {1} records are missing in the journal, as after a failover to a standby that lagged behind. "
-                    + "It goes on without them: look at its settings, and have senders repeat their events of that time",
+                "Subscription {0}: {1} records are missing from the journal, probably after a failover to a lagging standby. "
+                    + "Continuing without them; check its settings and have senders resend events from that period",
                 _id, _machine.MissingRecords);
         }
 
@@ -104,7 +104,7 @@ public sealed partial class SubscriptionActor
         if (failure?.Backoff is { } backoff)
         {
             Log.Info(
-                "Subscription {0}: its last record could not be written; until one can, nothing is sent before {1:O}", _id,
+                "Subscription {0}: the last journal write failed; delaying delivery until {1:O} or until a write succeeds", _id,
                 backoff.Until);
         }
 
@@ -212,13 +212,13 @@ public sealed partial class SubscriptionActor
         if (result.Failure is not null)
         {
             Log.Warning(
-                result.Failure, "Subscription {0}: the database did not say whether it has all records; it is asked again", _id);
+                result.Failure, "Subscription {0}: failed to check the database for lost records; will retry", _id);
         }
         else if (result.RestoredRecords > 0)
         {
             Log.Warning(
-                "Subscription {0}: the database lacked the last {1} records, as after a failover to a standby that lagged "
-                    + "behind. They were still in memory, and were written again",
+                "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a "
+                    + "failover to a lagging standby",
                 _id, result.RestoredRecords);
         }
     }

@@ -38,8 +38,7 @@ public sealed partial class SubscriptionActor
                 break;
             case SaveSnapshotFailure failed:
                 Log.Warning(
-                    failed.Cause,
-                    "Subscription {0}: no snapshot of record {1} was stored; the next follows after as many records again", _id,
+                    failed.Cause, "Subscription {0}: failed to save the snapshot at record {1}; will retry later", _id,
                     failed.Metadata.SequenceNr);
                 _machine.SnapshotFailed();
                 break;
@@ -47,13 +46,13 @@ public sealed partial class SubscriptionActor
                 _machine.OlderSnapshotsDeleted(deleted.Criteria.MaxSequenceNr + 1);
                 break;
             case DeleteSnapshotsFailure failed:
-                Log.Warning(failed.Cause, "Subscription {0}: old snapshots were not deleted; the next snapshot tries again", _id);
+                Log.Warning(failed.Cause, "Subscription {0}: failed to delete old snapshots; will retry later", _id);
                 _machine.SnapshotDeletionFailed();
                 break;
             case PayloadsDeleted { Failure: var failure }:
                 if (failure is not null)
                 {
-                    Log.Warning(failure, "Subscription {0}: payloads could not be deleted; it is tried again", _id);
+                    Log.Warning(failure, "Subscription {0}: failed to delete payloads; will retry", _id);
                 }
 
                 _machine.PayloadsDeleted(succeeded: failure is null);

@@ -131,7 +131,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 break;
             default:
                 throw new InvalidOperationException(
-                    $"A record of type {message.GetType().Name} cannot be recovered by this version; run a newer node.");
+                    $"This version cannot recover a record of type {message.GetType().Name}. Upgrade the node.");
         }
     }
 

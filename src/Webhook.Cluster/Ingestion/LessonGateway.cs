@@ -122,7 +122,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         incoming = incoming with { Event = rendered };
         if (_isClosed)
         {
-            Reject(incoming, RejectReason.Overloaded, "This node is leaving the cluster; send the event again.");
+            Reject(incoming, RejectReason.Overloaded, "This node is shutting down. Retry the event.");
         }
         else if (_directory.IsKnown(rendered.SubscriptionId) && !_waiting.ContainsKey(rendered.SubscriptionId))
         {
@@ -140,7 +140,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         if (_waitingEvents >= MaxWaiting || rendered.Payload.Length > MaxWaitingBytes - _waitingBytes)
         {
             Reject(
-                incoming, RejectReason.Overloaded, "Too many events wait for a look-up of their subscription; send it again.");
+                incoming, RejectReason.Overloaded, "Too many subscription lookups are pending. Retry the event.");
             return;
         }
 
@@ -212,7 +212,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
                     default:
                         Reject(
                             incoming, RejectReason.Overloaded,
-                            "The subscription could not be looked up just now; send the event again.");
+                            "The subscription lookup failed temporarily. Retry the event.");
                         break;
                 }
             }

@@ -19,7 +19,7 @@ public sealed class SnapshotFailureTests : ActorSpec
         Deliver(actor, 0, 200);
         AwaitAssert(() => Assert.Equal(1, failing.Count));
         Deliver(actor, 200, 350);
-        EventFilter.Warning(contains: "no snapshot of record").ExpectOne(() => gate.SetResult());
+        EventFilter.Warning(contains: "save the snapshot").ExpectOne(() => gate.SetResult());
         Deliver(actor, 350, 400);
         Assert.Equal(1, failing.Count);
         Deliver(actor, 400, 800);

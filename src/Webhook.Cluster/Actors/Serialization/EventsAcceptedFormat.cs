@@ -18,8 +18,7 @@ internal static class EventsAcceptedFormat
             || header.Events.Sum(e => (long)e.Bytes) != payloads.Length)
         {
             throw new SerializationException(
-                $"A record of {header.Events.Count} events has {payloads.Length} bytes of payloads, which is not what its events "
-                    + "say.");
+                $"Corrupt record: {payloads.Length} payload bytes do not match the sizes of its {header.Events.Count} events.");
         }
 
         var accepted = new EventAccepted[header.Events.Count];

@@ -75,7 +75,7 @@ internal static class EventsSummarizedFormat
         }
         catch (IOException e)
         {
-            throw new SerializationException("The summaries end early.", e);
+            throw new SerializationException("Corrupt record: the summaries are truncated.", e);
         }
     }
 }

@@ -105,7 +105,8 @@ public static class JournalRecords
         RecordFormat.Of("ss2", JournalJson.Default.SettingsChanged),
         RecordFormat.Of("sc3", JournalJson.Default.SubscriptionCreated)
             .OnlyIf<SubscriptionCreated>(e => HasSettingsAddedIn040(e.Settings)),
-        RecordFormat.Of("ss3", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => HasSettingsAddedIn040(e.Settings)),
+        RecordFormat.Of("ss3", JournalJson.Default.SettingsChanged)
+            .OnlyIf<SettingsChanged>(e => HasSettingsAddedIn040(e.Settings)),
         RecordFormat.Of("sa1", JournalJson.Default.SubscriptionRecreated),
         // compat: 0.4
         // 0.4.0 would drop the OAuth settings.

@@ -104,7 +104,7 @@ internal sealed record SnapshotHeader(
     {
         if (Validate(header, payloads.Length) is { } error)
         {
-            throw new SerializationException($"The snapshot is of no life that can have been: {error}.");
+            throw new SerializationException($"Corrupt snapshot: {error}.");
         }
 
         var ids = header.RememberedIds!;
@@ -146,18 +146,18 @@ internal sealed record SnapshotHeader(
         // Far above any real journal, with room to keep counting without overflow.
         const long maxNumber = long.MaxValue / 2;
         var events = header.Outbox.Concat(header.Parked).ToList();
-        return header.Settings is null ? "it has no settings"
-            : header.RememberedIds is null ? "what it remembers is missing"
-            : header.Sequence is < 1 or > maxNumber ? "its sequence number is none"
+        return header.Settings is null ? "the settings are missing"
+            : header.RememberedIds is null ? "the deduplication window is missing"
+            : header.Sequence is < 1 or > maxNumber ? "the journal sequence number is invalid"
             : events.Sum(e => (long)e.Bytes) + RememberedBlock.LengthOf(header.RememberedIds.Count) != payloadBytes
-                ? "its payloads are not as long as its events say"
-            : header.LastPlace is null or < 0 or > maxNumber ? "its last place is none"
-            : events.Exists(e => e.Place < 1 || e.Place > header.LastPlace) ? "it holds an event at a later place"
-            : header.LastNumber is < 0 or > maxNumber ? "its last number is none"
-            : events.Exists(e => e.Number < 0 || e.Number > (header.LastNumber ?? 0)) ? "it holds an event with a later number"
+                ? "the payload sizes do not match"
+            : header.LastPlace is null or < 0 or > maxNumber ? "the last queue position is invalid"
+            : events.Exists(e => e.Place < 1 || e.Place > header.LastPlace) ? "an event has an invalid queue position"
+            : header.LastNumber is < 0 or > maxNumber ? "the last sequence number is invalid"
+            : events.Exists(e => e.Number < 0 || e.Number > (header.LastNumber ?? 0)) ? "an event has an invalid number"
             : events.DistinctBy(e => e.Place).Count() != events.Count
             || events.DistinctBy(e => e.EventId, StringComparer.Ordinal).Count() != events.Count
-                ? "it holds an event twice"
+                ? "an event appears twice"
             : null;
     }
 

@@ -113,12 +113,12 @@ public static class SubscriptionMessages
         if (header.Manifest == ReroutedManifest)
         {
             // Nodes never nest these. A few thousand levels would overflow the stack and crash the process.
-            throw new SerializationException("A command that is handed back holds another one that is.");
+            throw new SerializationException("Rerouted messages cannot be nested.");
         }
 
         return Table.Read(message.ToArray(), header.Manifest) is ISubscriptionMessage command
             ? new Rerouted(command)
             : throw new SerializationException(
-                $"What is handed back under manifest {header.Manifest} is not a command or query.");
+                $"The rerouted message with manifest {header.Manifest} is not a command or query.");
     }
 }

@@ -12,7 +12,7 @@ public sealed class CancellationTests : ActorSpec
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public void What_an_earlier_version_cancelled_is_kept_until_the_node_says_that_its_retention_is_over(bool isOver, int undelivered)
+    public void A_subscription_cancelled_by_an_older_version_keeps_its_events_until_the_retention_sweep(bool isOver, int undelivered)
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -33,7 +33,7 @@ public sealed class CancellationTests : ActorSpec
     }
 
     [Fact]
-    public void What_was_cancelled_is_kept_for_the_retention_and_no_longer()
+    public void A_cancelled_subscription_keeps_its_events_until_the_retention_expires()
     {
         var actor = StartSubscription();
         Accept(actor, 1);

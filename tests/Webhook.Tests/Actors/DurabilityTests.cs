@@ -30,7 +30,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void A_success_that_waits_is_recorded_with_the_next_event_and_survives_with_it()
+    public void A_buffered_delivery_is_persisted_with_the_next_event()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -47,7 +47,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void A_success_waits_a_moment_of_its_own_though_the_timer_was_set_for_an_earlier_one()
+    public void A_buffered_delivery_gets_its_full_coalescing_window_when_an_earlier_timer_fires()
     {
         var part = Services.Policy.CoalescingDelay * 0.6;
         var actor = StartSubscription();
@@ -70,7 +70,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void A_success_that_waits_outlives_an_event_that_is_turned_away()
+    public void A_buffered_delivery_survives_a_rejected_event()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -102,7 +102,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public async Task A_repeat_that_is_answered_behind_the_record_of_its_delivery_does_not_keep_the_actor_awake()
+    public async Task A_duplicate_that_arrives_during_a_delivery_write_does_not_prevent_passivation()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -119,7 +119,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public async Task What_the_journal_says_to_a_life_before_does_not_let_the_next_write_twice_at_a_time()
+    public async Task A_journal_reply_to_an_earlier_incarnation_does_not_cause_concurrent_writes()
     {
         var actor = StartSubscription();
         Watch(actor);
@@ -144,7 +144,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public async Task An_event_whose_write_is_rejected_stops_the_actor_because_its_state_is_no_longer_true()
+    public async Task A_rejected_write_stops_the_actor()
     {
         var actor = StartSubscription();
         await Journal.OnWrite.Reject();
@@ -156,7 +156,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void An_event_beyond_the_bound_of_waiting_events_is_answered_Overloaded()
+    public void An_event_beyond_the_admission_limit_gets_Overloaded()
     {
         var actor = StartSubscription();
         while (Services.Admission.Wait(0))
@@ -170,7 +170,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void Snapshots_rest_on_durable_records_and_a_restart_from_one_keeps_everything()
+    public void Snapshots_contain_only_durable_state_and_recovery_from_one_loses_nothing()
     {
         var actor = StartSubscription();
         actor.Tell(new PauseSubscription(Id), TestActor);
@@ -201,7 +201,7 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
-    public void A_hand_off_waits_for_the_attempt_in_flight_records_it_and_turns_new_events_away()
+    public void A_hand_off_records_the_attempt_in_flight_and_rejects_new_events()
     {
         var actor = StartSubscription();
         Accept(actor, 1);

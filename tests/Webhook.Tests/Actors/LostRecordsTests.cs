@@ -27,7 +27,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
 
     [Theory]
     [MemberData(nameof(Databases))]
-    public async Task What_was_accepted_is_written_again_and_delivered_once_a_write_notices(string provider)
+    public async Task Lost_events_are_restored_and_delivered_once_a_write_detects_the_loss(string provider)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await NewDatabaseAsync(provider);
@@ -44,7 +44,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
     }
 
     [Fact]
-    public async Task A_subscription_that_writes_nothing_looks_before_it_leaves_memory()
+    public async Task An_idle_subscription_restores_lost_records_before_it_is_passivated()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await NewDatabaseAsync(DatabaseProvider.Sqlite);
@@ -87,7 +87,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task A_gap_that_an_earlier_version_left_is_passed_and_every_call_works(int missing)
+    public async Task A_journal_gap_left_by_an_older_version_is_skipped(int missing)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await NewDatabaseAsync(DatabaseProvider.Sqlite);
@@ -107,7 +107,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
 
     [Theory]
     [MemberData(nameof(Databases))]
-    public async Task A_row_of_the_list_that_is_newer_than_the_journal_gives_way_to_an_older_one(string provider)
+    public async Task A_list_row_that_is_ahead_of_the_journal_is_overwritten(string provider)
     {
         var database = Open(await NewDatabaseAsync(provider));
         await DatabaseSchema.CreateAsync(database, [SubscriptionListTable.Definition]);

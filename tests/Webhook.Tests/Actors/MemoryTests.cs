@@ -81,7 +81,7 @@ public sealed class MemoryTests : ActorSpec
     });
 
     [Fact]
-    public void An_actor_waits_for_room_before_it_recovers_and_loses_no_message_meanwhile()
+    public void An_actor_waits_for_memory_before_it_recovers_and_loses_no_request()
     {
         _others.Hold(EventQueue.None, Limit);
         var actor = StartActor();

@@ -24,7 +24,7 @@ public sealed class OperatorNotificationTests : ActorSpec
     };
 
     [Fact]
-    public void What_operators_were_told_is_recorded_and_not_told_again_by_the_next_life()
+    public void An_acknowledged_notification_is_not_repeated_after_a_restart()
     {
         var actor = Suspended();
         Answer(TestSubscription.Taken);
@@ -36,7 +36,7 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     [Fact]
-    public void Until_it_is_answered_the_actor_stays_and_tries_again()
+    public void A_notification_is_retried_and_prevents_passivation_until_it_is_acknowledged()
     {
         var actor = Suspended();
         var first = Answer(TestSubscription.Overloaded);
@@ -53,7 +53,7 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     [Fact]
-    public void What_got_no_answer_is_told_again_by_the_next_life_under_the_same_id()
+    public void An_unacknowledged_notification_is_resent_with_the_same_id_after_a_restart()
     {
         var actor = Suspended();
         var first = Next().OperatorNotification;
@@ -65,7 +65,7 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     [Fact]
-    public void Where_operators_have_no_subscription_the_actor_sleeps_and_nothing_is_recorded()
+    public void Without_an_operators_subscription_nothing_is_recorded_and_the_actor_is_passivated()
     {
         var actor = Suspended();
         Answer(TestSubscription.NoOperators);
@@ -76,7 +76,7 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     [Fact]
-    public void A_hand_off_does_not_wait_for_an_answer()
+    public void A_hand_off_does_not_wait_for_a_notification_receipt()
     {
         var actor = Suspended();
         Next();

@@ -18,7 +18,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void An_actor_whose_shard_did_not_agree_asks_again()
+    public void An_ignored_passivation_request_is_repeated()
     {
         var actor = StartSubscription();
         Passivated(actor);
@@ -29,7 +29,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void An_actor_that_waits_for_a_retry_stays()
+    public void An_actor_with_a_pending_retry_is_not_passivated()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -58,7 +58,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void The_row_tells_how_many_are_parked_whenever_that_changes()
+    public void The_list_row_is_updated_when_the_parked_count_changes()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -84,7 +84,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void A_message_that_comes_back_to_the_same_life_shows_that_the_shard_did_not_agree()
+    public void A_rerouted_message_that_returns_to_the_same_incarnation_cancels_the_passivation()
     {
         var actor = StartSubscription();
         Passivated(actor);
@@ -117,7 +117,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void A_quiet_subscription_that_wakes_for_an_event_reports_its_row_only_as_it_falls_asleep_and_one_that_waits_at_once()
+    public void An_idle_subscription_writes_its_list_row_at_passivation_and_a_waiting_one_immediately()
     {
         var actor = Restart(StartSubscription());
         var before = Rows.Count;
@@ -140,7 +140,7 @@ public sealed class PassivationTests : ActorSpec
     }
 
     [Fact]
-    public void One_that_wakes_and_does_not_fall_asleep_again_reports_its_row_after_as_long()
+    public void A_subscription_that_stays_active_writes_its_list_row_after_the_passivation_timeout()
     {
         var actor = Restart(StartSubscription());
         var before = Rows.Count;

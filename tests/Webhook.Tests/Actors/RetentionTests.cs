@@ -14,7 +14,7 @@ public sealed class RetentionTests : ActorSpec
     public RetentionTests() => DeleteBy(Delete);
 
     [Fact]
-    public void What_has_had_its_time_is_deleted_up_to_a_snapshot_and_without_what_is_held()
+    public void Expired_payloads_are_deleted_up_to_a_snapshot_except_those_of_held_events()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -55,7 +55,7 @@ public sealed class RetentionTests : ActorSpec
     }
 
     [Fact]
-    public void A_dropped_event_is_deleted_at_once_and_again_where_a_life_ended_before_that_was_done()
+    public void A_dropped_payload_is_deleted_immediately_and_the_deletion_resumes_after_a_restart()
     {
         var undone = new TaskCompletionSource();
         var begun = 0;
@@ -78,7 +78,7 @@ public sealed class RetentionTests : ActorSpec
     }
 
     [Fact]
-    public void A_deletion_that_fails_is_tried_again()
+    public void A_failed_deletion_is_retried()
     {
         var failures = 2;
         DeleteBy(deletion => Interlocked.Decrement(ref failures) >= 0

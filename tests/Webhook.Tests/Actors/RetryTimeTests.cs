@@ -9,7 +9,7 @@ public sealed class RetryTimeTests : ActorSpec
     [InlineData(500)]
     [InlineData(302)]
     [InlineData(401)]
-    public void An_endpoint_that_fails_for_ever_gets_POSTs_at_0_5_10_and_15_minutes_and_then_none(int status)
+    public void An_endpoint_that_keeps_failing_gets_POSTs_at_0_5_10_and_15_minutes_and_then_none(int status)
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -53,7 +53,7 @@ public sealed class RetryTimeTests : ActorSpec
     }
 
     [Fact]
-    public void What_fell_due_while_the_node_was_down_is_tried_at_once()
+    public void A_retry_that_became_due_while_the_node_was_down_is_sent_immediately()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -123,7 +123,7 @@ public sealed class RetryTimeTests : ActorSpec
     }
 
     [Fact]
-    public void A_refused_event_steps_aside_and_is_parked_after_its_fourth_attempt()
+    public void A_refused_event_is_deferred_and_parked_after_its_fourth_attempt()
     {
         var actor = StartSubscription();
         Accept(actor, 1);

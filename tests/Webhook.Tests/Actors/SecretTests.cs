@@ -11,7 +11,7 @@ public sealed class SecretTests : ActorSpec
     private const string Key = "whsec_MDEyMzQ1Njc4OTAxMjM0NTY3ODkwMTIz";
 
     [Fact]
-    public void Writing_the_values_that_are_there_wakes_nothing_and_another_value_does()
+    public void Only_a_changed_secret_ends_a_suspension()
     {
         var actor = Waiting();
         Put(actor, "Bearer a", Key);
@@ -22,7 +22,7 @@ public sealed class SecretTests : ActorSpec
     }
 
     [Fact]
-    public void After_a_recovery_the_values_that_are_there_are_still_known()
+    public void An_unchanged_secret_is_recognized_after_a_recovery()
     {
         var actor = Restart(Waiting());
         AwaitPhase(actor, Phase.Waiting);

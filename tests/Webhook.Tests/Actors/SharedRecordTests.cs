@@ -28,7 +28,7 @@ public sealed class SharedRecordTests : ActorSpec
     }
 
     [Fact]
-    public async Task Events_that_wait_behind_a_record_as_the_shard_moves_are_accepted_before_the_actor_stops()
+    public async Task Buffered_events_are_accepted_before_a_hand_off_stops_the_actor()
     {
         var actor = StartSubscription();
         var gate = new TaskCompletionSource();
@@ -49,7 +49,7 @@ public sealed class SharedRecordTests : ActorSpec
     [Theory]
     [InlineData(typeof(TestJournalFailureException))]
     [InlineData(typeof(TestJournalRejectionException))]
-    public async Task Events_behind_one_that_the_journal_does_not_take_are_to_be_sent_again_and_give_back_their_places(Type end)
+    public async Task Events_buffered_behind_a_failed_write_get_Overloaded_and_release_their_permits(Type end)
     {
         var actor = StartSubscription();
         var gate = new TaskCompletionSource();

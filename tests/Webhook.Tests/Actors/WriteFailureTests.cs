@@ -8,7 +8,7 @@ public sealed class WriteFailureTests : ActorSpec
     private static readonly TimeSpan FirstWait = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public async Task A_success_that_cannot_be_recorded_is_POSTed_again_under_the_same_id()
+    public async Task A_delivery_that_cannot_be_recorded_is_repeated_with_the_same_id()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -24,7 +24,7 @@ public sealed class WriteFailureTests : ActorSpec
     }
 
     [Fact]
-    public async Task A_journal_that_can_be_read_and_not_written_makes_POSTs_ever_rarer_and_the_first_record_that_is_written_ends_that()
+    public async Task POSTs_back_off_while_the_journal_is_read_only_until_a_write_succeeds()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -49,7 +49,7 @@ public sealed class WriteFailureTests : ActorSpec
     }
 
     [Fact]
-    public async Task Events_that_cannot_be_accepted_hold_nothing_back_where_no_POST_was_made()
+    public async Task A_failed_write_without_an_attempt_causes_no_backoff()
     {
         var actor = StartSubscription();
         await Journal.OnWrite.Fail();
@@ -60,7 +60,7 @@ public sealed class WriteFailureTests : ActorSpec
     }
 
     [Fact]
-    public async Task An_event_that_is_accepted_ends_a_wait_before_its_time()
+    public async Task An_accepted_event_ends_the_write_failure_backoff_early()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -75,7 +75,7 @@ public sealed class WriteFailureTests : ActorSpec
     }
 
     [Fact]
-    public async Task What_waits_for_a_place_when_the_journal_fails_is_taken_back_so_that_the_next_life_makes_it_once()
+    public async Task A_queued_POST_is_withdrawn_when_the_journal_fails_so_that_it_is_sent_only_once()
     {
         var actor = StartSubscription();
         Posts.HasPermits = false;

@@ -12,7 +12,7 @@ public class WriteFailuresTests
     private readonly WriteFailures _failures = new(TimeSpan.FromMinutes(5));
 
     [Fact]
-    public void While_it_lasts_nothing_starts_and_the_subscription_wakes_at_its_end()
+    public void No_attempt_starts_until_the_backoff_ends()
     {
         var state = Holding("a");
         var flight = InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds };
@@ -22,7 +22,7 @@ public class WriteFailuresTests
     }
 
     [Fact]
-    public void A_timer_ends_it_though_the_clock_was_set_back_meanwhile()
+    public void The_timer_ends_the_backoff_even_if_the_clock_was_set_back()
     {
         var state = Holding("a");
         var flight = (InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }).MarkDue(state, TwoSeconds.Until, TwoSeconds.Until);
@@ -48,7 +48,7 @@ public class WriteFailuresTests
     }
 
     [Fact]
-    public void Each_failure_doubles_it_up_to_the_interval_and_a_written_record_ends_it()
+    public void Each_failure_doubles_the_backoff_up_to_the_interval_and_a_successful_write_resets_it()
     {
         var seconds = new List<double>();
         for (var failure = 0; failure < 9; failure++)
@@ -70,7 +70,7 @@ public class WriteFailuresTests
     }
 
     [Fact]
-    public void A_state_is_kept_while_the_database_has_less_and_for_an_hour_at_most()
+    public void The_last_known_state_is_kept_for_up_to_an_hour_while_the_database_lags_behind_it()
     {
         Fail(TestSubscription.Epoch, sequence: 7);
         Assert.Equal(7, _failures.Find("a", recovered: 6)?.LastKnown?.State.Sequence);

@@ -52,7 +52,7 @@ public sealed class LessonGatewayTests : TestKit
     [InlineData("no/id", "event-1", "subscription_id")]
     [InlineData("_operations", "event-1", "subscription_id")]
     [InlineData(New, "no/id", "event_id")]
-    public void A_wrong_id_is_told_with_all_other_faults_and_nothing_is_looked_up(string subscriptionId, string eventId, string field)
+    public void An_invalid_id_is_reported_with_all_other_errors_and_causes_no_lookup(string subscriptionId, string eventId, string field)
     {
         Tell(new RenderedEvent(subscriptionId, eventId, "{\"lesson\":{\"id\":\"1\"}}"u8.ToArray()));
         var rejected = AssertRejected(RejectReason.Invalid, field);
@@ -63,7 +63,7 @@ public sealed class LessonGatewayTests : TestKit
     [Theory]
     [InlineData(Id)]
     [InlineData(New)]
-    public void What_is_larger_than_a_payload_may_be_never_waits_for_a_look_up(string subscriptionId)
+    public void An_oversized_payload_is_rejected_without_a_lookup(string subscriptionId)
     {
         var sample = Lessons.Sample(subscriptionId, "event-1");
         Tell(LessonPayload.ToRendered(sample with { User = sample.User with { CustomFields = new CustomFields().Add("large", new string('x', Limits.PayloadBytes)) } }));
@@ -72,7 +72,7 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void Events_that_wait_for_a_look_up_go_on_once_and_in_their_order_and_no_later_one_overtakes_them()
+    public void Events_are_forwarded_once_and_in_order_after_a_lookup()
     {
         Tell(new EventBatch([Event(1, New), Event(1, "customer-3"), Event(2, New)]));
         var query = NextQuery();
@@ -88,7 +88,7 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void An_event_sent_after_its_subscription_was_created_does_not_get_the_no_of_a_look_up_that_began_before()
+    public void An_earlier_negative_lookup_does_not_reject_an_event_sent_after_the_subscription_was_created()
     {
         Tell(Event(1, New));
         var before = NextQuery();
@@ -101,7 +101,7 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void A_journal_that_does_not_answer_is_not_a_no_and_the_next_event_asks_again()
+    public void A_failed_lookup_is_not_NoSubscription_and_is_repeated_for_the_next_event()
     {
         Tell(Event(1, New));
         NextQuery().Answer.SetException(new TimeoutException());
@@ -152,7 +152,7 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void A_payload_that_is_kept_holds_none_of_the_batch_that_it_came_in()
+    public void A_queued_payload_does_not_keep_its_batch_in_memory()
     {
         var message = new byte[1_000];
         var kept = LessonGateway.PayloadCopy(message.AsMemory(100, 400));
@@ -174,7 +174,7 @@ public sealed class LessonGatewayTests : TestKit
     }
 
     [Fact]
-    public void Whatever_a_payload_makes_its_reader_throw_only_its_event_is_rejected()
+    public void A_payload_that_makes_the_reader_throw_rejects_only_its_own_event()
     {
         using var unreadable = new ThrowingMemory();
         Tell(new EventBatch([Event(1), new RenderedEvent(Id, "2", unreadable.Memory), Event(3)]));

@@ -21,7 +21,7 @@ public sealed class ReceiptAggregatorTests : TestKit
     }
 
     [Fact]
-    public void Every_receipt_goes_on_once_in_its_order_and_no_message_is_too_large()
+    public void Every_receipt_is_forwarded_once_in_order_and_within_the_frame_limit()
     {
         var receiver = ReceiverFor(_sender);
         var receipts = Enumerable.Range(0, 1_000).Select(i => new Accepted("customer-1", $"{i}")).ToList();
@@ -39,7 +39,7 @@ public sealed class ReceiptAggregatorTests : TestKit
     }
 
     [Fact]
-    public void Receipts_that_explain_much_fit_into_a_frame_all_the_same()
+    public void Receipts_with_long_details_still_fit_into_a_frame()
     {
         var receiver = ReceiverFor(_sender);
         var receipts = Enumerable.Range(0, 1_000).Select(i => new Rejected("customer-1", $"{i}", RejectReason.Invalid, "user", new string('é', 3_000))).ToList();

@@ -65,7 +65,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(Records))]
-    public void A_record_is_written_and_read_as_it_always_was(object record) => GoldenFile.Check(JournalRecords.Table, "journal", record);
+    public void A_record_keeps_its_stored_format(object record) => GoldenFile.Check(JournalRecords.Table, "journal", record);
 
     [Fact]
     public void A_record_of_one_event_after_deliveries_is_read_as_earlier_versions_wrote_it()
@@ -86,7 +86,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsWithNotifications))]
-    public void The_fields_of_operators_notifications_are_written_and_read_as_they_always_were(object record) =>
+    public void The_fields_of_operators_notifications_keep_their_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "news");
 
     public static TheoryData<object> RecordsOfCancelled() =>
@@ -97,7 +97,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsOfCancelled))]
-    public void The_time_of_a_cancellation_is_written_and_read_as_it_always_was(object record) =>
+    public void The_time_of_a_cancellation_keeps_its_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "retained");
 
     public static TheoryData<object> RecordsWithPayloadsToDelete() =>
@@ -108,11 +108,11 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsWithPayloadsToDelete))]
-    public void The_fields_by_which_payloads_are_deleted_in_time_are_written_and_read_as_they_always_were(object record) =>
+    public void The_fields_by_which_payloads_are_deleted_in_time_keep_their_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "retention");
 
     [Fact]
-    public void A_snapshot_with_events_that_are_or_were_erased_is_written_and_read_as_it_always_was()
+    public void A_snapshot_with_events_that_are_or_were_erased_keeps_its_stored_format()
     {
         GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere)]), "erasure");
         GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full() with { ErasureRecord = 6 }, []), "erased");
@@ -127,7 +127,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsOfReplays))]
-    public void When_a_replayed_event_was_accepted_is_written_and_read_as_it_always_was(object record) =>
+    public void When_a_replayed_event_was_accepted_keeps_its_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "accepted");
 
     public static TheoryData<object> RecordsOfRateLimits() =>
@@ -140,7 +140,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsOfRateLimits))]
-    public void The_fields_of_refusals_and_rate_limits_are_written_and_read_as_they_always_were(object record) =>
+    public void The_fields_of_refusals_and_rate_limits_keep_their_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "pace");
 
     public static TheoryData<object> RecordsWithNumbers()
@@ -160,7 +160,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsWithNumbers))]
-    public void The_numbers_of_events_are_written_and_read_as_they_always_were(object record) => GoldenFile.Check(JournalRecords.Table, "journal", record, "number");
+    public void The_numbers_of_events_keep_their_stored_format(object record) => GoldenFile.Check(JournalRecords.Table, "journal", record, "number");
 
     [Fact]
     public void Events_that_share_a_record_get_their_own_numbers_back()
@@ -190,7 +190,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsOfLaterSettings))]
-    public void Headers_transformation_and_contact_are_written_and_read_as_they_always_were(object record) =>
+    public void Headers_transformation_and_contact_keep_their_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "later");
 
     public static TheoryData<object> RecordsWithOAuth()
@@ -229,7 +229,7 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void What_earlier_versions_had_yet_to_delete_is_left_out_of_their_snapshots()
+    public void Pending_deletions_in_snapshots_of_older_versions_are_ignored()
     {
         var read = GoldenFile.Read(JournalRecords.Table, "journal", "st4");
         Assert.Equal(JournalRecords.Table.Write(new SubscriptionSnapshot(Full(), [])), JournalRecords.Table.Write(read));
@@ -265,7 +265,7 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void A_snapshot_keeps_what_is_remembered_exactly()
+    public void A_snapshot_preserves_the_deduplication_window()
     {
         var state = Enumerable.Range(0, 1_500).Aggregate(Full(), (state, i) => SubscriptionRules.Apply(state, new EventAccepted($"é{i}", At.AddTicks(i * 1_234_567), Encoding.UTF8.GetBytes($"{i}"))));
         var bytes = JournalRecords.Table.Write(new SubscriptionSnapshot(state, []));
@@ -281,14 +281,14 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void A_secret_in_clear_is_never_written()
+    public void An_unencrypted_secret_is_never_written()
     {
         Assert.ThrowsAny<Exception>(() => JournalRecords.Table.Write(new SubscriptionCreated(1, Settings with { Authorization = new Secret("Bearer a") }, At)));
         Assert.ThrowsAny<Exception>(() => JournalRecords.Table.Write(new SettingsChanged(Settings with { PreviousSecret = new Secret("x") }, At, IsOtherEndpoint: true)));
     }
 
     [Fact]
-    public void A_payload_stands_untouched_behind_the_line_of_JSON()
+    public void A_payload_is_stored_unchanged_after_the_JSON_header()
     {
         var bytes = JournalRecords.Table.Write(new EventAccepted("event-1", At, Payload));
         Assert.True(bytes.AsSpan().EndsWith(Payload.Span));

@@ -1,13 +1,13 @@
-# Three nodes, PostgreSQL, and both ends to try them out: a customer's endpoint and an event sender.
-#   cp docker/.env.example docker/.env     and give every name in it a value
+# Three nodes, PostgreSQL, a sample endpoint and a sample sender.
+#   cp docker/.env.example docker/.env     then fill in every variable
 #   docker compose --file docker/compose.yaml up --build
 name: webhook-actors
 
 x-node: &node
   image: webhook-actors
-  # A node that was downed, or stood still for too long, ends itself and comes back by this.
+  # A node exits when it is downed or frozen for too long, and rejoins after a restart.
   restart: unless-stopped
-  # Above the 90 seconds that a node takes at most to hand over.
+  # A graceful shutdown takes up to 90 seconds.
   stop_grace_period: 105s
   read_only: true
   cap_drop: [ALL]
@@ -20,34 +20,34 @@ x-node-environment: &node-environment
   Webhook__Http__Url: http://0.0.0.0:8080
   Webhook__Remoting__HostName: 0.0.0.0
   Webhook__Remoting__Port: "4053"
-  # Each node lists all, so that any of them can found the cluster, and come back while another is away.
+  # Every node is a seed node, so any of them can bootstrap the cluster or rejoin while another is down.
   Webhook__Cluster__SeedNodes__0: akka.tcp://webhook@node-1:4053
   Webhook__Cluster__SeedNodes__1: akka.tcp://webhook@node-2:4053
   Webhook__Cluster__SeedNodes__2: akka.tcp://webhook@node-3:4053
   Webhook__Persistence__Provider: PostgreSQL.15
-  Webhook__Persistence__ConnectionString: Host=postgres;Database=webhook;Username=webhook;Password=${POSTGRES_PASSWORD:?write it into docker/.env}
+  Webhook__Persistence__ConnectionString: Host=postgres;Database=webhook;Username=webhook;Password=${POSTGRES_PASSWORD:?set it in docker/.env}
   Webhook__ApiKeys__0__Name: operations
-  Webhook__ApiKeys__0__Key: ${OPERATOR_KEY:?write it into docker/.env}
+  Webhook__ApiKeys__0__Key: ${OPERATOR_KEY:?set it in docker/.env}
   Webhook__ApiKeys__0__Role: operator
   Webhook__ApiKeys__1__Name: lessons
-  Webhook__ApiKeys__1__Key: ${SENDER_KEY:?write it into docker/.env}
+  Webhook__ApiKeys__1__Key: ${SENDER_KEY:?set it in docker/.env}
   Webhook__ApiKeys__1__Role: sender
-  # For the sample endpoint only: it speaks plain HTTP and lives in this private network.
+  # For the sample endpoint only: it uses plain HTTP on this private network.
   Webhook__Delivery__AllowHttp: "true"
   Webhook__Delivery__AllowedNetworks__0: 10.213.0.0/24
-  # So that the sample goes on soon after each POST that fails; customers' servers get five minutes.
+  # Shortened so that retries are easy to watch. The default is five minutes.
   Webhook__Delivery__Interval: "00:00:10"
 
 services:
   postgres:
     image: postgres:17
     restart: unless-stopped
-    # Time for a clean shutdown, so that the next start needs no recovery.
+    # Allows a clean shutdown, which avoids crash recovery at the next start.
     stop_grace_period: 60s
     environment:
       POSTGRES_USER: webhook
       POSTGRES_DB: webhook
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?write it into docker/.env}
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:?set it in docker/.env}
     volumes: ["postgres:/var/lib/postgresql/data"]
     healthcheck:
       test: [CMD, pg_isready, --username=webhook, --dbname=webhook]
@@ -57,7 +57,7 @@ services:
 
   node-1:
     <<: *node
-    # Here only: several builds under one name, side by side, would fail.
+    # Only this service builds the image, because parallel builds with the same tag fail.
     build:
       context: ..
       dockerfile: docker/Dockerfile
@@ -71,7 +71,7 @@ services:
 
   node-2:
     <<: *node
-    # The build of node-1 makes the image; no registry has it.
+    # node-1 builds the image, which is not in any registry.
     pull_policy: never
     ports: ["127.0.0.1:8082:8080"]
     environment:
@@ -93,7 +93,7 @@ services:
     pull_policy: never
     restart: unless-stopped
     read_only: true
-    # Every tenth POST fails, so that retries can be watched.
+    # Every tenth POST fails, to demonstrate retries.
     command: [sample, endpoint, --listen, "http://0.0.0.0:9000", --fail-every, "10"]
     depends_on:
       node-1:
@@ -105,8 +105,8 @@ services:
     restart: unless-stopped
     read_only: true
     environment:
-      # The command line's key: it creates the sample's subscription, which takes an operator.
-      WEBHOOK_KEY: ${OPERATOR_KEY:?write it into docker/.env}
+      # Creating the sample subscription requires an operator key.
+      WEBHOOK_KEY: ${OPERATOR_KEY:?set it in docker/.env}
     command:
       - sample
       - sender
@@ -121,7 +121,7 @@ services:
       node-1:
         condition: service_started
 
-  # Commands, for "docker compose run"; "up" starts no container for it.
+  # The CLI, for "docker compose run". The profile keeps "up" from starting it.
   webhook:
     image: webhook-actors
     pull_policy: never
@@ -129,7 +129,7 @@ services:
     read_only: true
     environment:
       WEBHOOK_URL: http://node-1:8080
-      WEBHOOK_KEY: ${OPERATOR_KEY:?write it into docker/.env}
+      WEBHOOK_KEY: ${OPERATOR_KEY:?set it in docker/.env}
 
 volumes:
   postgres:

@@ -1,5 +1,5 @@
-# The dashboard and the API under a name of your own, through Traefik. Set the host and the certificate's secret, and name
-# Traefik's network in webhook.yaml as Webhook__Http__TrustedProxies__0.
+# Exposes the dashboard and the API through Traefik. Set the host and the TLS secret, and add
+# Traefik's network to webhook.yaml as Webhook__Http__TrustedProxies__0.
 apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:

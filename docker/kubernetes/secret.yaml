@@ -1,4 +1,4 @@
-# Placeholders: with an empty value the nodes refuse to start and name it. Fill them in outside of version control.
+# Fill in a copy of this file outside version control. Nodes do not start while a value is empty.
 # Each key is a setting, with two underscores for each colon. Nodes read them as files.
 apiVersion: v1
 kind: Secret

@@ -1,4 +1,4 @@
-# Three nodes. PostgreSQL is yours. First fill in and apply secret.yaml, and make the secret webhook-certificates:
+# Three nodes; PostgreSQL is not included. First fill in and apply secret.yaml, and create the secret webhook-certificates:
 #   webhook certificates create certificates --name node sender secrets
 #   kubectl create secret generic webhook-certificates \
 #     --from-file=certificates/authority.pem --from-file=certificates/node.pfx --from-file=certificates/secrets.pfx
@@ -8,9 +8,9 @@ metadata:
   name: webhook
   labels: { app: webhook }
 spec:
-  # Headless: each node has a name of its own, which is its address in the cluster.
+  # Headless, so that each pod gets a stable DNS name to use as its cluster address.
   clusterIP: None
-  # Nodes must find each other before they are ready, and senders one that is about to leave.
+  # Nodes must find each other before they are ready, and senders must still reach a node that is shutting down.
   publishNotReadyAddresses: true
   selector: { app: webhook }
   ports:
@@ -22,7 +22,7 @@ metadata:
   name: webhook-http
   labels: { app: webhook }
   annotations:
-    # An open page lives in the memory of one node; a browser's next connection must lead there. Traefik does so by a cookie.
+    # Sticky sessions: the state of an open dashboard page is held in one node's memory.
     traefik.ingress.kubernetes.io/service.sticky.cookie: "true"
     traefik.ingress.kubernetes.io/service.sticky.cookie.name: webhook-node
 spec:
@@ -41,7 +41,7 @@ spec:
     matchLabels: { app: webhook }
   policyTypes: [Ingress]
   ingress:
-    # Who reaches remoting can read events: the nodes do, and senders, whose pods have this label in any namespace.
+    # Remoting gives access to events, so allow only nodes and labeled sender pods (from any namespace).
     - ports: [{ port: remoting }]
       from:
         - podSelector:
@@ -57,9 +57,9 @@ metadata:
   name: webhook
   labels: { app: webhook }
 spec:
-  # The majority decides after a partition, so two of three stay.
+  # Keeps a quorum of two out of three nodes.
   maxUnavailable: 1
-  # A node that is not ready holds nothing back: without this, a machine with one could never be drained.
+  # Otherwise an unready pod would block its machine from being drained.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels: { app: webhook }
@@ -72,9 +72,9 @@ metadata:
 spec:
   replicas: 3
   serviceName: webhook
-  # Nodes wait for each other by themselves; a sick one must not keep the others from starting.
+  # Nodes coordinate their own startup, and an unhealthy pod must not block the others.
   podManagementPolicy: Parallel
-  # One after the other in a rolling update, webhook-0 last; each has time to take its shards back.
+  # Gives each node time to take shards back before a rolling update replaces the next pod.
   minReadySeconds: 10
   selector:
     matchLabels: { app: webhook }
@@ -82,7 +82,7 @@ spec:
     metadata:
       labels: { app: webhook }
     spec:
-      # Above the 90 seconds that a node takes at most to hand over.
+      # A graceful shutdown takes up to 90 seconds.
       terminationGracePeriodSeconds: 105
       automountServiceAccountToken: false
       securityContext:
@@ -116,9 +116,9 @@ spec:
             - { name: Webhook__Http__Url, value: "http://0.0.0.0:8080" }
             - { name: Webhook__Remoting__HostName, value: 0.0.0.0 }
             - { name: Webhook__Remoting__Port, value: "4053" }
-            # The full name, so that senders in other namespaces reach a node by the address it goes by.
+            # Fully qualified, because senders in other namespaces must use exactly this name.
             - { name: Webhook__Remoting__PublicHostName, value: $(POD_NAME).webhook.$(POD_NAMESPACE).svc.cluster.local }
-            # Each node lists all, so that any of them can found the cluster, and come back while another is away.
+            # Every node is a seed node, so any of them can bootstrap the cluster or rejoin while another is down.
             - { name: Webhook__Cluster__SeedNodes__0, value: "akka.ssl.tcp://webhook@webhook-0.webhook.$(POD_NAMESPACE).svc.cluster.local:4053" }
             - { name: Webhook__Cluster__SeedNodes__1, value: "akka.ssl.tcp://webhook@webhook-1.webhook.$(POD_NAMESPACE).svc.cluster.local:4053" }
             - { name: Webhook__Cluster__SeedNodes__2, value: "akka.ssl.tcp://webhook@webhook-2.webhook.$(POD_NAMESPACE).svc.cluster.local:4053" }
@@ -126,7 +126,7 @@ spec:
             - { name: Webhook__Remoting__Tls__AuthorityPath, value: /etc/webhook/certificates/authority.pem }
             - { name: Webhook__Secrets__CertificatePath, value: /etc/webhook/certificates/secrets.pfx }
             - { name: Webhook__Persistence__Provider, value: PostgreSQL.15 }
-            # So that a long weekend does no harm.
+            # Keeps delivered events replayable after a long weekend.
             - { name: Webhook__Persistence__Retention, value: 7.00:00:00 }
             - { name: Webhook__ApiKeys__0__Name, value: operations }
             - { name: Webhook__ApiKeys__0__Role, value: operator }
@@ -134,12 +134,12 @@ spec:
             - { name: Webhook__ApiKeys__1__Role, value: sender }
             - { name: Webhook__ApiKeys__2__Name, value: prometheus }
             - { name: Webhook__ApiKeys__2__Role, value: reader }
-            # The connection string and the keys.
+            # Holds the connection string and the API key hashes.
             - { name: Webhook__SettingsPath, value: /etc/webhook/settings }
           volumeMounts:
             - { name: settings, mountPath: /etc/webhook/settings, readOnly: true }
             - { name: certificates, mountPath: /etc/webhook/certificates, readOnly: true }
-          # A node whose actor system does not come up within two minutes is started again.
+          # Restarts a node whose actor system has not started within two minutes.
           startupProbe:
             httpGet: { path: /healthz/live, port: http }
             periodSeconds: 5
@@ -150,7 +150,7 @@ spec:
             periodSeconds: 10
             timeoutSeconds: 5
             failureThreshold: 6
-          # A probe of the database may take 3 seconds before it counts as failed.
+          # timeoutSeconds must exceed the 3-second timeout of the database health check.
           readinessProbe:
             httpGet: { path: /healthz/ready, port: http }
             periodSeconds: 5

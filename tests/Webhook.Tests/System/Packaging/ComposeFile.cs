@@ -5,7 +5,7 @@ using YamlDotNet.Serialization.NamingConventions;
 
 namespace Webhook.Tests.Packaging;
 
-/// <summary>What <c>docker/compose.yaml</c> uses of the Compose Specification; any other key fails to be read.</summary>
+/// <summary>The subset of the Compose Specification that <c>docker/compose.yaml</c> uses. Unknown keys fail to parse.</summary>
 internal sealed partial class ComposeFile
 {
     /// <summary>Each value from <c>docker/.env</c> is this prefix followed by its name.</summary>
@@ -25,7 +25,7 @@ internal sealed partial class ComposeFile
 
     public Dictionary<string, Network> Networks { get; set; } = [];
 
-    /// <summary>The names that the file takes from <c>docker/.env</c>.</summary>
+    /// <summary>The variables that the file reads from <c>docker/.env</c>.</summary>
     [YamlIgnore]
     public IReadOnlySet<string> Variables { get; private set; } = new HashSet<string>();
 

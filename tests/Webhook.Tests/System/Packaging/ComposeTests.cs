@@ -13,7 +13,7 @@ public sealed class ComposeTests
     private static IEnumerable<KeyValuePair<string, ComposeFile.Service>> Nodes => File.Services.Where(s => s.Key.StartsWith("node-", StringComparison.Ordinal));
 
     [Fact]
-    public void A_node_reads_every_setting_and_the_three_are_one_cluster()
+    public void Node_settings_are_valid_and_form_one_cluster()
     {
         Assert.Equal(["node-1", "node-2", "node-3"], Nodes.Select(n => n.Key));
         foreach (var (name, node) in Nodes)
@@ -25,13 +25,13 @@ public sealed class ComposeTests
             Assert.Equal("PostgreSQL.15", options.Persistence.Provider);
             Assert.Contains("Host=postgres;", options.Persistence.ConnectionString, StringComparison.Ordinal);
             Assert.Equal(File.Networks["default"].Ipam!.Config[0]["subnet"], Assert.Single(options.Delivery.AllowedNetworks));
-            // The log and customers' links name an address that a browser on this machine reaches.
+            // URLs in the log and in portal links must work in a browser on the host.
             Assert.Equal($"http://{node.Ports.Single()[..^":8080".Length]}", options.Http.PublicUrl);
         }
     }
 
     [Fact]
-    public void A_node_has_time_to_hand_over_comes_back_and_is_reached_from_this_machine_only()
+    public void Nodes_shut_down_gracefully_restart_and_publish_only_on_loopback()
     {
         foreach (var (_, node) in Nodes)
         {
@@ -43,9 +43,9 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void One_build_makes_the_image_that_all_use()
+    public void Only_one_service_builds_the_shared_image()
     {
-        // Several builds under one name run side by side, and all but one of them may fail. Without "never", Compose would ask a registry.
+        // Parallel builds with the same tag can fail. Without "never", Compose would try to pull the image.
         var own = File.Services.Where(s => s.Value.Image == Nodes.First().Value.Image).ToList();
         var build = Assert.Single(own, s => s.Value.Build is not null).Value.Build!;
         Assert.Equal(Repository.PathOf("docker", "Dockerfile"), Path.GetFullPath(Path.Combine(Repository.PathOf("docker"), build.Context!, build.Dockerfile!)));
@@ -55,11 +55,11 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void Every_command_of_the_samples_is_one_that_the_image_knows() =>
+    public void Sample_service_commands_are_valid() =>
         Assert.All(new[] { "endpoint", "sender" }, name => Assert.Empty(CommandLine.Create(Node.Create).Parse(File.Services[name].Command).Errors));
 
     [Fact]
-    public void Every_service_and_volume_that_is_named_exists()
+    public void Referenced_services_and_volumes_exist()
     {
         foreach (var (_, service) in File.Services)
         {
@@ -71,13 +71,13 @@ public sealed class ComposeTests
     }
 
     [Fact]
-    public void Secrets_come_from_a_file_that_is_not_kept_and_whose_example_is_empty()
+    public void Secrets_come_from_an_ignored_env_file_with_an_empty_example()
     {
         var example = Repository.Read("docker", ".env.example").Split('\n').Where(l => l.Contains('=') && l[0] != '#').Select(l => l.Split('=')).ToList();
         Assert.Equal(File.Variables.Order(), example.Select(e => e[0]).Order());
         Assert.All(example, e => Assert.Equal("", e[1]));
         Assert.Contains("docker/.env", Repository.Read(".gitignore").Split('\n'));
-        var loop = Regex.Match(Repository.Read("docs", "containers.md"), "for name in ([^;]+); do").Groups[1].Value;
+        var loop = Regex.Match(Repository.Read("docs", "production.md"), "for name in ([^;]+); do").Groups[1].Value;
         Assert.Equal(File.Variables.Order(), loop.Split(' ').Order());
         var secrets = File.Services.SelectMany(s => s.Value.Environment)
             .Where(e => e.Key.EndsWith("__Key", StringComparison.Ordinal) || e.Key is "WEBHOOK_KEY" or "POSTGRES_PASSWORD");

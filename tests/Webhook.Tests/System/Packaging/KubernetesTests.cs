@@ -22,7 +22,7 @@ public sealed class KubernetesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_node_reads_every_setting_and_is_one_of_its_own_seed_nodes()
+    public void Node_settings_are_valid_and_every_pod_is_a_seed_node()
     {
         for (var ordinal = 0; ordinal < Nodes.Spec.Replicas; ordinal++)
         {
@@ -49,13 +49,13 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void The_nodes_find_each_other_before_they_are_ready_and_only_ready_ones_get_calls()
+    public void Unready_nodes_are_discoverable_but_get_no_HTTP_traffic()
     {
         var services = Objects.OfType<V1Service>().ToDictionary(s => s.Metadata.Name);
         var headless = services[Nodes.Spec.ServiceName];
         Assert.Equal(("None", true), (headless.Spec.ClusterIP, headless.Spec.PublishNotReadyAddresses));
         Assert.NotEqual(true, services["webhook-http"].Spec.PublishNotReadyAddresses);
-        // An open page lives in the memory of one node.
+        // The dashboard needs sticky sessions.
         Assert.Equal("ClientIP", services["webhook-http"].Spec.SessionAffinity);
         Assert.All(services.Values, s => Assert.Equal(Nodes.Spec.Template.Metadata.Labels, s.Spec.Selector));
         Assert.All(services.Values.SelectMany(s => s.Spec.Ports), p => PortOf(p.TargetPort.Value));
@@ -63,7 +63,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void The_ingress_leads_to_the_nodes_and_keeps_a_browser_on_one_of_them()
+    public void Ingress_routes_to_the_nodes_with_sticky_sessions()
     {
         var ingress = Assert.IsType<V1Ingress>(Assert.Single(Load("ingress.yaml")));
         var target = Assert.Single(Assert.Single(ingress.Spec.Rules).Http.Paths).Backend.Service;
@@ -73,7 +73,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void The_probes_ask_the_health_endpoints()
+    public void Probes_use_the_health_endpoints()
     {
         Assert.Equal("/healthz/live", PathOf(Node.StartupProbe));
         Assert.Equal("/healthz/live", PathOf(Node.LivenessProbe));
@@ -88,7 +88,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void A_node_has_time_to_hand_over_and_a_drain_takes_one_at_a_time()
+    public void Nodes_shut_down_gracefully_and_are_drained_one_at_a_time()
     {
         Assert.True(Pod.TerminationGracePeriodSeconds > NetworkSetup.ShutdownTimeout.TotalSeconds);
         var budget = Assert.Single(Objects.OfType<V1PodDisruptionBudget>());
@@ -97,7 +97,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void A_node_runs_as_the_user_of_the_image_without_further_rights()
+    public void Nodes_run_unprivileged_as_the_image_user()
     {
         Assert.Equal((true, 1654), (Pod.SecurityContext.RunAsNonRoot, Pod.SecurityContext.RunAsUser));
         Assert.Contains("\nUSER 1654\n", Repository.Read("docker", "Dockerfile"), StringComparison.Ordinal);
@@ -106,7 +106,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Fact]
-    public void Secrets_are_placeholders_and_nodes_find_them_as_files()
+    public void Secrets_are_placeholders_mounted_as_files()
     {
         Assert.All(Secret.StringData.Values, value => Assert.Equal("", value));
         var volume = Pod.Volumes.Single(v => v.Secret.SecretName == Secret.Metadata.Name);
@@ -118,7 +118,7 @@ public sealed class KubernetesTests : IDisposable
 
     private static int PortOf(string name) => Node.Ports.Single(p => p.Name == name).ContainerPort;
 
-    /// <summary>The pod's variables as Kubernetes would fill them in, and the secret's files; only those that are settings.</summary>
+    /// <summary>A pod's settings: its environment variables, expanded as Kubernetes would, and the secret's files.</summary>
     private Dictionary<string, string> EnvironmentOf(string pod)
     {
         using var authority = ShortKeys.Open(_folder.Path);

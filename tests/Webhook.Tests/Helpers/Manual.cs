@@ -12,28 +12,26 @@ internal static class Manual
     ];
 }
 
-/// <summary>One page.</summary>
-/// <param name="Name">Its path within the repository.</param>
-/// <param name="Text">Its Markdown.</param>
+/// <summary>A Markdown page, named by its path in the repository.</summary>
 internal sealed partial record Page(string Name, string Text)
 {
-    /// <summary>The addresses of links and pictures that lead to a file or heading of the repository.</summary>
+    /// <summary>The targets of relative links and images.</summary>
     public IEnumerable<string> Links => Link().Matches(Prose).Select(link => link.Groups[1].Value).Where(target => !target.Contains("://", StringComparison.Ordinal));
 
-    /// <summary>What stands in the text as code.</summary>
+    /// <summary>All inline code spans.</summary>
     public IEnumerable<string> Names => InlineCode().Matches(Prose).Select(name => name.Groups[1].Value);
 
-    /// <summary>The commands of this repository's programs: the program's project, and its arguments.</summary>
+    /// <summary>The shell commands that run one of this repository's programs.</summary>
     public IEnumerable<(string Project, string Arguments)> Commands => CodeIn("sh").SelectMany(block => Command().Matches(block)).Select(line =>
         (line.Groups["project"] is { Success: true } project ? project.Value : "src/Webhook.Cluster", line.Groups["arguments"].Value.Trim()));
 
-    /// <summary>The headings as links name them.</summary>
+    /// <summary>The headings' ids, as GitHub generates them.</summary>
     public IEnumerable<string> Anchors => Heading().Matches(Prose)
-        .Select(heading => NoPartOfAnchors().Replace(heading.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-'));
+        .Select(heading => NonAnchorCharacter().Replace(heading.Groups[1].Value.ToLowerInvariant(), "").Replace(' ', '-'));
 
     private string Prose => Block().Replace(Text, "");
 
-    /// <summary>The blocks of code in languages that fit <paramref name="language"/>.</summary>
+    /// <summary>The fenced code blocks whose language matches the regex <paramref name="language"/>.</summary>
     public IReadOnlyList<string> CodeIn(string language) =>
         [.. Regex.Matches(Text, $"^```{language}\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline).Select(block => block.Groups[1].Value)];
 
@@ -50,7 +48,7 @@ internal sealed partial record Page(string Name, string Text)
     private static partial Regex Heading();
 
     [GeneratedRegex(@"[^\w\- ]")]
-    private static partial Regex NoPartOfAnchors();
+    private static partial Regex NonAnchorCharacter();
 
     [GeneratedRegex("^```.*?^```", RegexOptions.Multiline | RegexOptions.Singleline)]
     private static partial Regex Block();

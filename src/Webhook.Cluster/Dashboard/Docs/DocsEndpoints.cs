@@ -4,7 +4,7 @@ using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Dashboard.Docs;
 
-/// <summary><c>/docs</c>: how customers receive webhooks. Open to all, with the sample and its JSON Schema beside it.</summary>
+/// <summary>Serves the receiver guide, the sample payload and its JSON Schema at <c>/docs</c>, without sign-in.</summary>
 internal static class DocsEndpoints
 {
     public const string Path = "/docs";

@@ -1,8 +1,12 @@
-// On a phone the text comes first.
+// Collapse the table of contents on narrow screens.
 document.querySelector('.docs nav details').open = matchMedia('(min-width: 901px)').matches;
 
-// Sections of the third level are the same thing in several languages: one is shown, and the choice is kept.
-const languages = [...document.querySelectorAll('.docs h3')].map(heading => {
+// The subsections of "Start a receiver" become language tabs. The selected language is remembered.
+const headings = [];
+for (let next = document.getElementById('start-a-receiver')?.nextElementSibling; next && next.tagName !== 'H2'; next = next.nextElementSibling) {
+  if (next.tagName === 'H3') headings.push(next);
+}
+const languages = headings.map(heading => {
   const section = document.createElement('section');
   heading.before(section);
   section.append(heading);
@@ -11,9 +15,9 @@ const languages = [...document.querySelectorAll('.docs h3')].map(heading => {
 });
 
 if (languages.length > 0) {
-  const choice = document.createElement('fieldset');
-  choice.className = 'languages';
-  choice.innerHTML = '<legend class="unseen">Language</legend>';
+  const tabs = document.createElement('fieldset');
+  tabs.className = 'languages';
+  tabs.innerHTML = '<legend class="unseen">Language</legend>';
   const show = id => {
     for (const language of languages) {
       language.section.hidden = language.id !== id;
@@ -28,21 +32,21 @@ if (languages.length > 0) {
       show(language.id);
     });
     label.append(language.input, language.name);
-    choice.append(label);
+    tabs.append(label);
   }
-  languages[0].section.before(choice);
-  const wanted = [location.hash.slice(1), localStorage.getItem('language')].find(id => languages.some(language => language.id === id));
-  show(wanted ?? languages[0].id);
+  languages[0].section.before(tabs);
+  const selected = [location.hash.slice(1), localStorage.getItem('language')].find(id => languages.some(language => language.id === id));
+  show(selected ?? languages[0].id);
 }
 
-// Strings and comments get a colour of their own.
+// Highlight strings and comments.
 for (const code of document.querySelectorAll('.docs pre code')) {
   const parts = code.textContent.split(/("[^"\n]*"|'[^'\n]*'|`[^`\n]*`|(?<=^|\s)(?:\/\/|#) .*)/m);
   code.replaceChildren(...parts.map((text, i) => i % 2 === 0 ? text
     : Object.assign(document.createElement('span'), { textContent: text, className: /^["'`]/.test(text) ? 'string' : 'comment' })));
 }
 
-// Browsers offer the clipboard to pages over https and on this machine only.
+// The clipboard API is available only in secure contexts (HTTPS or localhost).
 if (navigator.clipboard) {
   for (const code of document.querySelectorAll('.docs pre')) {
     const frame = document.createElement('div');

@@ -1,15 +1,17 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.Configuration;
 using Webhook.Delivery;
 using Webhook.Harness.Databases;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>The examples for operators and senders, run as they stand but for addresses. Those for customers have tests of their own.</summary>
+/// <summary>Runs the examples for operators and senders, changing only addresses. The receiver guide is tested separately.</summary>
 public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : IClassFixture<SharedNode>, IClassFixture<SharedPostgres>
 {
-    /// <summary>Those of a new project.</summary>
+    /// <summary>The implicit usings of a new web project.</summary>
     private const string Usings = """
         global using System;
         global using System.Linq;
@@ -21,8 +23,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         global using Microsoft.Extensions.DependencyInjection;
         """;
 
-    private static readonly IReadOnlyList<string> SenderExamples =
-        Manual.Pages.Single(page => page.Name == Path.Combine("docs", "sending.md")).CodeIn("csharp");
+    private static readonly Page Sending = GetPage("sending.md");
 
     [Fact]
     public async Task The_commands_of_the_README_deliver_an_event()
@@ -55,12 +56,12 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_examples_for_senders_hand_over_their_events()
+    public async Task The_sender_examples_send_their_events()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("customer-1", endpoint.Url);
-        var program = Compiler.Compile(Usings, Sender("LessonEventSender.Connect(").Replace("127.0.0.1:4053", shared.Node.Address, StringComparison.Ordinal)).EntryPoint!;
-        // The entry point blocks until the program has ended.
+        var program = Compiler.Compile(Usings, Sample("SendEvent.cs").Replace("127.0.0.1:4053", shared.Node.Address, StringComparison.Ordinal)).EntryPoint!;
+        // The entry point blocks until the program exits.
         await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
         Assert.Contains(" 202 ", await CurlAsync("sending-over-http.md"), StringComparison.Ordinal);
         await endpoint.CountAsync(2);
@@ -68,15 +69,16 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_service_of_the_manual_completes_a_lesson_and_its_event_arrives()
+    public async Task The_outbox_sample_completes_a_lesson_and_its_event_is_delivered()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("service-1", endpoint.Url);
         const string running = "public static class Running { public static WebApplication App; }";
-        var service = Compiler.Compile(Usings, running, Sender("app.Run();").Replace("app.Run();", "Running.App = app; app.Run();", StringComparison.Ordinal));
+        var service = Compiler.Compile(Usings, running, Sample("outbox/Program.cs").Replace("app.Run();", "Running.App = app; app.Run();", StringComparison.Ordinal));
         string[] settings =
         [
-            "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", $"--Webhooks:ContactPoints:0={shared.Node.Address}",
+            "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", $"--contentRoot={Repository.PathOf("docs", "samples", "outbox")}",
+            $"--Webhooks:ContactPoints:0={shared.Node.Address}",
             $"--ConnectionStrings:Lessons={(await postgres.NewDatabaseAsync()).ConnectionString}",
         ];
         var run = Task.Run(() => service.EntryPoint!.Invoke(null, [settings]));
@@ -84,7 +86,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         await Eventually.TrueAsync(() => run.IsCompleted || (field.GetValue(null) as WebApplication)?.Urls.Any(url => !url.EndsWith(":0", StringComparison.Ordinal)) == true, "the service listens");
         Assert.False(run.IsCompleted, $"{run.Exception}");
         await using var app = (WebApplication)field.GetValue(null)!;
-        var curl = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "sending.md")).CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
+        var curl = Sending.CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://localhost:5000", app.Urls.Single(), StringComparison.Ordinal).Replace("customer-1", "service-1", StringComparison.Ordinal);
         Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", curl));
         await endpoint.CountAsync(1);
@@ -94,38 +96,54 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_parts_of_programs_for_senders_compile_and_do_what_they_say()
+    public async Task The_snippets_for_senders_are_excerpts_of_the_outbox_sample_or_run_on_their_own()
     {
-        const string given = """
+        const string setup = """
             using Webhook.Messages;
             using Xunit;
             var lesson = new LessonCompleted("customer-1", "attempt-4711", new User("1", "", ""), new Lesson("1", "T"), DateTimeOffset.UtcNow);
 
             """;
-        var parts = SenderExamples.Where(example => !example.Contains("using Webhook.Messages;", StringComparison.Ordinal)).ToList();
-        Assert.Equal(3, parts.Count);
-        foreach (var part in parts)
-        {
-            var sender = part.Contains("var sender =", StringComparison.Ordinal) ? "" : "ILessonEventSender sender = new FakeLessonEventSender();\n";
-            var program = Compiler.Compile(Usings, given + sender + part).EntryPoint!;
-            await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
-        }
+        var service = string.Join('\n', Sample("outbox/Program.cs").Split('\n').Select(line => line.Trim()));
+        var standalone = Assert.Single(Sending.CodeIn("csharp"), snippet => !service.Contains(snippet, StringComparison.Ordinal));
+        var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;
+        await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
     }
 
     [Fact]
-    public async Task The_call_of_the_manual_creates_a_subscription() =>
-        // No event is sent to it, since the URL is somebody else's.
-        Assert.Contains(" 201 ", await CurlAsync("api.md", "customer-1", "created-by-the-manual"), StringComparison.Ordinal);
-
-    /// <summary>The example that has this line.</summary>
-    private static string Sender(string line) => SenderExamples.Single(example => example.Contains(line, StringComparison.Ordinal));
-
-    /// <summary>Runs the first call of a page against the shared node.</summary>
-    private Task<string> CurlAsync(string page, string text = "", string instead = "")
+    public void The_production_settings_for_senders_bind_to_the_options()
     {
-        var curl = Manual.Pages.Single(p => p.Name == Path.Combine("docs", page)).CodeIn("sh").First(block => block.StartsWith("curl ", StringComparison.Ordinal))
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes(Sending.CodeIn("json").Single()));
+        var options = new ConfigurationBuilder().AddJsonStream(json).Build().GetSection("Webhooks")
+            .Get<LessonEventSenderOptions>(binder => binder.ErrorOnUnknownConfiguration = true)!;
+        Assert.Equal(3, options.ContactPoints.Count);
+        Assert.NotEqual(0, options.Port);
+        Assert.All([options.PublicHostName, options.Tls?.CertificatePath, options.Tls?.AuthorityPath], value => Assert.False(string.IsNullOrEmpty(value)));
+    }
+
+    [Fact]
+    public async Task The_API_example_creates_the_subscription_that_the_page_shows()
+    {
+        // Send no events to this subscription: its URL is not ours.
+        const string id = "created-by-the-manual";
+        var response = await CurlAsync("api.md", id);
+        Assert.Contains(" 201 ", response, StringComparison.Ordinal);
+        var shown = GetPage("api.md").CodeIn("json")[0]
+            .Replace("customer-1", id, StringComparison.Ordinal).Replace("127.0.0.1:4053", shared.Node.Address, StringComparison.Ordinal);
+        Assert.Equal(JsonNode.Parse(shown)!.ToJsonString(), JsonNode.Parse(response[response.IndexOf('{', StringComparison.Ordinal)..])!.ToJsonString());
+    }
+
+    private static Page GetPage(string file) => Manual.Pages.Single(page => page.Name == Path.Combine("docs", file));
+
+    private static string Sample(string path) => Repository.Read("docs", "samples", path);
+
+    /// <summary>Runs a page's first curl command against the shared node.</summary>
+    private Task<string> CurlAsync(string page, string subscription = "customer-1")
+    {
+        var curl = GetPage(page).CodeIn("sh").First(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://127.0.0.1:8080/", shared.Node.Http.BaseAddress!.ToString(), StringComparison.Ordinal)
+            .Replace("customer-1", subscription, StringComparison.Ordinal)
             .Replace("docs/lesson.json", Repository.PathOf("docs", "lesson.json"), StringComparison.Ordinal);
-        return ToolRun.OfAsync("bash", "-c", text.Length == 0 ? curl : curl.Replace(text, instead, StringComparison.Ordinal));
+        return ToolRun.OfAsync("bash", "-c", curl);
     }
 }

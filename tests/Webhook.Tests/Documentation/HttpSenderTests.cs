@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>The samples of <c>docs/sending-over-http.md</c>, each in its language.</summary>
+/// <summary>Runs the samples that <c>docs/sending-over-http.md</c> lists.</summary>
 public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]
@@ -16,26 +16,26 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
     [InlineData("Java")]
     [InlineData("Node.js")]
     [InlineData("Python")]
-    public async Task Each_repeats_an_event_with_its_id_until_the_node_has_it_but_none_that_is_refused(string language)
+    public async Task Each_sample_retries_transient_errors_with_the_same_id_but_not_rejections(string language)
     {
         var subscription = $"http-{language.Replace(".", "-", StringComparison.Ordinal)}";
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(subscription, endpoint.Url);
-        await using var node = await UnsteadyNode.StartAsync(shared.Node);
-        Assert.StartsWith("202 ", await RunAsync(language, "customer-1", subscription, node.Url), StringComparison.Ordinal);
+        await using var node = await FlakyNode.StartAsync(shared.Node);
+        Assert.StartsWith("202 ", await RunAsync(language, subscription, node.Url), StringComparison.Ordinal);
         Assert.Equal(Enumerable.Repeat("attempt-4711", 3), node.Keys);
         await endpoint.CountAsync(1);
 
-        Assert.StartsWith("404 ", await RunAsync(language, "customer-1", "nobody", node.Url), StringComparison.Ordinal);
+        Assert.StartsWith("404 ", await RunAsync(language, "nobody", node.Url), StringComparison.Ordinal);
         Assert.Equal(4, node.Keys.Count);
     }
 
-    private static async Task<string> RunAsync(string language, string text, string instead, string url)
+    private static async Task<string> RunAsync(string language, string subscription, string url)
     {
         var page = Repository.Read("docs", "sending-over-http.md");
         var sample = Sample().Matches(page).Single(match => match.Groups["language"].Value == language);
         using var folder = new TempFolder();
-        await File.WriteAllTextAsync(Path.Combine(folder.Path, sample.Groups["file"].Value), sample.Groups["code"].Value.Replace(text, instead, StringComparison.Ordinal));
+        await File.WriteAllTextAsync(Path.Combine(folder.Path, sample.Groups["file"].Value), Repository.Read("docs", sample.Groups["path"].Value).Replace("customer-1", subscription, StringComparison.Ordinal));
         File.Copy(Repository.PathOf("docs", "lesson.json"), Path.Combine(folder.Path, "lesson.json"));
         var command = sample.Groups["command"].Value.Split(' ');
         var (code, output, error) = await CommandRunner.RunProgramAsync(command[0], folder.Path, "", command[1..], ("WEBHOOK_URL", url), ("WEBHOOK_KEY", "any"));
@@ -43,13 +43,13 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         return output;
     }
 
-    [GeneratedRegex(@"^### (?<language>\S+)\n\nSave this as `(?<file>.+?)`, and run `(?<command>.+?)`:\n\n```\w+\n(?<code>.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline)]
+    [GeneratedRegex(@"^\| (?<language>\S+) \| \[`(?<file>.+?)`\]\((?<path>.+?)\) \| `(?<command>.+?)` \|$", RegexOptions.Multiline)]
     private static partial Regex Sample();
 
-    /// <summary>A node that hangs up the first time, is busy the second time, and then works.</summary>
-    private sealed class UnsteadyNode : LoopbackServer
+    /// <summary>Drops the first connection, returns 503 for the second request, and forwards the rest to a real node.</summary>
+    private sealed class FlakyNode : LoopbackServer
     {
-        private UnsteadyNode(ApiNode node) => Routes.MapPost("/v1/subscriptions/{id}/events", async (HttpContext context, string id) =>
+        private FlakyNode(ApiNode node) => Routes.MapPost("/v1/subscriptions/{id}/events", async (HttpContext context, string id) =>
         {
             using var reader = new StreamReader(context.Request.Body);
             var body = await reader.ReadToEndAsync();
@@ -65,9 +65,9 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
                     context.Response.StatusCode = (int)HttpStatusCode.ServiceUnavailable;
                     break;
                 default:
-                    var (status, answer) = await node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", body, key);
+                    var (status, response) = await node.CallAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/events", body, key);
                     context.Response.StatusCode = (int)status;
-                    await context.Response.WriteAsync($"{answer}");
+                    await context.Response.WriteAsync($"{response}");
                     break;
             }
         });
@@ -76,6 +76,6 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
 
         public string Url => Address;
 
-        public static Task<UnsteadyNode> StartAsync(ApiNode node) => StartAsync(new UnsteadyNode(node));
+        public static Task<FlakyNode> StartAsync(ApiNode node) => StartAsync(new FlakyNode(node));
     }
 }

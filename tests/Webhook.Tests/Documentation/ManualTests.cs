@@ -17,17 +17,17 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>What the manual names is there.</summary>
+/// <summary>Checks the manual's links, names, commands and settings against the code.</summary>
 public sealed partial class ManualTests
 {
     [Fact]
-    public void Each_link_leads_to_a_file_and_a_heading()
+    public void Each_link_resolves_to_a_file_and_a_heading()
     {
         var pages = Manual.Pages.ToDictionary(page => page.Name);
-        var broken = Manual.Pages.SelectMany(page => page.Links.Where(link => !Leads(page, link)).Select(link => $"{page.Name}: {link}"));
+        var broken = Manual.Pages.SelectMany(page => page.Links.Where(link => !Resolves(page, link)).Select(link => $"{page.Name}: {link}"));
         Assert.Empty(broken);
 
-        bool Leads(Page from, string link)
+        bool Resolves(Page from, string link)
         {
             var parts = link.Split('#');
             var target = parts[0].Length == 0 ? from.Name : Path.GetRelativePath(Repository.Root, Repository.PathOf(Path.GetDirectoryName(from.Name)!, parts[0]));
@@ -51,7 +51,7 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void Each_command_is_one_of_its_program()
+    public void Each_command_line_parses()
     {
         var chaos = ChaosCommand.Create();
         chaos.Subcommands.Add(WaitingCommand.Create());
@@ -61,7 +61,7 @@ public sealed partial class ManualTests
             ["bench/Webhook.Bench"] = BenchCommand.Create(),
             ["tests/Webhook.Chaos"] = chaos,
         };
-        // A node takes settings, which another test checks, and the fuzzer has no options.
+        // Node settings are checked by another test, and the fuzzer has no options.
         var commands = Manual.Pages.SelectMany(page => page.Commands).Where(c => !c.Arguments.StartsWith("--Webhook:", StringComparison.Ordinal) && c.Project != "tests/Webhook.Fuzz").ToList();
         Assert.Equal(programs.Keys.Order(), commands.Select(c => c.Project).Distinct().Order());
         Assert.All(commands, c => Assert.Empty(programs[c.Project].Parse(c.Arguments).Errors));
@@ -70,7 +70,7 @@ public sealed partial class ManualTests
     [Fact]
     public void Each_notification_is_shown_as_it_is_sent()
     {
-        var shown = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "notifications.md")).CodeIn("json").Single().Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var shown = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "monitoring.md")).CodeIn("json").Single(block => block.Contains("subscription.suspended", StringComparison.Ordinal)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(4, shown.Length);
         Assert.All(shown, line =>
         {
@@ -106,7 +106,7 @@ public sealed partial class ManualTests
     }
 
     [Fact]
-    public void Each_option_of_a_sender_is_described_with_its_default_and_the_SQL_of_the_outbox_is_the_librarys()
+    public void Each_sender_option_is_described_with_its_default()
     {
         var page = Manual.Pages.Single(p => p.Name == Path.Combine("docs", "sending.md"));
         Assert.All(typeof(LessonEventSenderOptions).GetProperties(), option =>
@@ -115,12 +115,30 @@ public sealed partial class ManualTests
             var shown = value is null or IReadOnlyList<string> ? "" : $"`{Convert.ToString(value, CultureInfo.InvariantCulture)}` ";
             Assert.Contains($"\n| `{option.Name}` | {shown}", page.Text, StringComparison.Ordinal);
         });
-        Assert.Equal(
-            new[] { SqlDialect.PostgreSql, SqlDialect.Sqlite, SqlDialect.MySql }.Select(dialect => dialect.CreateTable),
-            page.CodeIn("sql").Select(block => block.TrimEnd()).Where(block => block.StartsWith("CREATE", StringComparison.Ordinal)));
     }
 
-    /// <summary>Paths and defaults of all settings; null for a default that is none or that the manual puts into words.</summary>
+    [Fact]
+    public void The_outbox_schema_files_match_the_library()
+    {
+        Assert.Equal(SqlDialect.PostgreSql.CreateTable, Read("postgresql.sql"));
+        Assert.Equal(SqlDialect.Sqlite.CreateTable, Read("sqlite.sql"));
+        Assert.Equal(SqlDialect.MySql.CreateTable, Read("mysql.sql"));
+
+        static string Read(string file) => Repository.Read("docs", "samples", "outbox", file).TrimEnd();
+    }
+
+    [Fact]
+    public void The_CLI_reference_lists_each_command_with_its_subcommands()
+    {
+        var rows = Repository.Read("docs", "cli.md").Split('\n');
+        Assert.All(CommandLine.Create(Node.Create).Subcommands.Where(command => !command.Hidden), command =>
+        {
+            var row = Assert.Single(rows, row => row.StartsWith($"| `{command.Name}` |", StringComparison.Ordinal));
+            Assert.All(command.Subcommands.Where(sub => !sub.Hidden), sub => Assert.Contains($"`{sub.Name}`", row, StringComparison.Ordinal));
+        });
+    }
+
+    /// <summary>Paths and defaults of all settings; null if there is no default or the manual describes it in prose.</summary>
     private static IEnumerable<KeyValuePair<string, string?>> SettingsOf(object options, string path) =>
         options.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance).SelectMany(property => property.GetValue(options) switch
         {

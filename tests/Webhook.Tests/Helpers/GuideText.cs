@@ -2,10 +2,10 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Tests;
 
-/// <summary>The code in the manual's pages, as readers copy it.</summary>
+/// <summary>Extracts sections and code from the receiver guide.</summary>
 internal static class GuideText
 {
-    /// <summary>Text and code of the section under <paramref name="heading"/>.</summary>
+    /// <summary>The text and code blocks under <paramref name="heading"/>.</summary>
     public static (string Text, IReadOnlyList<string> Code) Section(string heading)
     {
         var text = Repository.Read("docs", "receiving.md");
@@ -14,7 +14,14 @@ internal static class GuideText
         return (section.Value, CodeIn(section.Value, "[a-z]+"));
     }
 
-    /// <summary>The blocks of code in a page, in languages that fit <paramref name="language"/>.</summary>
+    /// <summary>The sample files that the section under <paramref name="heading"/> links to.</summary>
+    public static IReadOnlyList<(string File, string Code)> Samples(string heading) =>
+    [
+        .. Regex.Matches(Section(heading).Text, @"\]\((samples/[^)]+)\)")
+            .Select(link => (Path.GetFileName(link.Groups[1].Value), Repository.Read("docs", link.Groups[1].Value))),
+    ];
+
+    /// <summary>The fenced code blocks whose language matches the regex <paramref name="language"/>.</summary>
     public static IReadOnlyList<string> CodeIn(string markdown, string language) =>
         [.. Regex.Matches(markdown, $"^```{language}\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline).Select(block => block.Groups[1].Value)];
 }

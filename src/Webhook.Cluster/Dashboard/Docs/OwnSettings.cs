@@ -7,7 +7,8 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Dashboard.Docs;
 
 /// <summary>
-/// The manual names the usual settings, since it is also read without a node. Here it gets those of this node.
+/// Replaces the default settings in the receiver guide with this node's. The Markdown states defaults instead of placeholders,
+/// because people also read it in the repository.
 /// </summary>
 internal static class OwnSettings
 {
@@ -19,47 +20,46 @@ internal static class OwnSettings
         (TimeSpan.FromSeconds(1), "second"),
     ];
 
-    /// <summary>What the manual says of settings, and what it says on this node.</summary>
+    /// <summary>Maps each phrase that states a default to its replacement on this node.</summary>
     public static IReadOnlyDictionary<string, string> PhrasesOf(
         DeliveryPolicy policy, DeliveryOptions delivery, MailOptions mail)
     {
         var phrases = new Dictionary<string, string>
         {
-            ["5, 10, 15 minutes"] = policy.Retries == 0 ? "Never" : TextOf(policy.Interval, policy.Retries),
-            ["5 minutes"] = TextOf(policy.Interval),
-            ["15 seconds"] = TextOf(delivery.Timeout),
-            ["three days"] = TextOf(policy.Retention),
+            ["5, 10, 15 minutes"] = policy.Retries == 0 ? "Never" : FormatDuration(policy.Interval, policy.Retries),
+            ["5 minutes"] = FormatDuration(policy.Interval),
+            ["15 seconds"] = FormatDuration(delivery.Timeout),
+            ["3 days"] = FormatDuration(policy.Retention),
             ["four times"] = policy.Retries == 0 ? "once" : $"{1 + policy.Retries} times",
-            ["The times on this page are the usual ones. The platform can choose others."] = "",
-            ["Ask the platform whether it sends these mails."] = "",
+            ["10,000 events"] = policy.EventLimit.ToString("N0", CultureInfo.InvariantCulture) + " events",
+            ["The times and limits on this page are defaults, which the platform can change."] = "",
+            ["Ask the platform whether it sends these emails."] = "",
         };
         if (delivery.SourceAddresses is { Length: > 0 } sources)
         {
-            phrases["ask the platform which ones its requests come from"] =
-                $"add those that the requests come from: `{string.Join("`, `", sources)}`";
+            phrases["ask the platform for its source addresses"] =
+                $"add these source addresses: `{string.Join("`, `", sources)}`";
         }
 
         if (!mail.IsOn)
         {
-            phrases["To be told by mail when this happens, press **Settings** and enter a contact e-mail address. "
-                + "The first mail asks you to confirm it."] = "";
+            phrases["To get outage emails, enter a contact email under **Settings** and verify it."] = "";
         }
 
         return phrases;
     }
 
-    /// <summary>The manual with these phrases in place of the usual ones.</summary>
-    public static string Apply(string manual, IReadOnlyDictionary<string, string> phrases) => Regex.Replace(
-        manual,
+    public static string Apply(string markdown, IReadOnlyDictionary<string, string> phrases) => Regex.Replace(
+        markdown,
         string.Join('|', phrases.Keys.Select(phrase => $@"(?<!\w){Regex.Escape(phrase)}")),
-        found => phrases[found.Value]);
+        match => phrases[match.Value]);
 
-    /// <summary><c>5 minutes</c>, or for several in a row <c>5, 10, 15 minutes</c>.</summary>
-    private static string TextOf(TimeSpan span, int times = 1)
+    /// <summary>Formats a duration (<c>5 minutes</c>) or its first multiples (<c>5, 10, 15 minutes</c>).</summary>
+    private static string FormatDuration(TimeSpan span, int count = 1)
     {
         var unit = Array.Find(Units, u => span.Ticks % u.Length.Ticks == 0);
         unit = unit == default ? Units[^1] : unit;
-        var numbers = Enumerable.Range(1, times)
+        var numbers = Enumerable.Range(1, count)
             .Select(i => (i * span / unit.Length).ToString("0.###", CultureInfo.InvariantCulture)).ToList();
         return $"{string.Join(", ", numbers)} {unit.Name}{(numbers[^1] == "1" ? "" : "s")}";
     }

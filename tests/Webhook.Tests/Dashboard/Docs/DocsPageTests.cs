@@ -5,11 +5,11 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary><c>/docs</c> as a customer's engineer sees it, who has no key.</summary>
+/// <summary><c>/docs</c> as seen by a customer without an API key.</summary>
 public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFixture<KeyedNode>, IClassFixture<Chromium>
 {
     [Fact]
-    public async Task It_opens_without_a_key_is_readable_for_all_in_both_themes_and_fits_a_telephone()
+    public async Task Opens_without_a_key_and_is_accessible_in_both_themes_and_on_a_phone()
     {
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
         await window.GoAsync("/docs");
@@ -23,10 +23,12 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
     }
 
     [Fact]
-    public async Task It_shows_the_chosen_language_again_and_copies_code_as_it_stands()
+    public async Task Has_a_tab_per_language_remembers_the_selection_and_copies_the_whole_sample()
     {
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
         await window.GoAsync("/docs");
+        await Expect(window.Page.Locator(".languages label")).ToHaveTextAsync(["Node.js", "Python", "PHP", "C#"]);
+        await Expect(window.Page.GetByText("A learning record store (LRS)")).ToBeVisibleAsync();
         await window.Page.GetByText("PHP", new() { Exact = true }).First.ClickAsync();
         await window.Page.ReloadAsync();
         var code = window.Page.Locator(".code:visible").First;
@@ -35,12 +37,12 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
             await code.GetByRole(AriaRole.Button).ClickAsync();
             await Expect(code.GetByRole(AriaRole.Button)).ToHaveTextAsync("Copied");
         });
-        Assert.Equal(GuideText.Section("PHP").Code[0], copied);
+        Assert.Equal(GuideText.Samples("PHP").Single().Code, copied);
         window.AssertQuiet();
     }
 
     [Fact]
-    public async Task Each_link_of_the_page_leads_somewhere_on_it_or_to_a_file_of_the_node()
+    public async Task Every_internal_link_resolves()
     {
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
         await window.GoAsync("/docs");
@@ -55,18 +57,18 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
             }
             else
             {
-                using var answer = await keyed.Node.Http.GetAsync(link);
-                Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
+                using var response = await keyed.Node.Http.GetAsync(link);
+                Assert.Equal(HttpStatusCode.OK, response.StatusCode);
             }
         }
     }
 
     [Fact]
-    public void Each_button_that_it_names_is_on_the_customers_page()
+    public void Every_button_that_the_guide_names_exists_in_the_portal()
     {
         var pages = string.Concat(Directory.GetFiles(Repository.PathOf("src", "Webhook.Cluster", "Dashboard", "Subscription"), "*.razor").Select(File.ReadAllText));
-        var named = Regex.Matches(Repository.Read("docs", "receiving.md"), "[Pp]ress \\*\\*(.+?)\\*\\*").Select(button => button.Groups[1].Value).ToHashSet();
-        Assert.Contains("Send a test", named);
+        var named = Regex.Matches(Repository.Read("docs", "receiving.md"), "(?:[Cc]lick|[Uu]nder) \\*\\*(.+?)\\*\\*").Select(button => button.Groups[1].Value).ToHashSet();
+        Assert.Contains("Send test", named);
         Assert.All(named, button => Assert.Contains(button, pages, StringComparison.Ordinal));
     }
 }

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>How the page says that frameworks give the bytes of a body, in those that tests can have.</summary>
+/// <summary>Checks the guide's instructions for reading the raw body, for the frameworks that the tests can install.</summary>
 public sealed class FrameworkTests
 {
     private const string Express = """
@@ -41,26 +41,26 @@ public sealed class FrameworkTests
         """;
 
     [Fact]
-    public Task Express_gives_what_was_signed() =>
-        TakesOnlyWhatWasSignedAsync("receiver.mjs", Express.Replace("ROUTE", CodeFor("Express")[1], StringComparison.Ordinal).Replace("BODY", CodeFor("Express")[0], StringComparison.Ordinal), "node receiver.mjs");
+    public Task Express_raw_body_passes_verification() =>
+        AssertVerifiesSignaturesAsync("receiver.mjs", Express.Replace("ROUTE", CodeFor("Express")[1], StringComparison.Ordinal).Replace("BODY", CodeFor("Express")[0], StringComparison.Ordinal), "node receiver.mjs");
 
     [Fact]
-    public Task Flask_gives_what_was_signed() =>
-        TakesOnlyWhatWasSignedAsync("receiver.py", Flask.Replace("BODY", CodeFor("Flask")[0], StringComparison.Ordinal), "flask --app receiver run --port 8000");
+    public Task Flask_raw_body_passes_verification() =>
+        AssertVerifiesSignaturesAsync("receiver.py", Flask.Replace("BODY", CodeFor("Flask")[0], StringComparison.Ordinal), "flask --app receiver run --port 8000");
 
-    private static async Task TakesOnlyWhatWasSignedAsync(string file, string program, string command)
+    private static async Task AssertVerifiesSignaturesAsync(string file, string program, string command)
     {
         await ReferenceLibrary.InstallAsync();
-        var secret = GuideText.Section("Node.js").Code[1].Split('\n').Single(line => line.StartsWith("export ", StringComparison.Ordinal));
+        var secret = GuideText.Section("Node.js").Code[0].Split('\n').Single(line => line.StartsWith("export ", StringComparison.Ordinal));
         await using var receiver = await SampleReceiver.StartAsync(file, program, $"{secret}\n{command}");
         Assert.Contains(" 204 ", await receiver.SendSampleAsync(), StringComparison.Ordinal);
         Assert.Contains(" 401 ", await receiver.SendSampleAsync("whsec_ICEiIyQlJicoKSorLC0uLzAxMjM0NTY3ODk6Ozw9Pj8="), StringComparison.Ordinal);
     }
 
-    /// <summary>The code in the table's row of a framework.</summary>
+    /// <summary>The code spans in a framework's table row.</summary>
     private static IReadOnlyList<string> CodeFor(string framework)
     {
-        var row = Regex.Match(GuideText.Section("Other languages").Text, $@"^\| {framework} \| (.*)$", RegexOptions.Multiline).Groups[1].Value;
+        var row = Regex.Match(GuideText.Section("Verify the signature").Text, $@"^\| {framework} \| (.*)$", RegexOptions.Multiline).Groups[1].Value;
         return [.. Regex.Matches(row, "`(.+?)`").Select(code => code.Groups[1].Value)];
     }
 }

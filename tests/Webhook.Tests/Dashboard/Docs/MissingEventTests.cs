@@ -7,12 +7,12 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>By a section of <c>docs/receiving.md</c>, a receiver notices that it has lost an event.</summary>
+/// <summary>Runs the SQL that <c>docs/receiving.md</c> provides for detecting missing events.</summary>
 public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres, SharedMariaDb mariaDb)
     : IClassFixture<SharedNode>, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private const string Id = "forgetful-receiver";
-    private const string Heading = "Check that nothing is missing";
+    private const string Heading = "Check for missing events";
 
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
@@ -54,7 +54,7 @@ public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres
     }
 
     [Fact]
-    public async Task The_query_names_what_a_receiver_lost_and_its_page_finds_and_sends_that_again_under_the_same_number()
+    public async Task A_missing_event_can_be_found_by_its_sequence_number_and_replayed_with_that_number()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(Id, endpoint.Url);
@@ -67,7 +67,7 @@ public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres
         Assert.Equal([1, 2, 3, 4, 5, 6], endpoint.All.Select(r => Number(r, "webhook-sequence")));
         Assert.Equal([0, 1, 2, 3, 4, 5], endpoint.All.Select(r => Number(r, "webhook-complete-until")));
 
-        // The last one is missing too, and a test tells.
+        // The last event is missing too, which only a test request's watermark reveals.
         var test = await shared.Node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/test");
         var latest = endpoint.All[^1];
         Assert.Equal((0, 6), (Number(latest, "webhook-sequence"), Number(latest, "webhook-complete-until")));
@@ -92,7 +92,7 @@ public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres
     private static async Task CreateTableAsync(DbConnection database)
     {
         await database.OpenAsync();
-        await ExecuteAsync(database, GuideText.Section(Heading).Code[0]);
+        await ExecuteAsync(database, GuideText.Samples(Heading)[0].Code);
     }
 
     /// <summary>Replaces all rows.</summary>
@@ -112,7 +112,7 @@ public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres
     private static async Task<List<(long First, long Last)>> FindGapsAsync(DbConnection database, long completeUntil, long accountedFor = 0)
     {
         await using var command = database.CreateCommand();
-        command.CommandText = GuideText.Section(Heading).Code[1]
+        command.CommandText = GuideText.Samples(Heading)[1].Code
             .Replace("0", $"{accountedFor}", StringComparison.Ordinal).Replace(":until", $"{completeUntil}", StringComparison.Ordinal);
         await using var rows = await command.ExecuteReaderAsync();
         var gaps = new List<(long, long)>();

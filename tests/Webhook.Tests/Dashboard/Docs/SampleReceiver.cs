@@ -7,7 +7,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>A receiver from <c>docs/receiving.md</c>, saved and run as that page says, but for the port and the installation of its library.</summary>
+/// <summary>Runs a sample receiver as <c>docs/receiving.md</c> describes, but on a free port and with its library preinstalled.</summary>
 internal sealed class SampleReceiver : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();
@@ -30,18 +30,17 @@ internal sealed class SampleReceiver : IAsyncDisposable
 
     public static Task<SampleReceiver> StartAsync(string language)
     {
-        var (text, code) = GuideText.Section(language);
-        return StartAsync(Regex.Match(text, "Save this as `(.+?)`").Groups[1].Value, code[0], Regex.Replace(code[1], "^(npm|pip|composer) .*\n", ""));
+        var (file, code) = GuideText.Samples(language).Single();
+        return StartAsync(file, code, Regex.Replace(GuideText.Section(language).Code[0], "^(npm|pip|composer) .*\n", ""));
     }
 
-    /// <summary>Saves a program and runs it, on another port.</summary>
     public static async Task<SampleReceiver> StartAsync(string file, string program, string commands)
     {
         var receiver = new SampleReceiver();
-        await File.WriteAllTextAsync(Path.Combine(receiver._folder.Path, file), receiver.Here(program));
+        await File.WriteAllTextAsync(Path.Combine(receiver._folder.Path, file), receiver.UseTestPort(program));
         Directory.CreateSymbolicLink(Path.Combine(receiver._folder.Path, "node_modules"), Path.Combine(ReferenceLibrary.Folder, "node_modules"));
         Directory.CreateSymbolicLink(Path.Combine(receiver._folder.Path, "vendor"), Path.Combine(ReferenceLibrary.Folder, "php"));
-        receiver.Run(receiver.Here(commands));
+        receiver.Run(receiver.UseTestPort(commands));
         try
         {
             await Eventually.TrueAsync(receiver.ListensAsync, $"{file} listens", seconds: 120);
@@ -54,11 +53,11 @@ internal sealed class SampleReceiver : IAsyncDisposable
         }
     }
 
-    /// <summary>Sends the sample by the page's own command; with another secret, if one is given. What the receiver answered.</summary>
+    /// <summary>Runs the guide's script, optionally with a different secret, and returns the receiver's response.</summary>
     public Task<string> SendSampleAsync(string? secret = null)
     {
-        var command = Here(GuideText.Section("Send it a sample").Code[0]);
-        return ToolRun.OfAsync("bash", "-c", secret is null ? command : Regex.Replace(command, "^secret=.*", $"secret={secret}"));
+        var command = UseTestPort(GuideText.Samples("Try it locally").Single().Code);
+        return ToolRun.OfAsync("bash", "-c", secret is null ? command : Regex.Replace(command, "^secret=.*", $"secret={secret}", RegexOptions.Multiline));
     }
 
     public async ValueTask DisposeAsync()
@@ -69,23 +68,23 @@ internal sealed class SampleReceiver : IAsyncDisposable
         _folder.Dispose();
     }
 
-    private string Here(string code) => code.Replace("localhost", "127.0.0.1", StringComparison.Ordinal).Replace("8000", $"{_port}", StringComparison.Ordinal);
+    private string UseTestPort(string code) => code.Replace("localhost", "127.0.0.1", StringComparison.Ordinal).Replace("8000", $"{_port}", StringComparison.Ordinal);
 
     private void Run(string commands)
     {
         var start = new ProcessStartInfo("bash", ["-c", commands]) { WorkingDirectory = _folder.Path, RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["PYTHONPATH"] = Path.Combine(ReferenceLibrary.Folder, "python");
-        // Else a build server outlives the test.
+        // Keep build servers from outliving the test.
         start.Environment["MSBUILDDISABLENODEREUSE"] = "1";
         start.Environment["UseSharedCompilation"] = "false";
         _process = Process.Start(start)!;
-        _process.OutputDataReceived += Keep;
-        _process.ErrorDataReceived += Keep;
+        _process.OutputDataReceived += Capture;
+        _process.ErrorDataReceived += Capture;
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
     }
 
-    private void Keep(object sender, DataReceivedEventArgs line)
+    private void Capture(object sender, DataReceivedEventArgs line)
     {
         lock (_printed)
         {

@@ -2,28 +2,28 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>The receivers of <c>docs/receiving.md</c>, each in its language.</summary>
+/// <summary>Runs the receivers in <c>docs/samples/receivers</c>.</summary>
 public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    private const string Foreign = "whsec_ICEiIyQlJicoKSorLC0uLzAxMjM0NTY3ODk6Ozw9Pj8=";
+    private const string OtherSecret = "whsec_ICEiIyQlJicoKSorLC0uLzAxMjM0NTY3ODk6Ozw9Pj8=";
 
     [Theory]
     [InlineData("Node.js")]
     [InlineData("Python")]
     [InlineData("PHP")]
     [InlineData("C#")]
-    public async Task Each_takes_what_the_page_and_the_product_send_also_while_the_secret_is_replaced_and_nothing_forged(string language)
+    public async Task Each_sample_accepts_valid_signatures_even_during_rotation_and_refuses_forged_ones(string language)
     {
         await ReferenceLibrary.InstallAsync();
         await using var receiver = await SampleReceiver.StartAsync(language);
         Assert.Contains(" 204 ", await receiver.SendSampleAsync(), StringComparison.Ordinal);
-        await Eventually.TrueAsync(() => receiver.Printed.Contains("#1 event-1: Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal), "it says who completed what");
-        Assert.Contains(" 401 ", await receiver.SendSampleAsync(Foreign), StringComparison.Ordinal);
+        await Eventually.TrueAsync(() => receiver.Printed.Contains("#1 event-1: Sample Sampleson completed A Sample Lesson", StringComparison.Ordinal), "the receiver prints the event");
+        Assert.Contains(" 401 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
 
-        // The secret of the page, then a new one beside it, then two that the receiver does not know.
-        var own = GuideText.Section(language).Code[1].Split('\n').Single(line => line.StartsWith("export ", StringComparison.Ordinal)).Split('=', 2)[1];
+        // Sign with the guide's secret, then rotate twice. The second rotation retires the receiver's secret.
+        var own = GuideText.Section(language).Code[0].Split('\n').Single(line => line.StartsWith("export ", StringComparison.Ordinal)).Split('=', 2)[1];
         Assert.Equal("Delivered", await TestAsync(receiver, own));
-        Assert.Equal("Delivered", await TestAsync(receiver, Foreign));
+        Assert.Equal("Delivered", await TestAsync(receiver, OtherSecret));
         Assert.Equal("Failed", await TestAsync(receiver, "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="));
     }
 

@@ -24,7 +24,7 @@ public class PayloadTransformerTests
     [Fact]
     public void The_guide_for_receivers_shows_an_expression_with_its_result()
     {
-        var example = GuideText.Section("Get the data in another form").Code;
+        var example = GuideText.Section("Transform the payload").Code;
         Assert.Equal(example[1].Trim(), TextOf(PayloadTransformer.Transform(example[0].Trim(), SampleLesson.Payload)));
     }
 

@@ -1,0 +1,28 @@
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.*;
+import java.nio.file.*;
+
+class Send {
+    static HttpResponse<String> send(String subscription, String eventId, String lesson) throws InterruptedException {
+        var url = System.getenv("WEBHOOK_URL") + "/v1/subscriptions/" + subscription + "/events";
+        var request = HttpRequest.newBuilder(URI.create(url)).POST(HttpRequest.BodyPublishers.ofString(lesson))
+            .headers("Content-Type", "application/json", "Idempotency-Key", eventId, "Authorization", "Bearer " + System.getenv("WEBHOOK_KEY"))
+            .timeout(java.time.Duration.ofSeconds(30)).build();
+        for (long wait = 1; ; Thread.sleep(1000 * wait)) {
+            try {
+                var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
+                var retryAfter = response.headers().firstValueAsLong("Retry-After");
+                if (response.statusCode() < 500 && response.statusCode() != 408 && retryAfter.isEmpty()) return response;
+                wait = retryAfter.orElse(1);
+            } catch (IOException noResponse) {
+                wait = 1;
+            }
+        }
+    }
+
+    public static void main(String[] arguments) throws Exception {
+        var response = send("customer-1", "attempt-4711", Files.readString(Path.of("lesson.json")));
+        System.out.println(response.statusCode() + " " + response.body());
+    }
+}

@@ -1,0 +1,19 @@
+<?php
+function send(string $subscription, string $eventId, string $lesson): array
+{
+    $url = getenv('WEBHOOK_URL') . "/v1/subscriptions/$subscription/events";
+    $headers = ['Content-Type: application/json', "Idempotency-Key: $eventId", 'Authorization: Bearer ' . getenv('WEBHOOK_KEY')];
+    $request = ['method' => 'POST', 'header' => $headers, 'content' => $lesson, 'timeout' => 30, 'ignore_errors' => true];
+    while (true) {
+        $response = @fopen($url, 'r', false, stream_context_create(['http' => $request]));
+        $responseHeaders = $response ? implode("\n", stream_get_meta_data($response)['wrapper_data']) : '';
+        $status = (int) substr($responseHeaders, 9, 3);
+        $hasRetryAfter = preg_match('/^Retry-After: (\d+)/im', $responseHeaders, $retryAfter);
+        if ($status > 0 && $status < 500 && $status !== 408 && !$hasRetryAfter) {
+            return [$status, stream_get_contents($response)];
+        }
+        sleep($hasRetryAfter ? (int) $retryAfter[1] : 1);
+    }
+}
+
+echo implode(' ', send('customer-1', 'attempt-4711', file_get_contents('lesson.json')));

@@ -1,0 +1,52 @@
+// Saves a lesson attempt and its event in one transaction, using EF Core on PostgreSQL.
+// Packages: Webhook.Outbox and Npgsql.EntityFrameworkCore.PostgreSQL.
+using Microsoft.EntityFrameworkCore;
+using Microsoft.EntityFrameworkCore.Storage;
+using Npgsql;
+using Webhook.Messages;
+using Webhook.Outbox;
+
+var builder = WebApplication.CreateBuilder(args);
+var database = builder.Configuration.GetConnectionString("Lessons");
+builder.Services.AddDbContext<LessonsContext>(options => options.UseNpgsql(database));
+builder.Services.AddLessonEventSender(builder.Configuration.GetSection("Webhooks").Get<LessonEventSenderOptions>()!);
+builder.Services.AddLessonOutbox(() => new NpgsqlConnection(database));
+
+var app = builder.Build();
+await using (var scope = app.Services.CreateAsyncScope())
+{
+    await scope.ServiceProvider.GetRequiredService<LessonsContext>().Database.EnsureCreatedAsync();
+}
+
+await app.Services.GetRequiredService<LessonOutbox>().CreateTableAsync();
+
+app.MapPost("/attempts", async (Attempt attempt, LessonsContext lessons, LessonOutbox outbox) =>
+{
+    await using var transaction = await lessons.Database.BeginTransactionAsync();
+    lessons.Add(attempt);
+    await lessons.SaveChangesAsync();
+    await outbox.AddAsync(attempt.ToEvent(), transaction.GetDbTransaction());
+    await transaction.CommitAsync();
+    return attempt.Id;
+});
+
+app.Run();
+
+class LessonsContext(DbContextOptions<LessonsContext> options) : DbContext(options)
+{
+    public DbSet<Attempt> Attempts => Set<Attempt>();
+}
+
+class Attempt
+{
+    public int Id { get; set; }
+    public required string Customer { get; set; }
+    public required string LearnerId { get; set; }
+    public required string LearnerName { get; set; }
+    public required string LessonId { get; set; }
+    public required string LessonTitle { get; set; }
+    public DateTimeOffset CompletedAt { get; set; } = DateTimeOffset.UtcNow;
+
+    public LessonCompleted ToEvent() => new(
+        Customer, $"attempt-{Id}", new User(LearnerId, LearnerName, ""), new Lesson(LessonId, LessonTitle), CompletedAt);
+}

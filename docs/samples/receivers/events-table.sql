@@ -1,0 +1,3 @@
+-- Insert one row per request, unless the row already exists. For a duplicate, body can be NULL.
+CREATE TABLE events (id VARCHAR(128) NOT NULL, number BIGINT NOT NULL, body TEXT, PRIMARY KEY (id, number));
+CREATE INDEX events_by_number ON events (number);

@@ -1,0 +1,21 @@
+import { createServer } from "node:http";
+import { Webhook } from "standardwebhooks";
+
+const webhook = new Webhook(process.env.WEBHOOK_SECRET);
+
+createServer(async (request, response) => {
+  let event;
+  try {
+    const chunks = [];
+    for await (const chunk of request) chunks.push(chunk);
+    event = webhook.verify(Buffer.concat(chunks), request.headers);
+  } catch {
+    return response.writeHead(401).end();
+  }
+
+  // Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
+  // If you already have the id, don't process the event again, but do store the sequence number.
+  const { "webhook-id": id, "webhook-sequence": sequence } = request.headers;
+  console.log(`#${sequence} ${id}: ${event.user.name} completed ${event.lesson.title}`);
+  response.writeHead(204).end();
+}).listen(8000, "localhost");

@@ -1,0 +1,16 @@
+<?php
+require 'vendor/autoload.php';
+
+$webhook = new StandardWebhooks\Webhook(getenv('WEBHOOK_SECRET'));
+try {
+    $event = $webhook->verify(file_get_contents('php://input'), array_change_key_case(getallheaders()));
+} catch (StandardWebhooks\Exception\WebhookVerificationException) {
+    http_response_code(401);
+    exit;
+}
+
+// Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
+// If you already have the id, don't process the event again, but do store the sequence number.
+[$id, $sequence] = [$_SERVER['HTTP_WEBHOOK_ID'], $_SERVER['HTTP_WEBHOOK_SEQUENCE']];
+error_log("#$sequence $id: {$event['user']['name']} completed {$event['lesson']['title']}");
+http_response_code(204);

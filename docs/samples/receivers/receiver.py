@@ -1,0 +1,27 @@
+import os
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+from standardwebhooks import Webhook, WebhookVerificationError
+
+webhook = Webhook(os.environ["WEBHOOK_SECRET"])
+
+
+class Receiver(BaseHTTPRequestHandler):
+    def do_POST(self):
+        body = self.rfile.read(int(self.headers["Content-Length"]))
+        try:
+            event = webhook.verify(body, dict(self.headers))
+        except WebhookVerificationError:
+            return self.respond(401)
+
+        # Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
+        # If you already have the id, don't process the event again, but do store the sequence number.
+        event_id, sequence = self.headers["webhook-id"], self.headers["webhook-sequence"]
+        print(f"#{sequence} {event_id}:", event["user"]["name"], "completed", event["lesson"]["title"], flush=True)
+        self.respond(204)
+
+    def respond(self, status):
+        self.send_response(status)
+        self.end_headers()
+
+
+ThreadingHTTPServer(("localhost", 8000), Receiver).serve_forever()

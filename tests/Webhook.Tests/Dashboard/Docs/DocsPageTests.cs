@@ -31,7 +31,7 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
         await Expect(window.Page.GetByText("A learning record store (LRS)")).ToBeVisibleAsync();
         await window.Page.GetByText("PHP", new() { Exact = true }).First.ClickAsync();
         await window.Page.ReloadAsync();
-        var code = window.Page.Locator(".code:visible").First;
+        var code = window.Page.Locator("section .code:visible").First;
         var copied = await window.ClipboardAfterAsync(async () =>
         {
             await code.GetByRole(AriaRole.Button).ClickAsync();

@@ -7,29 +7,29 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// Leads from addresses with the end of a sentence to the page that is meant: chats and mail programs take a full stop or bracket
-/// behind a link for a part of it.
+/// Redirects page URLs that end in punctuation to the intended page. Chat and email clients often include a trailing full stop or
+/// bracket in a link.
 /// </summary>
 internal static partial class CopiedAddresses
 {
-    /// <summary>As it stands in an address, where most of these characters are escaped.</summary>
+    /// <summary>Matches trailing punctuation, literal or percent-encoded.</summary>
     [GeneratedRegex(
         @"(?:[.,;:!)\]}>'""*]|%2C|%3B|%3A|%21|%29|%5D|%7D|%3E|%27|%22|%2A|%C2%BB|%E2%80%(?:99|9D|A6))+$",
         RegexOptions.IgnoreCase
     )]
-    private static partial Regex EndOfSentence { get; }
+    private static partial Regex Punctuation { get; }
 
-    /// <summary>Adds that for the pages of the dashboard, and for addresses that lead nowhere.</summary>
+    /// <summary>Adds the redirect for dashboard pages and for URLs that match no route.</summary>
     public static void UseCopiedAddresses(this IApplicationBuilder app) => app.Use(async (context, next) =>
     {
-        var address = PageForms.AddressOf(context, context.Request.Path.ToUriComponent() + context.Request.QueryString);
-        var meant = EndOfSentence.Replace(address, "");
-        if (meant.Length < address.Length
-            && PageForms.IsLocal(meant)
+        var address = PageForms.UrlFor(context, context.Request.Path.ToUriComponent() + context.Request.QueryString);
+        var trimmed = Punctuation.Replace(address, "");
+        if (trimmed.Length < address.Length
+            && PageForms.IsLocal(trimmed)
             && IsPage(context)
-            && !await IsRightAsync(context, address[meant.Length..]))
+            && !await IsPartOfIdAsync(context, address[trimmed.Length..]))
         {
-            context.Response.Redirect(meant);
+            context.Response.Redirect(trimmed);
             return;
         }
 
@@ -42,9 +42,10 @@ internal static partial class CopiedAddresses
         && (context.GetEndpoint() is not { } endpoint || endpoint.Metadata.GetMetadata<ComponentTypeMetadata>() is not null);
 
     /// <summary>
-    /// An id may end with full stops, so the subscription is looked for. That is not for strangers, who sign in first.
+    /// Whether trailing full stops are part of the subscription id. Only staff requests trigger a lookup, so anonymous users
+    /// cannot find out which ids exist.
     /// </summary>
-    private static async Task<bool> IsRightAsync(HttpContext context, string end)
+    private static async Task<bool> IsPartOfIdAsync(HttpContext context, string end)
     {
         if (context.GetRouteValue(nameof(ICustomerPage.Id)) is not string id
             || context.Request.QueryString.HasValue

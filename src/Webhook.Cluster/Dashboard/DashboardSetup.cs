@@ -14,16 +14,15 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// The operators' pages: services and routes. They ask the services that the API asks, and hold no rules of their own.
+/// Registers the dashboard's services and routes. Pages use the same services as the API and have no business rules.
 /// </summary>
 internal static class DashboardSetup
 {
-    /// <summary>Adds what pages need beside the API.</summary>
     public static IServiceCollection AddWebhookDashboard(
-        this IServiceCollection services, DashboardOptions options, SignInOptions people)
+        this IServiceCollection services, DashboardOptions options, SignInOptions signIn)
     {
-        services.AddSingleton(people).AddOpenIdSignIn(people);
-        services.AddSingleton(Brand.Of(options));
+        services.AddSingleton(signIn).AddOpenIdSignIn(signIn);
+        services.AddSingleton(Brand.From(options));
         services.AddSingleton(s => ReceiverGuide.Of(
             OwnSettings.PhrasesOf(
                 s.GetRequiredService<DeliveryPolicy>(), s.GetRequiredService<DeliveryOptions>(),
@@ -40,27 +39,27 @@ internal static class DashboardSetup
         services.AddAntiforgery(forms =>
         {
             forms.Cookie.Name = "webhook-form";
-            // As the session's: without it, a page that is opened from another site would replace the cookie, and with it the
-            // forms of all other tabs.
+            // Lax, like the session cookie. With Strict, opening a page from another site would replace this cookie and
+            // invalidate the forms in all other tabs.
             forms.Cookie.SameSite = SameSiteMode.Lax;
             forms.Cookie.SecurePolicy = CookieSecurePolicy.SameAsRequest;
-            // The pages' policy says who may frame them.
+            // The Content-Security-Policy already controls framing.
             forms.SuppressXFrameOptionsHeader = true;
         });
         return services;
     }
 
     /// <summary>
-    /// Finds scripts and styles: beside the program after a publish, else where the packages and the sources are.
+    /// Locates static assets: next to the executable when published, otherwise in the package and source folders.
     /// </summary>
     public static void FindWebhookAssets(this WebApplicationBuilder builder)
     {
         builder.WebHost.UseStaticWebAssets();
-        // For whoever edits them while the node runs, it would add a route that answers any unknown path but to GET with 405.
+        // Hot reload would add a fallback route that returns 405 for any non-GET request to an unknown path.
         builder.Configuration["ReloadStaticAssetsAtRuntime"] = bool.FalseString;
     }
 
-    /// <summary>Maps the pages and what they are made of.</summary>
+    /// <summary>Maps the pages, their form endpoints and the static assets.</summary>
     public static void MapWebhookDashboard(this WebApplication app)
     {
         app.MapStaticAssets();

@@ -6,32 +6,25 @@ using Microsoft.JSInterop;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// Keeps what somebody types until it is saved. A session that ends and a node that restarts load the page again, and with it
-/// every form. Drafts are in the tab's <c>sessionStorage</c>, encrypted by the key ring that all nodes share, so they may hold
-/// secrets.
+/// Preserves unsaved form input across the page reload that follows a session expiry or a node restart. Drafts may contain
+/// secrets, so they are stored in the tab's <c>sessionStorage</c> encrypted with the cluster's shared key ring.
 /// </summary>
-/// <param name="storage">The tab's storage.</param>
 internal sealed class Drafts(ProtectedSessionStorage storage)
 {
-    /// <summary>
-    /// In characters of JSON. What comes back from the browser must fit into one message, which is 32 KB at most.
-    /// </summary>
-    private const int Largest = 16_000;
+    /// <summary>The maximum JSON length. A draft read back from the browser must fit in one 32 KB SignalR message.</summary>
+    private const int MaxLength = 16_000;
 
-    /// <summary>
-    /// Keeps <paramref name="typed"/> in the place of what was kept as <paramref name="name"/> before. What is too large is not
-    /// kept.
-    /// </summary>
-    public async Task KeepAsync<T>(string name, T typed)
+    /// <summary>Saves or replaces the draft called <paramref name="name"/>. Oversized drafts are skipped.</summary>
+    public async Task SaveAsync<T>(string name, T draft)
         where T : class
     {
-        if (JsonSerializer.Serialize(typed).Length <= Largest)
+        if (JsonSerializer.Serialize(draft).Length <= MaxLength)
         {
-            await TryAsync(async () => await storage.SetAsync(name, typed));
+            await TryAsync(async () => await storage.SetAsync(name, draft));
         }
     }
 
-    /// <summary>What was kept as <paramref name="name"/>; null when there is nothing.</summary>
+    /// <summary>Returns the draft called <paramref name="name"/>, or null if there is none.</summary>
     public async Task<T?> FindAsync<T>(string name)
         where T : class
     {
@@ -40,10 +33,9 @@ internal sealed class Drafts(ProtectedSessionStorage storage)
         return found;
     }
 
-    /// <summary>Forgets it.</summary>
-    public Task DropAsync(string name) => TryAsync(async () => await storage.DeleteAsync(name));
+    public Task DeleteAsync(string name) => TryAsync(async () => await storage.DeleteAsync(name));
 
-    /// <summary>A draft is a help: nothing fails for want of it.</summary>
+    /// <summary>Drafts are best effort; errors are ignored.</summary>
     private static async Task TryAsync(Func<Task> work)
     {
         try
@@ -54,7 +46,7 @@ internal sealed class Drafts(ProtectedSessionStorage storage)
             when (e is JSException or JSDisconnectedException or OperationCanceledException or CryptographicException
                 or JsonException)
         {
-            // The browser keeps nothing, the page is gone, or another version wrote it.
+            // Storage is disabled, the page has closed, or another version wrote the draft.
         }
     }
 }

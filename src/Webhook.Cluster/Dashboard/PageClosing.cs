@@ -4,14 +4,13 @@ using Webhook.Cluster.Security;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// Closes open pages when the node begins to leave, and opens no new ones: the node would wait for them before it ends.
-/// Their browsers ask again until a node answers.
+/// Disconnects open pages and rejects new ones once the node starts leaving, because their connections would delay shutdown.
+/// Browsers retry until a node responds.
 /// </summary>
 internal static class PageClosing
 {
-    private const string Seconds = "5";
+    private const string RetrySeconds = "5";
 
-    /// <summary>Adds that to the dashboard's pages and their connections.</summary>
     public static void UsePageClosing(this IApplicationBuilder app)
     {
         var leaving = app.ApplicationServices.GetRequiredService<NodeShutdown>().Begun;
@@ -26,13 +25,13 @@ internal static class PageClosing
             if (leaving.IsCancellationRequested)
             {
                 context.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
-                context.Response.Headers.RetryAfter = Seconds;
-                // Browsers load a page again for this header only.
-                context.Response.Headers["Refresh"] = Seconds;
+                context.Response.Headers.RetryAfter = RetrySeconds;
+                // Browsers ignore Retry-After; only Refresh makes them reload.
+                context.Response.Headers["Refresh"] = RetrySeconds;
                 return;
             }
 
-            // The connection of an open page is one request that lasts.
+            // An open page's Blazor connection is a single long-running request.
             using var closing = leaving.Register(context.Abort);
             await next(context);
         });

@@ -2,16 +2,18 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Cluster.Dashboard;
 
-/// <summary>What pages let a browser do, and from where they take requests.</summary>
+/// <summary>Security headers and origin checks for dashboard pages.</summary>
 internal static class PageSecurity
 {
-    /// <summary>Scripts are files of this node. Styles may stand in elements: MudBlazor places its popovers so.</summary>
+    /// <summary>
+    /// Allows only this node's script files. Inline styles are allowed because MudBlazor positions popovers with them.
+    /// </summary>
     private const string Policy =
         "default-src 'none'; script-src 'self'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; font-src 'self'; "
             + "connect-src 'self'; "
         + "form-action 'self'; base-uri 'self'; frame-ancestors 'none'";
 
-    /// <summary>Adds the headers to pages, and turns away what another site's page sends.</summary>
+    /// <summary>Adds security headers to pages and rejects cross-site requests.</summary>
     public static void UsePageSecurity(this IApplicationBuilder app) => app.Use((context, next) =>
     {
         if (!PageMetadata.IsOn(context))
@@ -29,11 +31,11 @@ internal static class PageSecurity
         return next(context);
     });
 
-    /// <summary>Lets the answer be a page of the dashboard.</summary>
+    /// <summary>Sets the security headers for a dashboard page.</summary>
     public static void Protect(HttpResponse response)
     {
         response.Headers.ContentSecurityPolicy = Policy;
-        // Under "no-referrer" a browser calls the origin of this site's own forms "null".
+        // With "no-referrer", browsers would send "Origin: null" for this site's own forms.
         response.Headers["Referrer-Policy"] = "same-origin";
         response.Headers["Cross-Origin-Opener-Policy"] = "same-origin";
     }

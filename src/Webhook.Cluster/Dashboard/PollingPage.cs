@@ -2,21 +2,19 @@ using Microsoft.AspNetCore.Components;
 
 namespace Webhook.Cluster.Dashboard;
 
-/// <summary>
-/// A page that reads what it shows again and again. What it showed stays while a new reading is under way, and while it fails.
-/// </summary>
+/// <summary>A page that polls for its data. The previous data stays visible while a refresh is running or failing.</summary>
 public abstract class PollingPage : ComponentBase, IDisposable
 {
-    private readonly CancellationTokenSource _ends = new();
-    private int _turn;
+    private readonly CancellationTokenSource _disposal = new();
+    private int _latestRefresh;
 
-    /// <summary>Whether the last reading failed, so that what is shown may be old.</summary>
+    /// <summary>Whether the latest refresh failed, so the data may be stale.</summary>
     protected bool Failed { get; private set; }
 
-    /// <summary>Cancelled when the page is left.</summary>
-    protected CancellationToken Left => _ends.Token;
+    /// <summary>Cancelled when the user leaves the page.</summary>
+    protected CancellationToken Disposed => _disposal.Token;
 
-    /// <summary>How long from one reading to the next.</summary>
+    /// <summary>The polling interval.</summary>
     protected virtual TimeSpan Period => TimeSpan.FromSeconds(1);
 
     [Inject]
@@ -25,40 +23,40 @@ public abstract class PollingPage : ComponentBase, IDisposable
     /// <inheritdoc />
     public void Dispose()
     {
-        _ends.Cancel();
-        _ends.Dispose();
+        _disposal.Cancel();
+        _disposal.Dispose();
         GC.SuppressFinalize(this);
     }
 
-    /// <summary>Reads what the page shows.</summary>
-    /// <returns>Takes it over; not called when the page asked for something else meanwhile.</returns>
+    /// <summary>Loads the page's data.</summary>
+    /// <returns>An action that applies the data. Not invoked if a newer refresh has started in the meantime.</returns>
     protected abstract Task<Action> ReadAsync(CancellationToken cancellation);
 
     /// <inheritdoc />
-    protected override void OnInitialized() => _ = RepeatAsync();
+    protected override void OnInitialized() => _ = PollAsync();
 
     /// <inheritdoc />
     protected override Task OnParametersSetAsync() => RefreshAsync();
 
-    /// <summary>Reads now.</summary>
+    /// <summary>Reloads the data immediately.</summary>
     protected async Task RefreshAsync()
     {
-        var turn = ++_turn;
+        var refresh = ++_latestRefresh;
         try
         {
-            var take = await ReadAsync(Left);
-            if (turn == _turn)
+            var apply = await ReadAsync(Disposed);
+            if (refresh == _latestRefresh)
             {
-                take();
+                apply();
                 Failed = false;
             }
         }
-        catch (Exception e) when (!_ends.IsCancellationRequested)
+        catch (Exception e) when (!_disposal.IsCancellationRequested)
         {
             Failed = true;
             Logs.CreateLogger(GetType()).LogWarning(e, "A page of the dashboard could not be read; it is tried again");
         }
-        catch (Exception) when (_ends.IsCancellationRequested)
+        catch (Exception) when (_disposal.IsCancellationRequested)
         {
             return;
         }
@@ -66,20 +64,20 @@ public abstract class PollingPage : ComponentBase, IDisposable
         StateHasChanged();
     }
 
-    private async Task RepeatAsync()
+    private async Task PollAsync()
     {
-        var left = Left;
+        var disposed = Disposed;
         using var timer = new PeriodicTimer(Period);
         try
         {
-            while (await timer.WaitForNextTickAsync(left))
+            while (await timer.WaitForNextTickAsync(disposed))
             {
                 await InvokeAsync(RefreshAsync);
             }
         }
         catch (OperationCanceledException)
         {
-            // The page was left.
+            // The user left the page.
         }
     }
 }

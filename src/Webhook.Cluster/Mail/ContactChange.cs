@@ -4,23 +4,23 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// Has a new contact told of an outage that only the one before knows of: somebody may have corrected a mistyped address.
+/// Resets the outage notifications when the contact address changes, so that a corrected address is also notified.
 /// </summary>
 internal sealed class ContactChange(MailOptions options, ContactTable contacts, CustomerOutageTable outages)
 {
-    /// <summary>Looks at the settings after the contact may have changed.</summary>
+    /// <summary>Call after a settings change that may have replaced the contact address.</summary>
     public async Task LookAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         try
         {
-            if (options.IsOn && await contacts.ForgetOtherAsync(view, cancellationToken))
+            if (options.IsOn && await contacts.ResetIfChangedAsync(view, cancellationToken))
             {
                 await outages.SaveAsync(view.Id, null, cancellationToken);
             }
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            // The settings are stored. The contact gets the next reminder.
+            // The settings are already saved. The new contact will get the next reminder instead.
         }
     }
 }

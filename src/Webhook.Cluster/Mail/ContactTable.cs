@@ -10,8 +10,8 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// What the owners of contact addresses said, who was told last, and when of parked events. Addresses are kept as
-/// <see cref="CustomerLinks.ContactOf"/> gives them. So another address has confirmed nothing.
+/// Stores each subscription's contact verification status, the address notified last, and the time of the last parked-events
+/// email. Addresses are stored as hashes (<see cref="CustomerLinks.ContactOf"/>), so a new address starts out unverified.
 /// </summary>
 /// <param name="database">The journal's database.</param>
 public sealed class ContactTable(Database database)
@@ -19,7 +19,7 @@ public sealed class ContactTable(Database database)
     /// <summary>The table's name.</summary>
     public const string Name = "webhook_contacts";
 
-    /// <summary>Creates the table. It has rows only for subscriptions of which there is something to remember.</summary>
+    /// <summary>The table's schema. Rows are created on demand, so many subscriptions have none.</summary>
     public static readonly TableDefinition Definition = new(
         Name,
         provider => $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
@@ -32,8 +32,8 @@ public sealed class ContactTable(Database database)
 
     private const string NumberType = "bigint DEFAULT 0 NOT NULL";
 
-    /// <summary>What the owner of the present contact address said.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Returns the verification status of the current contact address.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<ContactAnswer> AnswerAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -45,13 +45,11 @@ public sealed class ContactTable(Database database)
             : ContactAnswer.None;
     }
 
-    /// <summary>
-    /// Remembers what the owner of <paramref name="contact"/> said: whether the subscription is theirs.
-    /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
-    public Task SaveAnswerAsync(string subscriptionId, string contact, bool isTheirs, CancellationToken cancellationToken)
+    /// <summary>Records that <paramref name="contact"/> was verified, or that its owner opted out.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task SaveStatusAsync(string subscriptionId, string contact, bool isVerified, CancellationToken cancellationToken)
     {
-        var (confirmed, declined) = isTheirs ? (contact, "") : ("", contact);
+        var (confirmed, declined) = isVerified ? (contact, "") : ("", contact);
         return WriteAsync(
             connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
                 () => new ContactRecord { Id = subscriptionId, Confirmed = confirmed, Declined = declined },
@@ -60,34 +58,34 @@ public sealed class ContactTable(Database database)
             cancellationToken);
     }
 
-    /// <summary>Remembers that the present contact was told, and when of parked events if there are any.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
-    public Task SaveToldAsync(SubscriptionView view, DateTimeOffset at, CancellationToken cancellationToken)
+    /// <summary>Records that the current contact was notified, and the time if the subscription has parked events.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task SaveNotifiedAsync(SubscriptionView view, DateTimeOffset at, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
         var (id, contact, hasParked, now) = (view.Id, CustomerLinks.ContactOf(view) ?? "", view.Parked > 0, at.UtcTicks);
         return WriteAsync(
             connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
-                () => new ContactRecord { Id = id, Told = contact, ParkedToldAt = hasParked ? now : 0 },
-                row => new ContactRecord { Told = contact, ParkedToldAt = hasParked ? now : row.ParkedToldAt },
+                () => new ContactRecord { Id = id, NotifiedContact = contact, ParkedNotifiedAt = hasParked ? now : 0 },
+                row => new ContactRecord { NotifiedContact = contact, ParkedNotifiedAt = hasParked ? now : row.ParkedNotifiedAt },
                 cancellationToken),
             cancellationToken);
     }
 
-    /// <summary>Forgets who was told if that is not the present contact; gives whether it did.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
-    public async Task<bool> ForgetOtherAsync(SubscriptionView view, CancellationToken cancellationToken)
+    /// <summary>Clears the notification record if it belongs to a previous contact. Returns true if it was cleared.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<bool> ResetIfChangedAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
-        if (await ReadAsync(view.Id, cancellationToken) is not { Told.Length: > 0 } row
-            || row.Told == CustomerLinks.ContactOf(view))
+        if (await ReadAsync(view.Id, cancellationToken) is not { NotifiedContact.Length: > 0 } row
+            || row.NotifiedContact == CustomerLinks.ContactOf(view))
         {
             return false;
         }
 
         await WriteAsync(
             connection => connection.GetTable<ContactRecord>().Where(r => r.Id == row.Id)
-                .Set(r => r.Told, "").Set(r => r.ParkedToldAt, 0).UpdateAsync(cancellationToken),
+                .Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0).UpdateAsync(cancellationToken),
             cancellationToken);
         return true;
     }
@@ -126,7 +124,7 @@ public sealed class ContactTable(Database database)
         return updated > 0;
     }
 
-    // compat: 0.5
+    // compat: 0.5 created the table without the columns for rate-limiting verification emails.
     private static async Task AddColumnsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
     {
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_to", AddressType, cancellationToken);
@@ -149,20 +147,20 @@ public sealed class ContactTable(Database database)
     }
 }
 
-/// <summary>What the owner of a contact address said.</summary>
+/// <summary>The verification status of a contact address.</summary>
 public enum ContactAnswer
 {
-    /// <summary>Nothing yet.</summary>
+    /// <summary>Neither verified nor opted out.</summary>
     None,
 
-    /// <summary>The subscription is theirs.</summary>
+    /// <summary>The address is verified.</summary>
     Confirmed,
 
-    /// <summary>It is not, and they want no more mails.</summary>
+    /// <summary>The recipient reported that the webhook is not theirs, and gets no more emails.</summary>
     Declined,
 }
 
-/// <summary>A row of <see cref="ContactTable"/>. Empty text and 0 stand for nothing.</summary>
+/// <summary>A row of <see cref="ContactTable"/>. An empty string or 0 means "not set".</summary>
 [Table(ContactTable.Name)]
 internal sealed class ContactRecord
 {
@@ -176,16 +174,16 @@ internal sealed class ContactRecord
     public string Declined { get; set; } = "";
 
     [Column("told"), NotNull]
-    public string Told { get; set; } = "";
+    public string NotifiedContact { get; set; } = "";
 
-    /// <summary>In ticks of UTC.</summary>
+    /// <summary>UTC ticks.</summary>
     [Column("parked_told_at")]
-    public long ParkedToldAt { get; set; }
+    public long ParkedNotifiedAt { get; set; }
 
     [Column("verification_sent_to"), NotNull]
     public string VerificationSentTo { get; set; } = "";
 
-    /// <summary>In ticks of UTC.</summary>
+    /// <summary>UTC ticks.</summary>
     [Column("verification_sent_at")]
     public long VerificationSentAt { get; set; }
 

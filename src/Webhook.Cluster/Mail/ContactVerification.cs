@@ -24,7 +24,7 @@ internal sealed partial class ContactVerification(
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<object> SendEmailAsync(SubscriptionView view)
     {
-        if (!await IsNeededAsync(view) || MailRules.AddressOf(view.ContactEmail!) is not { } address)
+        if (!await IsNeededAsync(view) || MailRules.ParseAddress(view.ContactEmail!) is not { } address)
         {
             return Conflict("There is no contact address to verify.");
         }
@@ -62,7 +62,7 @@ internal sealed partial class ContactVerification(
 
         // Only the log gets the server's response, which may name internal hosts and settings.
         LogSendFailed(view.Id, failure.Message);
-        if (failure is MailServerException { MayBeForOneMail: false })
+        if (failure is MailServerException { WasConnected: false })
         {
             // The connection failed, so no email can have been sent.
             await contacts.TryUpdateLimitAsync(view.Id, after, before, default);
@@ -104,7 +104,7 @@ internal sealed partial class ContactVerification(
                     + "force option if the report was a mistake.");
         }
 
-        await contacts.SaveAnswerAsync(view.Id, CustomerLinks.ContactOf(view)!, isTheirs: true, default);
+        await contacts.SaveStatusAsync(view.Id, CustomerLinks.ContactOf(view)!, isVerified: true, default);
         return null;
     }
 

@@ -8,27 +8,29 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Mail;
 
-/// <summary>One row for each outage that a customer was told of. Subscriptions need not be in memory for it.</summary>
+/// <summary>One row per outage that a customer was emailed about. Can be queried without waking any subscription.</summary>
 /// <param name="database">The journal's database.</param>
-/// <param name="list">Says which subscriptions are failing.</param>
+/// <param name="list">The subscription list, which shows which subscriptions are failing.</param>
 public sealed class CustomerOutageTable(Database database, SubscriptionListTable list)
 {
     /// <summary>The table's name.</summary>
     public const string Name = "webhook_outages";
 
-    /// <summary>Creates the table.</summary>
+    /// <summary>The table's schema.</summary>
     public static readonly TableDefinition Definition = new(Name, provider =>
         $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, told_at bigint NOT NULL, messages int NOT NULL, "
             + "flows_since bigint NOT NULL, ended_at bigint NOT NULL, recoveries int NOT NULL");
 
-    /// <summary>Subscriptions of which there may be something to tell or to remember, by id.</summary>
-    /// <param name="after">Only ids after this one.</param>
-    /// <param name="limit">The most rows.</param>
-    /// <param name="parkedToldBefore">Those with parked events count if their contact was last told of them before this.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Returns one page of subscriptions that may need an email or an updated outage record, ordered by id.</summary>
+    /// <param name="after">Paging cursor: the last id of the previous page.</param>
+    /// <param name="limit">The page size.</param>
+    /// <param name="notifiedBefore">
+    /// Includes subscriptions with parked events if their last parked-events email predates this time.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<CustomerOutageRow>> PageAsync(
-        string after, int limit, DateTimeOffset parkedToldBefore, CancellationToken cancellationToken)
+        string after, int limit, DateTimeOffset notifiedBefore, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         await database.EnsureAsync(ContactTable.Definition, cancellationToken);
@@ -51,18 +53,18 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                                 && (r.Row.Phase == nameof(Phase.Suspended)
                                     || (r.Row.FailingSince != null && r.Row.Undelivered > 0)
                                     || (r.Row.Parked > 0
-                                        && (r.Contact.Id == null || r.Contact.ParkedToldAt <= parkedToldBefore.UtcTicks))))))
+                                        && (r.Contact.Id == null || r.Contact.ParkedNotifiedAt <= notifiedBefore.UtcTicks))))))
                     .OrderBy(r => r.Row.Id).Take(limit).ToListAsync(cancellationToken);
                 return found.ConvertAll(r => new CustomerOutageRow(
                     r.Row.ToRow(),
                     r.Outage?.Id is null ? null : r.Outage.ToOutage(),
-                    TimeOf(r.Contact?.ParkedToldAt ?? 0)));
+                    TimeOf(r.Contact?.ParkedNotifiedAt ?? 0)));
             },
             cancellationToken);
     }
 
-    /// <summary>Remembers what the customer of <paramref name="subscriptionId"/> was told; null forgets it.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Saves a subscription's outage record, or deletes it if <paramref name="outage"/> is null.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task SaveAsync(string subscriptionId, CustomerOutage? outage, CancellationToken cancellationToken) =>
         database.WriteAsync(
             connection =>
@@ -73,7 +75,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
 
     private static DateTimeOffset? TimeOf(long ticks) => ticks == 0 ? null : new DateTimeOffset(ticks, TimeSpan.Zero);
 
-    /// <summary>Times in ticks of UTC, 0 for none.</summary>
+    /// <summary>Times are UTC ticks; 0 means "not set".</summary>
     [Table(Name)]
     private sealed class OutageRecord
     {
@@ -114,9 +116,9 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
     }
 }
 
-/// <summary>A subscription and what its customer was told.</summary>
-/// <param name="Subscription">Its row in the list, which may lag.</param>
-/// <param name="Known">What the customer was told of the latest outage; null for nothing.</param>
-/// <param name="ParkedToldAt">When a mail last said how many events are parked, UTC; null for never.</param>
+/// <summary>A subscription with its email notification state.</summary>
+/// <param name="Subscription">The subscription's row in the list, which may be slightly out of date.</param>
+/// <param name="Known">The record of the latest outage that the customer was emailed about, if any.</param>
+/// <param name="ParkedNotifiedAt">When an email last reported parked events; null if never.</param>
 public sealed record CustomerOutageRow(
-    SubscriptionListRow Subscription, CustomerOutage? Known, DateTimeOffset? ParkedToldAt);
+    SubscriptionListRow Subscription, CustomerOutage? Known, DateTimeOffset? ParkedNotifiedAt);

@@ -4,22 +4,19 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Mail;
 
-/// <summary>
-/// Section <c>Webhook:Mail</c>: the mail server by which customers are told that they get no data. Without a host nothing is
-/// sent.
-/// </summary>
+/// <summary>Section <c>Webhook:Mail</c>: the SMTP server for emails to customers. Emails are off unless a host is set.</summary>
 public sealed class MailOptions
 {
-    /// <summary>The mail server's name or address; null turns mails off.</summary>
+    /// <summary>The SMTP server's host name or IP address; null disables emails.</summary>
     public string? Host { get; set; }
 
-    /// <summary>Its port; null for the usual one of <see cref="Tls"/>.</summary>
+    /// <summary>The SMTP port; null uses the default port for <see cref="Tls"/>.</summary>
     public int? Port { get; set; }
 
     /// <summary>How the connection is encrypted.</summary>
     public MailTls Tls { get; set; }
 
-    /// <summary>Whom to sign in as; null where the server asks nobody.</summary>
+    /// <summary>The SMTP user name; null if the server needs no authentication.</summary>
     public string? User { get; set; }
 
     /// <summary>The user's password.</summary>
@@ -28,10 +25,10 @@ public sealed class MailOptions
     /// <summary>The sender, as an address or as <c>Name &lt;address&gt;</c>.</summary>
     public string? From { get; set; }
 
-    /// <summary>The most messages in a minute, of all nodes together.</summary>
+    /// <summary>The maximum number of emails per minute, across all nodes.</summary>
     public int PerMinute { get; set; } = 100;
 
-    /// <summary>Whether mails are sent.</summary>
+    /// <summary>Whether emails are enabled.</summary>
     internal bool IsOn => !string.IsNullOrEmpty(Host);
 
     /// <summary>The port to connect to.</summary>
@@ -46,24 +43,24 @@ public sealed class MailOptions
 /// <summary>How the connection to a mail server is encrypted.</summary>
 public enum MailTls
 {
-    /// <summary>It begins without TLS, and turns it on before anything is said.</summary>
+    /// <summary>Connects in plain text and upgrades with STARTTLS before sending credentials or messages.</summary>
     StartTls,
 
-    /// <summary>From the first byte.</summary>
+    /// <summary>Implicit TLS: the connection is encrypted from the start.</summary>
     Always,
 
-    /// <summary>Not at all; for a server on this machine or in a network that nobody listens in on.</summary>
+    /// <summary>No encryption. Only for a server on this machine or on a trusted network.</summary>
     None,
 }
 
-/// <summary>The rules for the settings. No sentence repeats a value.</summary>
+/// <summary>Validates the mail settings. Error messages never include a configured value.</summary>
 internal static class MailRules
 {
     private const string Section = "Webhook:Mail";
 
-    /// <summary>What is wrong with <paramref name="options"/>.</summary>
-    /// <param name="options">The section.</param>
-    /// <param name="publicUrl">By which customers reach a node.</param>
+    /// <summary>Returns a validation error for each invalid setting.</summary>
+    /// <param name="options">The mail settings.</param>
+    /// <param name="publicUrl">The public URL at which customers reach the cluster.</param>
     public static IEnumerable<string> FaultsOf(MailOptions options, string? publicUrl)
     {
         if (!options.IsOn)
@@ -73,7 +70,7 @@ internal static class MailRules
                 : [$"{Section}:Host is missing; write the name of the mail server, or leave out all of {Section}."];
         }
 
-        return OfServer(options)
+        return ValidateServer(options)
             .Concat(
                 string.IsNullOrEmpty(publicUrl)
                     ?
@@ -84,7 +81,7 @@ internal static class MailRules
                     : []);
     }
 
-    private static IEnumerable<string> OfServer(MailOptions options)
+    private static IEnumerable<string> ValidateServer(MailOptions options)
     {
         if (Uri.CheckHostName(options.Host) == UriHostNameType.Unknown)
         {
@@ -101,7 +98,7 @@ internal static class MailRules
         {
             yield return $"{Section}:From is missing; write the sender's address, such as Webhooks <webhooks@example.com>.";
         }
-        else if (AddressOf(options.From) is null)
+        else if (ParseAddress(options.From) is null)
         {
             yield return $"{Section}:From is not one e-mail address; write it as webhooks@example.com or Webhooks "
                 + "<webhooks@example.com>.";
@@ -123,9 +120,7 @@ internal static class MailRules
         }
     }
 
-    /// <summary>
-    /// The one address that <paramref name="text"/> is, with or without a name; null when it is something else.
-    /// </summary>
-    public static MailboxAddress? AddressOf(string text) =>
+    /// <summary>Parses a single email address with an optional display name. Returns null if it is invalid.</summary>
+    public static MailboxAddress? ParseAddress(string text) =>
         EmailAddress.Read(text) is { } mail ? new MailboxAddress(mail.DisplayName, mail.Address) : null;
 }

@@ -7,16 +7,16 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Mail;
 
-/// <summary>Hands mails to the configured server. The connection lasts for several.</summary>
-/// <param name="options">The server.</param>
+/// <summary>An SMTP client that reuses one connection for several emails.</summary>
+/// <param name="options">The SMTP settings.</param>
 /// <param name="publicUrl">
-/// By which customers reach a node. Its host greets the server, which may refuse a name that nobody can look up.
+/// The cluster's public URL. Its host is sent in EHLO, because servers may reject a name that does not resolve.
 /// </param>
 internal sealed class MailServer(MailOptions options, string publicUrl) : IAsyncDisposable
 {
     private const int TimeoutSeconds = 30;
 
-    /// <summary>Revocation is not checked: that would fetch lists from addresses which the server's certificate names.</summary>
+    /// <summary>Revocation checks are off, because they would download CRLs from URLs that the certificate chooses.</summary>
     private readonly SmtpClient _client = new()
     {
         CheckCertificateRevocation = false,
@@ -24,9 +24,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         Timeout = TimeoutSeconds * 1000,
     };
 
-    /// <summary>Sends <paramref name="mail"/>; gives what the server answered.</summary>
-    /// <exception cref="MailRefusedException">The server works, but does not take this mail.</exception>
-    /// <exception cref="MailServerException">The server takes none at all just now.</exception>
+    /// <summary>Sends <paramref name="mail"/> and returns the server's response.</summary>
+    /// <exception cref="MailRefusedException">The server is working, but rejected this email.</exception>
+    /// <exception cref="MailServerException">The server is unavailable or misconfigured.</exception>
     public async Task<string> SendAsync(MimeMessage mail, CancellationToken cancellationToken)
     {
         var isConnected = false;
@@ -34,11 +34,11 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         {
             await ConnectAsync(cancellationToken);
             isConnected = true;
-            return await HandOverAsync(mail, cancellationToken);
+            return await SubmitAsync(mail, cancellationToken);
         }
-        catch (Exception e) when (FaultOf(e) is { } fault && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (Describe(e) is { } error && !cancellationToken.IsCancellationRequested)
         {
-            throw new MailServerException($"{options.Host}:{options.PortOrUsual} {fault}", e) { MayBeForOneMail = isConnected };
+            throw new MailServerException($"{options.Host}:{options.PortOrUsual} {error}", e) { WasConnected = isConnected };
         }
     }
 
@@ -50,9 +50,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
             using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2));
             await _client.DisconnectAsync(quit: true, timeout.Token);
         }
-        catch (Exception e) when (e is OperationCanceledException || FaultOf(e) is not null)
+        catch (Exception e) when (e is OperationCanceledException || Describe(e) is not null)
         {
-            // It is gone already.
+            // The connection is already closed.
         }
 
         _client.Dispose();
@@ -71,7 +71,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         }
     }
 
-    private async Task<string> HandOverAsync(MimeMessage mail, CancellationToken cancellationToken)
+    private async Task<string> SubmitAsync(MimeMessage mail, CancellationToken cancellationToken)
     {
         try
         {
@@ -82,15 +82,15 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
                     or SmtpErrorCode.UnexpectedStatusCode
                 && e.StatusCode != SmtpStatusCode.ServiceNotAvailable)
         {
-            // It may have several lines.
+            // Collapse a multi-line response into one line.
             var words = e.Message.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries);
-            var answer = $"{(int)e.StatusCode} {string.Join(' ', words)}";
-            var namedRecipient = e.ErrorCode == SmtpErrorCode.RecipientNotAccepted;
-            // An unexpected one answers DATA, and may be about this mail or about all.
+            var response = $"{(int)e.StatusCode} {string.Join(' ', words)}";
+            var isRcptResponse = e.ErrorCode == SmtpErrorCode.RecipientNotAccepted;
+            // UnexpectedStatusCode is a response to DATA. It may concern this email or all emails, so treat it as temporary.
             throw new MailRefusedException(
-                answer,
-                (int)e.StatusCode < 500 || e.ErrorCode == SmtpErrorCode.UnexpectedStatusCode ? MailRefusal.ForNow
-                    : MailAnswer.IsAboutRecipient(answer, namedRecipient) ? MailRefusal.Recipient
+                response,
+                (int)e.StatusCode < 500 || e.ErrorCode == SmtpErrorCode.UnexpectedStatusCode ? MailRefusal.Temporary
+                    : SmtpResponse.IsAboutRecipient(response, isRcptResponse) ? MailRefusal.Recipient
                     : MailRefusal.Sender,
                 e);
         }
@@ -104,9 +104,9 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
     };
 
     /// <summary>
-    /// What keeps the server from taking mails, and which setting to look at; null for what is no fault of the server.
+    /// Describes an SMTP failure and the setting to check. Returns null for exceptions unrelated to the server.
     /// </summary>
-    private string? FaultOf(Exception failure) =>
+    private string? Describe(Exception failure) =>
         failure switch
         {
             MailKit.Security.AuthenticationException =>
@@ -138,33 +138,32 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         };
 }
 
-/// <summary>The mail server does not take one mail: its recipient is unknown, for example.</summary>
-internal sealed class MailRefusedException(string answer, MailRefusal refusal, Exception inner)
-    : Exception($"The mail server answered {answer}", inner)
+/// <summary>The SMTP server rejected one email, for example because the recipient is unknown.</summary>
+internal sealed class MailRefusedException(string response, MailRefusal refusal, Exception inner)
+    : Exception($"The mail server answered {response}", inner)
 {
-    /// <summary>What the server said, with its code.</summary>
-    public string Answer => answer;
+    /// <summary>The SMTP response, including its status code.</summary>
+    public string Response => response;
 
-    /// <summary>What that is about.</summary>
     public MailRefusal Refusal => refusal;
 }
 
-/// <summary>What a mail server refuses.</summary>
+/// <summary>The reason for an SMTP rejection.</summary>
 internal enum MailRefusal
 {
-    /// <summary>The recipient, for good.</summary>
+    /// <summary>The recipient was rejected permanently.</summary>
     Recipient,
 
-    /// <summary>The sender or this node. Once the settings are right it takes the same mail.</summary>
+    /// <summary>The sender or this node was rejected. The email can be retried once the settings are fixed.</summary>
     Sender,
 
-    /// <summary>The mail just now.</summary>
-    ForNow,
+    /// <summary>The email was rejected temporarily.</summary>
+    Temporary,
 }
 
-/// <summary>The mail server takes no mail just now, or never with these settings.</summary>
+/// <summary>The SMTP server is unavailable, or cannot be used with the current settings.</summary>
 internal sealed class MailServerException(string message, Exception inner) : Exception(message, inner)
 {
-    /// <summary>Whether the server was there, and may take other mails.</summary>
-    public bool MayBeForOneMail { get; init; }
+    /// <summary>Whether the failure occurred after connecting, in which case other emails may still succeed.</summary>
+    public bool WasConnected { get; init; }
 }

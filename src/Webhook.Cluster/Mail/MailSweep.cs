@@ -8,9 +8,8 @@ using Webhook.Domain.Notifications;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// Tells customers by mail that they get no data or that events are parked, and when data flows again. One node at a time
-/// looks through the list of subscriptions, each minute, and writes down what it sent. So a mail comes twice only if a node
-/// dies between the two.
+/// Emails customers about outages, recoveries and parked events. Once a minute, one node scans the subscription list and records
+/// each email after sending it, so a duplicate is possible only if the node dies between those two steps.
 /// </summary>
 internal sealed partial class MailSweep(
     SweepTable sweeps,
@@ -24,89 +23,89 @@ internal sealed partial class MailSweep(
     DeliveryPolicy policy,
     TimeProvider clock,
     ILogger<MailSweep> log
-) : SweepService(Pause, clock)
+) : SweepService(PollInterval, clock)
 {
-    /// <summary>From the begin of one turn to the next, of whatever node.</summary>
+    /// <summary>The time between the starts of consecutive sweeps, across all nodes.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
-    /// <summary>How often a node looks whether it is its turn.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
+    /// <summary>How often each node checks whether a sweep is due.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a turn is kept for a node: another one takes over from one that died.</summary>
-    private static readonly TimeSpan Reserved = TimeSpan.FromMinutes(3);
+    /// <summary>How long a node holds the sweep's lease. If the node dies, another takes over after this time.</summary>
+    private static readonly TimeSpan LeaseDuration = TimeSpan.FromMinutes(3);
 
-    /// <summary>When a node ends its turn by itself, with what one more mail may take to spare.</summary>
-    private static readonly TimeSpan Longest = TimeSpan.FromMinutes(2);
+    /// <summary>The time limit of a sweep. Leaves enough of the lease to finish one more email.</summary>
+    private static readonly TimeSpan MaxDuration = TimeSpan.FromMinutes(2);
 
-    /// <summary>For one mail, from the connection to the server's word.</summary>
-    private static readonly TimeSpan LongestMail = TimeSpan.FromSeconds(45);
+    /// <summary>The time limit for one email, from connecting to the server's final response.</summary>
+    private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(45);
 
-    /// <summary>After how long a mail is tried again that the server did not take for now, as it does with strangers.</summary>
+    /// <summary>The delay before retrying a temporarily rejected email, as happens with greylisting.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMinutes(15);
 
     private const int PageSize = 200;
 
-    /// <summary>Subscriptions whose mail the server did not take for now, and until when they wait.</summary>
+    /// <summary>The next retry time of each subscription whose email could not be sent.</summary>
     private readonly Dictionary<string, DateTimeOffset> _postponed = new(StringComparer.Ordinal);
     private bool _isDown;
 
     /// <inheritdoc />
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
-        var begin = Clock.GetUtcNow();
-        if (await sweeps.TryTakeTurnAsync(Sweep.Mail, begin, begin + Reserved, cancellationToken) is not { } turn)
+        var start = Clock.GetUtcNow();
+        if (await sweeps.TryTakeTurnAsync(Sweep.Mail, start, start + LeaseDuration, cancellationToken) is not { } turn)
         {
             return;
         }
 
-        foreach (var (id, _) in _postponed.Where(p => p.Value <= begin).ToList())
+        foreach (var (id, _) in _postponed.Where(p => p.Value <= start).ToList())
         {
             _postponed.Remove(id);
         }
 
-        var walk = new Walk(turn.DoneUpTo, options.PerMinute);
+        var scan = new Scan(turn.DoneUpTo, options.PerMinute);
         try
         {
             using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            end.CancelAfter(Longest);
-            await GoAsync(walk, end.Token);
+            end.CancelAfter(MaxDuration);
+            await ScanAsync(scan, end.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            // The next turn goes on from here.
+            // Out of time. The next sweep continues from the saved position.
         }
         finally
         {
             await sweeps
                 .MoveAsync(
-                    Sweep.Mail, turn, new SweepProgress(turn.OpenedAt, walk.DoneUpTo, begin + Interval), CancellationToken.None);
+                    Sweep.Mail, turn, new SweepProgress(turn.OpenedAt, scan.DoneUpTo, start + Interval), CancellationToken.None);
         }
     }
 
-    /// <summary>Goes through the list from where the last turn ended, until enough was sent.</summary>
-    private async Task GoAsync(Walk walk, CancellationToken cancellationToken)
+    /// <summary>Scans the list from where the previous sweep stopped, until the rate limit is reached.</summary>
+    private async Task ScanAsync(Scan scan, CancellationToken cancellationToken)
     {
         await using var server = connect();
         while (true)
         {
             var page = await outages.PageAsync(
-                walk.DoneUpTo, PageSize, Clock.GetUtcNow() - CustomerNotices.ParkedInterval, cancellationToken);
+                scan.DoneUpTo, PageSize, Clock.GetUtcNow() - CustomerNotices.ParkedInterval, cancellationToken);
             foreach (var found in page)
             {
-                if (walk.Left == 0)
+                if (scan.Remaining == 0)
                 {
                     return;
                 }
 
                 try
                 {
-                    walk.Left -= await LookAsync(found, server, cancellationToken) ? 1 : 0;
+                    scan.Remaining -= await NotifyAsync(found, server, cancellationToken) ? 1 : 0;
                 }
                 catch (MailRefusedException e)
                 {
-                    // The next turn goes on with the next customer: one mail a minute is no flood.
-                    LogSenderRefused(found.Subscription.Id, e.Answer);
-                    walk.DoneUpTo = found.Subscription.Id;
+                    // End this sweep and continue with the next customer, which limits rejected emails to one a minute.
+                    LogSenderRefused(found.Subscription.Id, e.Response);
+                    scan.DoneUpTo = found.Subscription.Id;
                     return;
                 }
                 catch (MailServerException e)
@@ -120,20 +119,20 @@ internal sealed partial class MailSweep(
                     return;
                 }
 
-                walk.DoneUpTo = found.Subscription.Id;
+                scan.DoneUpTo = found.Subscription.Id;
             }
 
             if (page.Count < PageSize)
             {
-                walk.DoneUpTo = "";
+                scan.DoneUpTo = "";
                 return;
             }
         }
     }
 
-    /// <summary>Tells one customer what there is to tell; gives whether that took a mail.</summary>
-    /// <exception cref="MailRefusedException">The server refuses the sender, so others would hardly fare better.</exception>
-    private async Task<bool> LookAsync(CustomerOutageRow found, MailServer server, CancellationToken cancellationToken)
+    /// <summary>Sends a subscription's pending notification, if any. Returns true if an email was attempted.</summary>
+    /// <exception cref="MailRefusedException">The server rejects the sender, so other emails would fail too.</exception>
+    private async Task<bool> NotifyAsync(CustomerOutageRow found, MailServer server, CancellationToken cancellationToken)
     {
         var row = found.Subscription;
         var phase = Enum.TryParse<Phase>(row.Phase, out var parsed) ? parsed : Phase.Idle;
@@ -150,7 +149,7 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        // The list may lag, and does not have the address.
+        // Ask the subscription itself: the list may be stale, and does not contain the email address.
         if (await subscriptions.AskAsync(new GetSubscription(row.Id), cancellationToken) is not SubscriptionView view
             || await subscriptions.AskAsync(new GetAttempts(row.Id), cancellationToken) is not AttemptList attempts)
         {
@@ -165,27 +164,27 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        var answer = await contacts.AnswerAsync(view, cancellationToken);
-        var address = answer == ContactAnswer.Declined ? null : MailRules.AddressOf(view.ContactEmail!);
+        var status = await contacts.AnswerAsync(view, cancellationToken);
+        var address = status == ContactAnswer.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
         if (address is not null)
         {
             if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not IssuedLink link)
             {
-                // The key ring cannot be read just now.
+                // The key ring is temporarily unavailable.
                 return false;
             }
 
-            var news = new CustomerNews(due, view, attempts.Attempts, answer == ContactAnswer.Confirmed);
-            using var mail = writer.Write(news, found.ParkedToldAt, after, address, link, now);
+            var news = new NoticeDetails(due, view, attempts.Attempts, status == ContactAnswer.Confirmed);
+            using var mail = writer.Write(news, found.ParkedNotifiedAt, after, address, link, now);
             if (!await SendAsync(server, mail, row.Id, cancellationToken))
             {
                 return true;
             }
         }
 
-        // Also when the turn ends right now: it is sent.
+        // The email has been sent, so record it even if the sweep is being cancelled.
         await SaveAsync(found, after, CancellationToken.None);
-        await contacts.SaveToldAsync(view, now, CancellationToken.None);
+        await contacts.SaveNotifiedAsync(view, now, CancellationToken.None);
         return address is not null;
     }
 
@@ -198,7 +197,7 @@ internal sealed partial class MailSweep(
         }
 
         var (notice, after) = CustomerNotices.Next(found.Known, health, now, policy);
-        var isParkedDue = CustomerNotices.IsParkedDue(health.Parked, health.Phase, found.ParkedToldAt, now);
+        var isParkedDue = CustomerNotices.IsParkedDue(health.Parked, health.Phase, found.ParkedNotifiedAt, now);
         return (notice ?? (isParkedDue ? CustomerNotice.Parked : null), after);
     }
 
@@ -207,18 +206,18 @@ internal sealed partial class MailSweep(
             ? Task.CompletedTask
             : outages.SaveAsync(found.Subscription.Id, after, cancellationToken);
 
-    /// <summary>Gives whether nothing is left to do for this mail: it was sent, or its recipient is refused.</summary>
-    /// <exception cref="MailRefusedException">The server refuses the sender.</exception>
-    /// <exception cref="MailServerException">The server takes no mail just now.</exception>
+    /// <summary>Returns true if the email needs no retry: it was sent, or its recipient was rejected permanently.</summary>
+    /// <exception cref="MailRefusedException">The server rejects the sender.</exception>
+    /// <exception cref="MailServerException">The server is unavailable.</exception>
     private async Task<bool> SendAsync(MailServer server, MimeMessage mail, string id, CancellationToken cancellationToken)
     {
-        // A limit of its own: if the end of the turn cut it off, the server might have the mail, and would get it again.
+        // Use a separate timeout. Aborting a send at the sweep's deadline could cause a duplicate email.
         cancellationToken.ThrowIfCancellationRequested();
-        using var limit = new CancellationTokenSource(LongestMail);
+        using var limit = new CancellationTokenSource(SendTimeout);
         try
         {
             await server.SendAsync(mail, limit.Token);
-            NoteServerWorks();
+            MarkServerUp();
             return true;
         }
         catch (OperationCanceledException)
@@ -226,18 +225,18 @@ internal sealed partial class MailSweep(
             _postponed[id] = Clock.GetUtcNow() + RetryDelay;
             return false;
         }
-        catch (MailServerException e) when (e.MayBeForOneMail)
+        catch (MailServerException e) when (e.WasConnected)
         {
-            // The next turn goes on with others: they must not wait for a mail that always ends the connection.
+            // Postpone this email, so that a message that always drops the connection cannot block the others.
             _postponed[id] = Clock.GetUtcNow() + RetryDelay;
             throw;
         }
         catch (MailRefusedException e)
         {
-            NoteServerWorks();
+            MarkServerUp();
             if (e.Refusal == MailRefusal.Recipient)
             {
-                LogRefused(id, e.Answer);
+                LogRefused(id, e.Response);
                 return true;
             }
 
@@ -247,12 +246,12 @@ internal sealed partial class MailSweep(
                 throw;
             }
 
-            LogPostponed(id, e.Answer);
+            LogPostponed(id, e.Response);
             return false;
         }
     }
 
-    private void NoteServerWorks()
+    private void MarkServerUp()
     {
         if (_isDown)
         {
@@ -291,13 +290,13 @@ internal sealed partial class MailSweep(
     [LoggerMessage(LogLevel.Warning, "The search for customers to be told something failed, and goes on in a minute: {Fault}.")]
     protected override partial void LogFailure(string fault);
 
-    /// <summary>One turn.</summary>
-    private sealed class Walk(string doneUpTo, int left)
+    /// <summary>The progress of one sweep.</summary>
+    private sealed class Scan(string doneUpTo, int left)
     {
-        /// <summary>The id that was looked at last.</summary>
+        /// <summary>The last subscription id that was processed.</summary>
         public string DoneUpTo { get; set; } = doneUpTo;
 
-        /// <summary>How many mails may still be sent.</summary>
-        public int Left { get; set; } = left;
+        /// <summary>The number of emails that this sweep may still send.</summary>
+        public int Remaining { get; set; } = left;
     }
 }

@@ -11,53 +11,55 @@ using Webhook.Domain.Notifications;
 
 namespace Webhook.Cluster.Mail;
 
-/// <summary>Writes the mails, each as plain text and as HTML.</summary>
-/// <param name="options">Says who sends them.</param>
-/// <param name="publicUrl">By which customers reach a node.</param>
-/// <param name="platform">The name that customers know.</param>
-/// <param name="support">Where they get help; null for nowhere.</param>
+/// <summary>Composes emails, each with a plain-text and an HTML body.</summary>
+/// <param name="options">Provides the From address.</param>
+/// <param name="publicUrl">The public URL at which customers reach the cluster.</param>
+/// <param name="platform">The platform name that customers see.</param>
+/// <param name="support">The support contact, or null if none is configured.</param>
 internal sealed class MailWriter(MailOptions options, string publicUrl, string platform, string? support)
 {
-    /// <summary>A reminder comes after a week, and may be read some days later.</summary>
+    /// <summary>
+    /// Links get the maximum lifetime, because the last reminder is sent after a week and may be read days later.
+    /// </summary>
     public static readonly TimeSpan LinkLifetime = CustomerLinks.Range.Most;
 
     private string[] SupportNotes => support is null ? [] : [$"Do you need help? Contact {support}"];
 
-    /// <summary>What tells a customer how deliveries fare.</summary>
-    /// <param name="news">What happened.</param>
-    /// <param name="parkedToldAt">When a mail last said how many events are parked, UTC; null for never.</param>
-    /// <param name="outage">What the customer has been told of an outage once this mail is sent; null for nothing.</param>
+    /// <summary>Composes an outage, recovery or parked-events email.</summary>
+    /// <param name="details">What happened.</param>
+    /// <param name="parkedNotifiedAt">When an email last reported parked events; null if never.</param>
+    /// <param name="outage">The outage record as it will be after this email is sent, if there is one.</param>
     /// <param name="to">The subscription's contact.</param>
-    /// <param name="link">Opens the subscription's page, or only its state.</param>
-    /// <param name="now">UTC.</param>
+    /// <param name="link">The portal link. Shows only the delivery status until the address is verified.</param>
+    /// <param name="now">The current time.</param>
     public MimeMessage Write(
-        CustomerNews news, DateTimeOffset? parkedToldAt, CustomerOutage? outage, MailboxAddress to, IssuedLink link,
+        NoticeDetails details, DateTimeOffset? parkedNotifiedAt, CustomerOutage? outage, MailboxAddress to, IssuedLink link,
         DateTimeOffset now)
     {
-        var (notice, view, attempts, isConfirmed) = news;
-        // The event that was tried last of those that were not delivered.
+        var (notice, view, attempts, isConfirmed) = details;
+        // Find the most recent failure among events that have not been delivered since.
         var latest = attempts.DistinctBy(a => a.EventId).FirstOrDefault(a => a.Outcome != Outcome.Delivered);
         var content = ContentOf(notice, view, latest?.Outcome);
         var facts = new List<(string, string)>();
         if (notice != CustomerNotice.Recovered && latest is { } attempt)
         {
-            // An answer may repeat learners' data.
+            // Response bodies can echo learner data, so only verified contacts see them.
             attempt = isConfirmed ? attempt : attempt.WithoutAnswer();
             facts.Add(("Reason", attempt.Problem!));
-            if (WordsOf(attempt) is { Length: > 0 } words)
+            if (ExcerptOf(attempt) is { Length: > 0 } body)
             {
-                facts.Add(("It said", words));
+                facts.Add(("It said", body));
             }
         }
 
-        facts.Add(("Events waiting", TextOf(view.Undelivered)));
+        facts.Add(("Events waiting", Format(view.Undelivered)));
         if (view.Parked > 0)
         {
-            facts.Add(("Refused and kept", TextOf(view.Parked)));
+            facts.Add(("Refused and kept", Format(view.Parked)));
         }
 
         facts.Add(("Subscription", view.Id));
-        var mail = MailOf(
+        var mail = Compose(
             to,
             content with
             {
@@ -69,11 +71,11 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             now);
         var since = notice switch
         {
-            CustomerNotice.Parked => parkedToldAt,
+            CustomerNotice.Parked => parkedNotifiedAt,
             CustomerNotice.Outage => view.FailingSince,
             _ => outage?.ToldAt,
         };
-        mail.MessageId = IdOf(
+        mail.MessageId = MessageId(
             $"{view.Id} {view.Generation} {to.Address} {notice} {outage?.Messages} {since?.UtcTicks}"
         );
         return mail;
@@ -81,7 +83,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
 
     /// <summary>Asks the contact to verify the address. The recipient may be a stranger, so only the host is named.</summary>
     public MimeMessage WriteVerification(SubscriptionView view, MailboxAddress to, IssuedLink link, DateTimeOffset now) =>
-        MailOf(
+        Compose(
             to,
             new MailContent(
                 $"Verify your email address for {platform}",
@@ -97,9 +99,9 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             },
             now);
 
-    /// <summary>A message by which an operator sees that the settings work.</summary>
+    /// <summary>Composes the test email that operators use to check the mail settings.</summary>
     public MimeMessage WriteTest(MailboxAddress to, DateTimeOffset now) =>
-        MailOf(
+        Compose(
             to,
             new MailContent(
                 "Test message",
@@ -117,7 +119,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     private static MailContent ContentOf(CustomerNotice notice, SubscriptionView view, Outcome? latest)
     {
         var host = HostName.ForPeople(new Uri(view.CallbackUrl));
-        var since = view.FailingSince is { } time ? $" since {TextOf(time)}" : "";
+        var since = view.FailingSince is { } time ? $" since {Format(time)}" : "";
         return notice switch
         {
             CustomerNotice.Recovered => new MailContent(
@@ -130,7 +132,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
                 ],
                 "Open the page of your webhook"),
             CustomerNotice.Parked => new MailContent(
-                $"{EventsOf(view.Parked)} could not be delivered to {host}",
+                $"{CountEvents(view.Parked)} could not be delivered to {host}",
                 [
                     latest == Outcome.TransformationFailed
                         ? "The transformation in the settings of your webhook failed for "
@@ -155,7 +157,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
 
     private string[] ConfirmedNotes(IssuedLink link) =>
     [
-        $"The link works until {DayOf(link.ValidUntil)}. Whoever has it can change this webhook, so do not pass it on.",
+        $"The link works until {FormatDay(link.ValidUntil)}. Whoever has it can change this webhook, so do not pass it on.",
         $"You get these messages from {platform} because your address is the contact of this subscription. To stop them, open "
             + "the page and remove the address in its settings.",
     ];
@@ -171,14 +173,14 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     private static string[] OptOutNotes(IssuedLink link) =>
     [
         "Not your webhook? Open the link and choose “Stop these emails”.",
-        $"The link works until {DayOf(link.ValidUntil)}.",
+        $"The link works until {FormatDay(link.ValidUntil)}.",
     ];
 
-    /// <summary>What the endpoint said in words; nothing for a page of HTML.</summary>
-    private static string? WordsOf(AttemptRecord attempt) =>
-        attempt.Excerpt?.Trim() is { } words && !words.StartsWith('<') ? words : null;
+    /// <summary>The response excerpt, or null if it is HTML.</summary>
+    private static string? ExcerptOf(AttemptRecord attempt) =>
+        attempt.Excerpt?.Trim() is { } body && !body.StartsWith('<') ? body : null;
 
-    private MimeMessage MailOf(MailboxAddress to, MailContent content, DateTimeOffset now)
+    private MimeMessage Compose(MailboxAddress to, MailContent content, DateTimeOffset now)
     {
         var mail = new MimeMessage
         {
@@ -186,52 +188,53 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             Date = now,
             Body = new BodyBuilder { TextBody = content.ToText(), HtmlBody = content.ToHtml() }.ToMessageBody(),
         };
-        mail.From.Add(MailRules.AddressOf(options.From!)!);
+        mail.From.Add(MailRules.ParseAddress(options.From!)!);
         mail.To.Add(to);
-        // No program that answers for somebody on holiday answers this.
+        // Suppresses out-of-office replies.
         mail.Headers.Add(HeaderId.AutoSubmitted, "auto-generated");
         return mail;
     }
 
-    /// <summary>The same for a message that a crash repeats: mail programs show it once.</summary>
-    private string IdOf(string occasion) =>
+    /// <summary>Builds a deterministic Message-ID, so that mail clients hide a duplicate sent after a crash.</summary>
+    private string MessageId(string occasion) =>
         $"{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(occasion)).AsSpan(0, 16))}"
-            + $"@{MailRules.AddressOf(options.From!)!.Domain}";
+            + $"@{MailRules.ParseAddress(options.From!)!.Domain}";
 
-    private static string TextOf(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    private static string Format(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    private static string EventsOf(int number) => number == 1 ? "1 event" : $"{TextOf(number)} events";
+    private static string CountEvents(int number) => number == 1 ? "1 event" : $"{Format(number)} events";
 
-    private static string DayOf(DateTimeOffset time) => time.UtcDateTime.ToString("d MMMM yyyy", CultureInfo.InvariantCulture);
+    private static string FormatDay(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("d MMMM yyyy", CultureInfo.InvariantCulture);
 
-    private static string TextOf(DateTimeOffset time) =>
+    private static string Format(DateTimeOffset time) =>
         time.UtcDateTime.ToString("d MMMM yyyy, HH:mm 'UTC'", CultureInfo.InvariantCulture);
 }
 
-/// <summary>What there is to tell a customer.</summary>
+/// <summary>The data for a notification email.</summary>
 /// <param name="Notice">What happened.</param>
-/// <param name="View">The subscription as it is now.</param>
-/// <param name="Attempts">Its latest attempts, newest first.</param>
-/// <param name="IsConfirmed">Whether the owner of the contact's address has confirmed it.</param>
-internal sealed record CustomerNews(
+/// <param name="View">The subscription's current state.</param>
+/// <param name="Attempts">The subscription's latest attempts, newest first.</param>
+/// <param name="IsConfirmed">Whether the contact address is verified.</param>
+internal sealed record NoticeDetails(
     CustomerNotice Notice, SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts, bool IsConfirmed);
 
-/// <summary>What a mail says. All of it is text.</summary>
+/// <summary>The content of an email. All values are plain text, and are encoded when rendered as HTML.</summary>
 /// <param name="Title">Subject and heading.</param>
 /// <param name="Sentences">What happened.</param>
-/// <param name="LinkText">What the link is for.</param>
+/// <param name="LinkText">The label of the button.</param>
 internal sealed record MailContent(string Title, IReadOnlyList<string> Sentences, string LinkText)
 {
     private const string ButtonStyle = "display:inline-block;padding:10px 18px;border-radius:6px;"
         + "background:#1f5fbf;color:#ffffff;text-decoration:none;font-weight:600";
 
-    /// <summary>Names and values.</summary>
+    /// <summary>Label and value pairs, shown as a table.</summary>
     public IReadOnlyList<(string Name, string Value)> Facts { get; init; } = [];
 
-    /// <summary>Where the link leads.</summary>
+    /// <summary>The button's URL.</summary>
     public string Link { get; init; } = "";
 
-    /// <summary>What stands small at the end.</summary>
+    /// <summary>The small print in the footer.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 
     public string ToText()

@@ -1,15 +1,15 @@
 namespace Webhook.Cluster.Mail;
 
-/// <summary>Sends a message by which operators see whether the settings work.</summary>
+/// <summary>Sends a test email, so that operators can check the mail settings.</summary>
 internal sealed class TestMail(MailOptions options, Func<MailServer> connect, MailWriter writer, TimeProvider clock)
 {
-    /// <summary>Whether there is a mail server to try.</summary>
+    /// <summary>Whether a mail server is configured.</summary>
     public bool IsPossible => options.IsOn;
 
-    /// <summary>Sends it to <paramref name="to"/>; gives null when that is not one address.</summary>
+    /// <summary>Sends the test email. Returns null if <paramref name="to"/> is not a single valid address.</summary>
     public async Task<MailOutcome?> SendAsync(string to, CancellationToken cancellationToken)
     {
-        if (MailRules.AddressOf(to) is not { } address)
+        if (MailRules.ParseAddress(to) is not { } address)
         {
             return null;
         }
@@ -28,7 +28,7 @@ internal sealed class TestMail(MailOptions options, Func<MailServer> connect, Ma
     }
 }
 
-/// <summary>What became of a mail.</summary>
-/// <param name="Sent">Whether the server took it.</param>
-/// <param name="Answer">What the server said, or why there was no answer.</param>
+/// <summary>The result of sending a test email.</summary>
+/// <param name="Sent">Whether the mail server accepted the email.</param>
+/// <param name="Answer">The mail server's response, or the reason why there was none.</param>
 public sealed record MailOutcome(bool Sent, string Answer);

@@ -5,10 +5,10 @@ const open = () => {
   document.getElementById('without').hidden = !!token;
   if (!token) return;
   form.elements.token.value = token;
-  // Takes the token out of the address before anybody can copy, bookmark or record it.
+  // Remove the token from the URL so that it is not copied, bookmarked or kept in the history.
   history.replaceState(null, '', location.pathname);
   if (form.dataset.known === 'yes') form.requestSubmit();
 };
 open();
-// Another link that is entered in this tab changes only what stands behind "#".
+// Opening another link in this tab changes only the fragment and does not reload the page.
 addEventListener('hashchange', open);

@@ -1,2 +1,2 @@
-// What was typed and not saved stays in the tab for a session that ended, but not for whoever comes after a sign-out.
+// Drafts survive an expired session, but must not be left for the next user after a sign-out.
 document.getElementById('sign-out').addEventListener('submit', () => sessionStorage.clear());

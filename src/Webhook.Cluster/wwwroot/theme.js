@@ -1,4 +1,4 @@
-// Before the first paint, so that a dark page never flashes white; and for the switch in the app bar.
+// Applies the theme before the first paint to avoid a white flash. The theme menu also calls this object.
 window.webhookTheme = {
   chosen: () => {
     const theme = localStorage.getItem('theme');

@@ -1,5 +1,5 @@
-// <local-time datetime="2026-01-31T09:00:00Z" text="3 min ago"> shows its text, or without one the time in the zone of whoever looks.
-// Both zones are told when it is pointed at.
+// <local-time datetime="2026-01-31T09:00:00Z" text="3 min ago"> shows its text attribute, or else the time in the browser's time
+// zone. The tooltip shows both local time and UTC.
 const full = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full', timeStyle: 'long' });
 const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });

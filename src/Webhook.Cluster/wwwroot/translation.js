@@ -1,11 +1,11 @@
-// A browser translates a page by putting <font> elements in the place of its texts. Blazor goes on changing, moving and removing the texts, which are then
-// nowhere on the page: it would show what was true before, and break. So each text comes back, empty, before the element that stands for it. When Blazor
-// changes a text, that element goes, and the browser translates the new text.
+// Keeps Blazor working in pages that the browser has translated. Translation replaces text nodes with <font> elements, but Blazor
+// keeps updating the detached nodes, so the page goes stale and then crashes. This script reinserts each text node, emptied,
+// before its <font> element. When Blazor updates the node, the element is removed and the browser translates the new text.
 (() => {
   const translations = new WeakMap();
   const originals = new WeakMap();
 
-  const takeBack = (text, font) => {
+  const reinsert = (text, font) => {
     translations.set(text, { font, original: text.data });
     originals.set(font, text);
     text.data = '';
@@ -31,10 +31,10 @@
       .find(node => node?.nodeName === 'FONT' && node.isConnected && !originals.has(node));
     if (!font || text.isConnected) return;
     if (changed.has(text)) font.replaceWith(text);
-    else takeBack(text, font);
+    else reinsert(text, font);
   };
 
-  // The reader wants to see the original again.
+  // The user switched back to the original language.
   const restored = font => {
     const text = originals.get(font);
     if (text && !font.isConnected) text.data = forget(text);
@@ -51,7 +51,7 @@
         else restored(node);
       }
     }
-    // What was done here is no news.
+    // Discard the mutations that this callback caused.
     observer.takeRecords();
   });
   observer.observe(document.body, { subtree: true, childList: true, characterData: true });

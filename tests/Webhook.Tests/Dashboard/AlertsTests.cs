@@ -10,16 +10,16 @@ public sealed class AlertsTests
     private const string First = "akka.tcp://webhook@10.0.0.1:4053";
     private const string Second = "akka.tcp://webhook@10.0.0.2:4053";
 
-    private static readonly NodeReport Well = new(100, [5, 5], [5, 5], [0, 0], [0, 0], [0, 0], 2, 0, 0.1, []);
-    private static readonly SubscriptionTotals Calm = new(new Dictionary<string, PhaseCount> { ["Idle"] = new(10, 0, 0), ["Paused"] = new(1, 4, 2) }, 9_000);
+    private static readonly NodeReport Healthy = new(100, [5, 5], [5, 5], [0, 0], [0, 0], [0, 0], 2, 0, 0.1, []);
+    private static readonly SubscriptionTotals Normal = new(new Dictionary<string, PhaseCount> { ["Idle"] = new(10, 0, 0), ["Paused"] = new(1, 4, 2) }, 9_000);
 
     [Fact]
-    public void Nothing_is_wrong_while_nodes_are_up_and_endpoints_answer() => Assert.Empty(In(Overview()));
+    public void There_are_no_alerts_while_nodes_and_endpoints_are_healthy() => Assert.Empty(In(Overview()));
 
     [Fact]
-    public void An_unreachable_member_is_told_once_and_first()
+    public void An_unreachable_member_raises_one_alert_that_is_listed_first()
     {
-        var suspended = Calm with { Phases = new Dictionary<string, PhaseCount> { ["Suspended"] = new(1, 1, 0) } };
+        var suspended = Normal with { Phases = new Dictionary<string, PhaseCount> { ["Suspended"] = new(1, 1, 0) } };
         var alerts = In(Overview(suspended, null, Member(Second) with { Reachable = false }));
         Assert.Equal([Severity.Error, Severity.Error], alerts.Select(t => t.Severity));
         Assert.StartsWith("10.0.0.2:4053 is unreachable.", alerts[0].Text, StringComparison.Ordinal);
@@ -32,36 +32,36 @@ public sealed class AlertsTests
     [InlineData(null, 2, 0, 0.0, "10.0.0.2:4053 could not write or read the journal 2 times in the last minute; senders are told to send again.")]
     [InlineData(null, 0, 3, 0.0, "3 attempts of 10.0.0.2:4053 began more than 10 seconds late in the last minute.")]
     [InlineData(null, 0, 0, 42.0, "Lists and figures of 10.0.0.2:4053's subscriptions may be 42 s old.")]
-    public void What_a_node_reports_is_told_in_words(string? fault, int journal, int late, double lag, string text)
+    public void Problems_in_a_node_report_become_alerts(string? fault, int journal, int late, double lag, string text)
     {
-        var report = Well with { Faults = fault is null ? [] : [fault], JournalFailures = [0, journal], Late = [0, late], SummaryLag = lag };
-        Assert.Equal(text, Assert.Single(In(Overview(Calm, report, Member(Second)))).Text);
+        var report = Healthy with { Faults = fault is null ? [] : [fault], JournalFailures = [0, journal], Late = [0, late], SummaryLag = lag };
+        Assert.Equal(text, Assert.Single(In(Overview(Normal, report, Member(Second)))).Text);
     }
 
     [Fact]
-    public void What_a_node_warns_of_is_told_as_a_warning()
+    public void Node_warnings_become_warning_alerts()
     {
-        var alert = Assert.Single(In(Overview(Calm, Well with { Warnings = ["The certificate for https ends on 2026-01-09."] }, Member(Second))));
+        var alert = Assert.Single(In(Overview(Normal, Healthy with { Warnings = ["The certificate for https ends on 2026-01-09."] }, Member(Second))));
         Assert.Equal((Severity.Warning, "10.0.0.2:4053: The certificate for https ends on 2026-01-09."), (alert.Severity, alert.Text));
     }
 
     [Fact]
-    public void What_was_more_than_a_minute_ago_is_over()
+    public void Failures_older_than_a_minute_raise_no_alert()
     {
         long[] long_ago = [9, 0, 0, 0, 0, 0, 0, 0];
-        Assert.Empty(In(Overview(Calm, Well with { JournalFailures = long_ago, Late = long_ago }, Member(Second))));
+        Assert.Empty(In(Overview(Normal, Healthy with { JournalFailures = long_ago, Late = long_ago }, Member(Second))));
     }
 
     [Fact]
-    public void A_silent_node_another_version_and_one_that_is_leaving_are_told()
+    public void Unresponsive_nodes_mixed_versions_and_leaving_nodes_raise_alerts()
     {
-        Assert.Contains("did not answer", Assert.Single(In(Overview(Calm, null, Member(Second)))).Text, StringComparison.Ordinal);
-        Assert.Contains("different versions", Assert.Single(In(Overview(Calm, Well, Member(Second) with { Version = "0.2.0" }))).Text, StringComparison.Ordinal);
-        Assert.Equal("10.0.0.2:4053 is Leaving.", Assert.Single(In(Overview(Calm, Well, Member(Second) with { Status = "Leaving" }))).Text);
+        Assert.Contains("did not answer", Assert.Single(In(Overview(Normal, null, Member(Second)))).Text, StringComparison.Ordinal);
+        Assert.Contains("different versions", Assert.Single(In(Overview(Normal, Healthy, Member(Second) with { Version = "0.2.0" }))).Text, StringComparison.Ordinal);
+        Assert.Equal("10.0.0.2:4053 is Leaving.", Assert.Single(In(Overview(Normal, Healthy, Member(Second) with { Status = "Leaving" }))).Text);
     }
 
     [Fact]
-    public void What_the_list_of_subscriptions_shows_leads_to_the_subscriptions_that_are_meant()
+    public void Subscription_alerts_link_to_the_filtered_list()
     {
         var bad = new SubscriptionTotals(
             new Dictionary<string, PhaseCount> { ["Suspended"] = new(2, 7, 0), ["Idle"] = new(5, 0, 4, NearlyFull: 1), ["Waiting"] = new(3, 3, 0, Overdue: 3) }, 9_000);
@@ -76,7 +76,7 @@ public sealed class AlertsTests
     [Fact]
     public void An_endpoint_that_is_within_its_retry_schedule_is_only_information()
     {
-        var alert = Assert.Single(In(Overview(Calm with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0, Failing: 1) } })));
+        var alert = Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0, Failing: 1) } })));
         Assert.Equal((Severity.Info, "subscriptions?failing=true"), (alert.Severity, alert.Href));
     }
 
@@ -86,20 +86,20 @@ public sealed class AlertsTests
     [InlineData("Idle")]
     public void An_endpoint_that_has_outlasted_its_retries_is_one_error_even_if_new_events_end_each_suspension(string phase)
     {
-        var down = Calm with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingLong: 1) } };
+        var down = Normal with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingLong: 1) } };
         Assert.Equal(Severity.Error, Assert.Single(In(Overview(down))).Severity);
     }
 
-    private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.In(overview);
+    private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.From(overview);
 
     private static MemberView Member(string address) => new(address, [], "Up", true, "0.1.0", false);
 
-    private static OverviewData Overview() => Overview(Calm);
+    private static OverviewData Overview() => Overview(Normal);
 
-    private static OverviewData Overview(SubscriptionTotals table) => Overview(table, Well, Member(Second));
+    private static OverviewData Overview(SubscriptionTotals table) => Overview(table, Healthy, Member(Second));
 
     private static OverviewData Overview(SubscriptionTotals table, NodeReport? second, MemberView other) => new(
         new ClusterView(First, [Member(First), other], null),
-        new Dictionary<string, NodeReport?> { [First] = Well, [Second] = second },
+        new Dictionary<string, NodeReport?> { [First] = Healthy, [Second] = second },
         table);
 }

@@ -2,7 +2,7 @@ using System.Net;
 
 namespace Webhook.Tests.Dashboard;
 
-/// <summary>Addresses as chats and mail programs make links of them: with the end of the sentence.</summary>
+/// <summary>Chat and email clients often include trailing punctuation in a link.</summary>
 public sealed class CopiedAddressesTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]
@@ -13,7 +13,7 @@ public sealed class CopiedAddressesTests(SharedNode shared) : IClassFixture<Shar
     [InlineData("/nowhere,", "/nowhere")]
     [InlineData("/subscriptions/ends-with-a-stop.", null)]
     [InlineData("//example.com/elsewhere.", null)]
-    public async Task They_lead_to_the_page_that_is_meant_and_to_no_other_site(string address, string? meant)
+    public async Task Trailing_punctuation_redirects_to_the_intended_page_but_never_to_another_site(string address, string? meant)
     {
         await shared.Node.CreateAsync("ends-with-a-stop.", "https://example.com/hook");
         using var visitor = new ScriptlessBrowser(shared.Node);

@@ -9,7 +9,7 @@ namespace Webhook.Tests.Dashboard;
 public sealed class OpenIdSignInTests
 {
     [Fact]
-    public async Task People_sign_in_by_their_provider_with_the_role_that_it_names_and_the_log_names_them()
+    public async Task Users_get_their_role_from_the_identity_provider_and_are_logged_by_name()
     {
         var url = $"http://127.0.0.1:{Ports.Free()}";
         using var provider = await OpenIdProvider.StartAsync($"{url}/sign-in/callback");

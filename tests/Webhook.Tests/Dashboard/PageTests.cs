@@ -2,11 +2,11 @@ using System.Net;
 
 namespace Webhook.Tests.Dashboard;
 
-/// <summary>A node without keys: open on loopback, to those who call it by a loopback name.</summary>
+/// <summary>Pages of a node without API keys, which serves only requests for a loopback host name.</summary>
 public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
-    public async Task Without_keys_pages_ask_for_no_sign_in_as_the_API_asks_for_no_key()
+    public async Task Without_API_keys_pages_need_no_sign_in()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var page = await visitor.GetAsync("/");
@@ -21,7 +21,7 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task A_name_that_somebody_led_to_this_machine_opens_no_page_of_a_node_without_keys()
+    public async Task A_node_without_keys_rejects_DNS_rebinding()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         visitor.Http.DefaultRequestHeaders.Host = "elsewhere.example";
@@ -35,7 +35,7 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
     [Theory]
     [InlineData("/")]
     [InlineData("/nowhere")]
-    public async Task Pages_run_this_nodes_scripts_only_and_are_framed_and_kept_by_nobody(string path)
+    public async Task Pages_forbid_foreign_scripts_framing_and_caching(string path)
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var page = await visitor.GetAsync(path);
@@ -48,7 +48,7 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task What_pages_are_made_of_is_served_by_the_node_itself()
+    public async Task Static_assets_are_served_by_the_node()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         var html = await visitor.Http.GetStringAsync(new Uri("/", UriKind.Relative));
@@ -69,7 +69,7 @@ public sealed class PageTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("POST", "/nowhere", 404, "text/html")]
     [InlineData("PATCH", "/v1/subscriptions", 405, "application/problem+json")]
     [InlineData("POST", "/sign-in", 400, "text/html")]
-    public async Task What_is_nowhere_is_a_page_to_people_and_problem_JSON_to_programs(string method, string path, int status, string type)
+    public async Task Errors_are_HTML_for_pages_and_problem_details_for_the_API(string method, string path, int status, string type)
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var request = new HttpRequestMessage(new HttpMethod(method), path);

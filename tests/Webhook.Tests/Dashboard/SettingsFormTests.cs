@@ -16,7 +16,7 @@ public sealed class SettingsFormTests
         };
 
     [Fact]
-    public void Only_what_was_touched_is_changed()
+    public void Only_edited_fields_are_changed()
     {
         var form = new SettingsForm(View) { CallbackUrl = $" {View.CallbackUrl} " };
         form.Headers.Add(new SecretInput("", isSet: false));
@@ -34,14 +34,14 @@ public sealed class SettingsFormTests
         };
         Assert.Equal((expected, null), (form.Change, form.Problem));
 
-        // A page that is loaded again goes on with what was typed.
+        // A draft restores the input after a reload.
         var again = new SettingsForm(View);
         again.Restore(JsonSerializer.Deserialize<SettingsDraft>(JsonSerializer.Serialize(form.Draft))!);
         Assert.Equal(expected, again.Change);
     }
 
     [Fact]
-    public void OAuth_and_a_fixed_value_take_each_other_s_place()
+    public void OAuth_and_a_static_Authorization_header_are_mutually_exclusive()
     {
         var form = new SettingsForm(View);
         form.OAuth.IsUsed = true;
@@ -61,7 +61,7 @@ public sealed class SettingsFormTests
     }
 
     [Fact]
-    public void What_somebody_else_changed_before_the_page_was_loaded_again_stays_so()
+    public void Restoring_a_draft_keeps_another_users_changes()
     {
         var form = new SettingsForm(View) { ContactEmail = "new@example.com" };
         var again = new SettingsForm(View with { CallbackUrl = "https://example.com/moved", MaxInFlight = 4, Transformation = null, OAuth = new OAuthView("https://login.example.com/token", "client-1", null) });
@@ -73,7 +73,7 @@ public sealed class SettingsFormTests
     [InlineData("", "value", "a name")]
     [InlineData("X-New", " ", "X-New a value")]
     [InlineData("x-api-key", "value", "twice")]
-    public void A_header_that_is_not_whole_is_not_lost_silently(string name, string value, string problem)
+    public void An_incomplete_or_duplicate_header_is_a_validation_error(string name, string value, string problem)
     {
         var form = new SettingsForm(View);
         form.Headers.Add(new SecretInput(name, isSet: false) { Value = value });
@@ -86,9 +86,9 @@ public sealed class SettingsFormTests
     [InlineData("\"Bearer abc\"", "quotes")]
     [InlineData("Authorization: Bearer abc", "header's name")]
     [InlineData("Bearer a\u200Bbc", "U+200B")]
-    public void What_a_pasted_value_brought_along_is_said(string pasted, string? remark)
+    public void Paste_mistakes_in_a_secret_are_reported(string pasted, string? remark)
     {
-        var said = new SecretInput("Authorization", isSet: false) { Value = pasted }.Remark;
+        var said = new SecretInput("Authorization", isSet: false) { Value = pasted }.Warning;
         Assert.Equal(remark is null, said is null);
         Assert.Contains(remark ?? "", said ?? "", StringComparison.Ordinal);
     }

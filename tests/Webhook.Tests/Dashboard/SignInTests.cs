@@ -7,13 +7,13 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     private static readonly string[] Pages = ["/", "/subscriptions", "/cluster", "/audit"];
 
     [Fact]
-    public async Task Without_a_session_every_page_leads_to_the_sign_in_and_from_there_back()
+    public async Task Anonymous_users_are_redirected_to_sign_in_and_back()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         foreach (var path in Pages)
         {
-            using var turnedAway = await visitor.GetAsync(path);
-            Assert.Equal($"/sign-in?from={Uri.EscapeDataString(path)}", turnedAway.Headers.Location!.PathAndQuery);
+            using var redirect = await visitor.GetAsync(path);
+            Assert.Equal($"/sign-in?from={Uri.EscapeDataString(path)}", redirect.Headers.Location!.PathAndQuery);
         }
 
         using var back = await visitor.SignInAsync(KeyedNode.OperatorKey, "/subscriptions?phase=Suspended");
@@ -26,7 +26,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task A_wrong_key_and_a_senders_key_are_told_so_and_begin_no_session()
+    public async Task Unknown_keys_and_sender_keys_cannot_sign_in()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var wrong = await visitor.SignInAsync("no-such-key-anywhere");
@@ -39,7 +39,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task The_sessions_cookie_goes_with_no_form_of_another_site_and_is_out_of_reach_of_scripts()
+    public async Task The_session_cookie_is_SameSite_and_HttpOnly()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var answer = await visitor.SignInAsync(KeyedNode.OperatorKey);
@@ -53,7 +53,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     [InlineData("https://elsewhere.example/")]
     [InlineData("//elsewhere.example/")]
     [InlineData("/\\elsewhere.example/")]
-    public async Task The_sign_in_leads_to_no_other_site(string from)
+    public async Task Sign_in_never_redirects_to_another_site(string from)
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var answer = await visitor.SignInAsync(KeyedNode.OperatorKey, from);
@@ -78,7 +78,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task A_form_that_waited_in_another_tab_leads_on()
+    public async Task A_same_origin_form_with_a_stale_token_is_accepted()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         visitor.Http.DefaultRequestHeaders.Add("Origin", shared.Node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority));
@@ -94,7 +94,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     [InlineData($"\"{KeyedNode.OperatorKey}\"", "stands in quotes")]
     [InlineData($"Authorization: Bearer {KeyedNode.OperatorKey}", "begins with “Authorization:” and begins with “Bearer”; enter the key alone")]
     [InlineData("operator-key\u200B-of-these-tests", "Character 13 is a zero width space (U+200B); remove it.")]
-    public async Task What_came_along_when_a_key_was_copied_is_left_out_or_named(string pasted, string? fault)
+    public async Task Paste_mistakes_in_a_key_are_trimmed_or_reported(string pasted, string? fault)
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var answer = await visitor.SignInAsync(pasted);
@@ -108,7 +108,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task A_session_opens_no_call_of_the_API()
+    public async Task A_session_does_not_authenticate_API_requests()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var signedIn = await visitor.SignInAsync(KeyedNode.OperatorKey);
@@ -120,7 +120,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task After_the_sign_out_a_copy_of_the_cookie_opens_nothing()
+    public async Task Signing_out_invalidates_copies_of_the_cookie()
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var copy = new ScriptlessBrowser(shared.Node);
@@ -148,7 +148,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
             kept = await CookiesAsync(before, newKey);
         }
 
-        // The name stays, so that it is the key that counts.
+        // Reuse the key's name, to show that sessions are bound to the key itself.
         string[] replaced = ["--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={newKey}", "--Webhook:ApiKeys:0:Role=operator"];
         await using var after = await ApiNode.StartAsync(folder, replaced);
         Assert.Equal((HttpStatusCode.Redirect, HttpStatusCode.OK), (await ShowAsync(after, old), await ShowAsync(after, kept)));

@@ -6,7 +6,6 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Dashboard;
 
-/// <summary>The expression with which a customer begins who lacks a field.</summary>
 public sealed class SuggestedTransformationTests
 {
     [Theory]
@@ -15,7 +14,7 @@ public sealed class SuggestedTransformationTests
     [InlineData("score_percent", null, "{\"user\":{\"id\":\"7\"},\"completed_at\":\"now\",\"score_percent\":0}")]
     [InlineData("user.custom_fields.\"Cost. centre\"", null, "{\"user\":{\"id\":\"7\",\"custom_fields\":{\"Cost. centre\":\"none\"}},\"completed_at\":\"now\"}")]
     [InlineData("user.ext_uid", "{who: user.ext_uid}", "{\"who\":\"7\"}")]
-    public void It_fills_the_field_and_leaves_all_else_as_it_is_also_before_an_expression(string field, string? present, string sent)
+    public void The_suggestion_adds_only_the_missing_field_and_composes_with_an_existing_transformation(string field, string? present, string sent)
     {
         var suggested = SuggestedTransformation.For(Lacking(field), present)!;
         var transformed = PayloadTransformer.Transform(suggested.Expression, Encoding.UTF8.GetBytes("""{"user":{"id":"7"},"completed_at":"now"}"""));
@@ -25,7 +24,7 @@ public sealed class SuggestedTransformationTests
     }
 
     [Fact]
-    public void What_is_too_long_or_strange_is_for_the_customer_to_change() =>
+    public void Nothing_is_suggested_for_a_field_that_is_not_missing() =>
         Assert.Null(SuggestedTransformation.For(new EventDifference(DifferenceKind.Longer, "user.name", 2, ""), null));
 
     private static EventDifference Lacking(string field) => new(DifferenceKind.Missing, field, 2, "");

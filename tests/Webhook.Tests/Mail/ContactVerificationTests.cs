@@ -63,7 +63,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
 
         var view = await SetContactAsync(node, "bob@example.com");
         Assert.Equal("unverified", await StatusAsync());
-        await node.Services.GetRequiredService<ContactTable>().SaveAnswerAsync(view.Id, CustomerLinks.ContactOf(view)!, isTheirs: false, default);
+        await node.Services.GetRequiredService<ContactTable>().SaveStatusAsync(view.Id, CustomerLinks.ContactOf(view)!, isVerified: false, default);
         Assert.IsType<CommandRejected>(await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view));
         Assert.Equal((HttpStatusCode.Conflict, "declined"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
         Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"bob@example.com","force":true}"""), await StatusAsync()));
@@ -77,7 +77,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
         async Task<string?> StatusAsync() => (await node.GetAsync("/v1/subscriptions/customer-1/contact")).GetProperty("status").GetString();
     }
 
-    // compat: 0.5
+    // compat: 0.5 created the table without the rate-limit columns.
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]

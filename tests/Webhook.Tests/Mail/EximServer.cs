@@ -8,16 +8,16 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Mail;
 
-/// <summary>A real mail server on loopback. It keeps what it gets in a folder, from which mails are read as a mail program does.</summary>
+/// <summary>A real SMTP server on loopback that stores the emails it receives in a maildir.</summary>
 internal sealed class EximServer : IAsyncDisposable
 {
-    /// <summary>Who may send where signing in is needed.</summary>
+    /// <summary>The user name for SMTP authentication.</summary>
     public const string User = "webhook";
 
-    /// <summary>The user's password at the start.</summary>
+    /// <summary>The user's initial password.</summary>
     public const string Password = "mail-password-1";
 
-    /// <summary>Whom the daemon runs as. Only that user and root may start it.</summary>
+    /// <summary>The account that the daemon runs as. Only that account and root may start it.</summary>
     private static readonly string Owner = Environment.IsPrivilegedProcess ? "Debian-exim" : Environment.UserName;
 
     private readonly string _folder = Directory.CreateTempSubdirectory("webhook-mail-").FullName;
@@ -25,7 +25,7 @@ internal sealed class EximServer : IAsyncDisposable
 
     public int Port { get; } = Ports.Free();
 
-    /// <summary>The port that speaks TLS from the first byte.</summary>
+    /// <summary>The port for implicit TLS.</summary>
     public int TlsPort { get; } = Ports.Free();
 
     /// <summary>The settings of a node that sends its emails through this server.</summary>
@@ -35,7 +35,7 @@ internal sealed class EximServer : IAsyncDisposable
         "--Webhook:Mail:From=Platform <webhooks@example.com>",
     ];
 
-    /// <summary>The name by which the latest client greeted.</summary>
+    /// <summary>The EHLO name of the most recent client.</summary>
     public async Task<string> GreetingAsync() =>
         Regex.Match((await File.ReadAllLinesAsync(LogFile)).Last(line => line.Contains(" <= ", StringComparison.Ordinal)), @" H=\(?([^ )]+)").Groups[1].Value;
 
@@ -45,7 +45,7 @@ internal sealed class EximServer : IAsyncDisposable
 
     private string PasswordFile => Path.Combine(_folder, "password");
 
-    /// <summary>Starts a server; with a <paramref name="authority"/> it takes mails only by TLS and from those who have signed in.</summary>
+    /// <summary>Starts a server. With an <paramref name="authority"/>, it requires TLS and authentication.</summary>
     public static async Task<EximServer> StartAsync(EndpointAuthority? authority = null)
     {
         var server = new EximServer();
@@ -94,7 +94,7 @@ internal sealed class EximServer : IAsyncDisposable
             "the mail server listens");
     }
 
-    /// <summary>Has a server that asks people to sign in offer just this from now on: <c>STARTTLS</c>, and ways to sign in.</summary>
+    /// <summary>Sets the capabilities to advertise: <c>STARTTLS</c> and authentication mechanisms.</summary>
     public Task OfferAsync(params string[] offers) => File.WriteAllLinesAsync(OffersFile, offers);
 
     public Task SetPasswordAsync(string password) => File.WriteAllTextAsync(PasswordFile, password);
@@ -110,10 +110,10 @@ internal sealed class EximServer : IAsyncDisposable
         }
     }
 
-    /// <summary>All mails that it took so far, in the order in which they came.</summary>
+    /// <summary>All emails accepted so far, in order of arrival.</summary>
     public async Task<IReadOnlyList<MimeMessage>> MailsAsync()
     {
-        // A mail is written to the log before it is taken, and to the folder soon after.
+        // Exim logs an email before accepting it, and writes it to the maildir shortly afterwards.
         var taken = File.Exists(LogFile) ? (await File.ReadAllLinesAsync(LogFile)).Count(line => line.Contains(" <= ", StringComparison.Ordinal)) : 0;
         var folder = Path.Combine(_folder, "mails", "new");
         await Eventually.TrueAsync(() => taken == 0 || (Directory.Exists(folder) && Directory.GetFiles(folder).Length >= taken), "what was taken is in the folder");
@@ -193,9 +193,9 @@ internal sealed class EximServer : IAsyncDisposable
           server_condition = no
         """;
 
-    /// <summary>What Exim reads as <paramref name="value"/> while it offers this, and else as nothing.</summary>
+    /// <summary>An Exim expansion that yields <paramref name="value"/> only while the capability is advertised.</summary>
     private string IfOffered(string offer, string value) => "${if match {" + TextOf(OffersFile) + "} {" + offer + "} {" + value + "}}";
 
-    /// <summary>What Exim reads as the present text of a file.</summary>
+    /// <summary>An Exim expansion that yields a file's current contents.</summary>
     private static string TextOf(string file) => "${readfile {" + file + "}}";
 }

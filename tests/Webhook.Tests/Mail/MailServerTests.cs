@@ -4,7 +4,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Mail;
 
-/// <summary>A node signs in at a mail server with TLS, and says what is wrong where that fails.</summary>
+/// <summary>SMTP with TLS and authentication, and the errors reported when either fails.</summary>
 public sealed class MailServerTests : IDisposable
 {
     private readonly EndpointAuthority _authority = new();
@@ -26,7 +26,7 @@ public sealed class MailServerTests : IDisposable
         Assert.True(code == 0, $"{output}{error}");
         var mail = Assert.Single(await server.MailsAsync());
         Assert.Equal(("Test message", "operator@example.com"), (mail.Subject, mail.To.ToString()));
-        // Exim's word for SMTP by TLS after signing in.
+        // "esmtpsa" is Exim's name for authenticated SMTP over TLS.
         Assert.Contains("with esmtpsa", mail.Headers["Received"], StringComparison.Ordinal);
         Assert.Equal("auto-generated", mail.Headers["Auto-Submitted"]);
 

@@ -12,7 +12,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Mail;
 
-/// <summary>What customers find in their mailboxes, by way of a real mail server.</summary>
+/// <summary>The emails that customers receive, sent through a real SMTP server.</summary>
 public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClassFixture<SharedPostgres>
 {
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
@@ -25,7 +25,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Each_message_of_an_outage_comes_once_whichever_node_looks_and_however_often_new_data_wakes_the_endpoint(bool isPostgreSql)
+    public async Task Each_outage_email_is_sent_once_despite_concurrent_sweeps_and_repeated_suspensions(bool isPostgreSql)
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
@@ -33,7 +33,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SuspendAsync(node, "customer-1", endpoint, "engineer@customer.example.com");
         await SuspendAsync(node, "nobody-asked", endpoint, contact: null);
 
-        // Two nodes at a time.
+        // Simulate two nodes sweeping concurrently.
         await Task.WhenAll(SweepAsync(node, Minute), SweepAsync(node, Minute));
         var first = Assert.Single(await server.MailsAsync());
         Assert.Equal("Deliveries to 127.0.0.1 are suspended", first.Subject);
@@ -64,7 +64,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await Eventually.TrueAsync(
             async () =>
             {
-                // The list of subscriptions follows within seconds.
+                // The subscription list lags by a few seconds.
                 await SweepAsync(node, later += Minute);
                 return (await server.MailsAsync()).Count == 4;
             },
@@ -101,7 +101,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task A_server_that_is_down_delays_mails_and_is_logged_once()
+    public async Task A_mail_server_outage_delays_emails_and_is_logged_once()
     {
         await using var server = await EximServer.StartAsync();
         await server.StopAsync();
@@ -130,7 +130,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task When_many_fail_at_once_mails_go_out_at_the_pace_of_the_settings_and_an_address_that_is_refused_holds_up_nobody()
+    public async Task Emails_are_rate_limited_and_a_rejected_address_does_not_block_others()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
@@ -144,7 +144,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         {
             clock.Later = minute * Minute;
             await sweep.RunOnceAsync(CancellationToken.None);
-            // Within the minute nobody goes on.
+            // A second sweep within the same minute sends nothing.
             await sweep.RunOnceAsync(CancellationToken.None);
             counts.Add((await server.MailsAsync()).Count);
         }
@@ -156,7 +156,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task A_mail_for_which_the_server_ends_the_connection_holds_up_nobody()
+    public async Task An_email_that_drops_the_connection_does_not_block_others()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
@@ -175,7 +175,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task A_server_that_refuses_the_sender_gets_one_mail_a_minute_and_no_customer_counts_as_told()
+    public async Task A_rejected_sender_limits_attempts_to_one_a_minute_and_the_emails_are_retried()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
@@ -200,7 +200,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task Once_a_day_a_contact_hears_how_many_events_are_parked_until_none_is()
+    public async Task Parked_events_are_reported_daily_until_none_are_left()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.WebhookId == "refused" ? 422 : 200);
@@ -226,7 +226,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     }
 
     [Fact]
-    public async Task Only_once_the_address_is_confirmed_mails_say_what_the_endpoint_answered_and_their_links_give_rights()
+    public async Task Emails_include_responses_and_grant_portal_access_only_after_verification()
     {
         await using var server = await EximServer.StartAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => new Reply(422, "Sample Sampleson has no licence"));
@@ -260,7 +260,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SweepAsync(node, TimeSpan.FromDays(1.1));
         Assert.Single(await server.MailsAsync());
 
-        // Somebody corrects the address. The old one's link shows nothing any more.
+        // Correcting the address invalidates the links sent to the old address.
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", """{"contact_email":"owner@example.com"}""");
         Assert.Equal(HttpStatusCode.Gone, (await stranger.SubmitAsync("/link", "/link", ("token", TokenOf(first)))).StatusCode);
         await SweepAsync(node, TimeSpan.FromDays(1.2));
@@ -302,7 +302,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             [
                 "--Webhook:Delivery:Interval=00:00:00.2", "--Webhook:Delivery:Retries=1", .. server.NodeSettings, .. database, .. settings,
             ]);
-        // The node's own sweep would be a third one, and its clock is another.
+        // Stop the node's own sweep, which runs on the real clock.
         await node.Services.GetRequiredService<MailSweep>().StopAsync(CancellationToken.None);
         return node;
     }
@@ -315,14 +315,14 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await ListedAsync(node, row => row.Id == id && row.Phase == nameof(Phase.Suspended), $"{id} is suspended");
     }
 
-    /// <summary>Waits until a row of the list, which lags a little, is as wanted.</summary>
+    /// <summary>Waits until the subscription list, which lags slightly, has a matching row.</summary>
     private static Task ListedAsync(ApiNode node, Func<SubscriptionListRow, bool> isWanted, string what)
     {
         var search = new SubscriptionListSearch(node.Services.GetRequiredService<SubscriptionListTable>());
         return Eventually.TrueAsync(async () => (await search.PageAsync(new SubscriptionListFilter(null), after: null, before: null, 100)).Any(isWanted), $"{what}, and the list says so");
     }
 
-    /// <summary>What a node does when so much time has passed.</summary>
+    /// <summary>Runs one sweep with the clock advanced by <paramref name="later"/>.</summary>
     private async Task SweepAsync(ApiNode node, TimeSpan later)
     {
         using var sweep = SweepOf(node, out var clock);

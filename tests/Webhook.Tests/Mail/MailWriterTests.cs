@@ -21,7 +21,7 @@ public sealed class MailWriterTests
         var attempt = new AttemptRecord("event-1", 1, Now, 1, outcome, null, "It failed.", null, false);
         var writer = new MailWriter(new MailOptions { From = "webhooks@example.com" }, "https://webhooks.example.com", "Platform", support: null);
         using var mail = writer.Write(
-            new CustomerNews(CustomerNotice.Parked, view, [attempt], IsConfirmed: true), parkedToldAt: null, outage: null,
+            new NoticeDetails(CustomerNotice.Parked, view, [attempt], IsConfirmed: true), parkedNotifiedAt: null, outage: null,
             new MailboxAddress("", "engineer@example.com"), new IssuedLink("https://webhooks.example.com/link#token", Now), Now);
         Assert.StartsWith(sentence, mail.TextBody, StringComparison.Ordinal);
     }

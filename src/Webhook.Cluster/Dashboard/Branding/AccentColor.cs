@@ -2,34 +2,35 @@ using MudBlazor.Utilities;
 
 namespace Webhook.Cluster.Dashboard.Branding;
 
-/// <summary>One colour, darker or lighter where its text could not be read: WCAG asks for a contrast of 4.5 to 1.</summary>
-/// <param name="Light">For the light theme, as <c>#rrggbb</c>.</param>
-/// <param name="Dark">For the dark theme.</param>
+/// <summary>The accent colour, darkened or lightened for each theme until it meets WCAG's 4.5:1 contrast ratio.</summary>
+/// <param name="Light">The colour in the light theme, as <c>#rrggbb</c>.</param>
+/// <param name="Dark">The colour in the dark theme, as <c>#rrggbb</c>.</param>
 internal sealed record AccentColor(string Light, string Dark)
 {
-    private const double Readable = 4.5;
+    private const double MinContrast = 4.5;
 
-    /// <summary>The darkest background of the light theme, and the lightest of the dark one.</summary>
-    private static readonly MudColor Paper = new("#eef0f0"), Night = new("#1f282b");
+    /// <summary>The darkest background of the light theme, and the lightest background of the dark theme.</summary>
+    private static readonly MudColor LightSurface = new("#eef0f0"), DarkSurface = new("#1f282b");
 
-    /// <summary>The colour in both themes; null when <paramref name="text"/> is none.</summary>
+    /// <summary>Returns null if <paramref name="text"/> is not a valid colour.</summary>
     public static AccentColor? Parse(string text) =>
         MudColor.TryParse(text.StartsWith('#') || text.Contains('(', StringComparison.Ordinal) ? text : $"#{text}", out var color)
-            ? new AccentColor(Towards(new MudColor("#000000"), color, Paper), Towards(new MudColor("#ffffff"), color, Night))
+            ? new AccentColor(
+                Blend(new MudColor("#000000"), color, LightSurface), Blend(new MudColor("#ffffff"), color, DarkSurface))
             : null;
 
-    /// <summary>How well two colours can be told apart, from 1 to 21.</summary>
+    /// <summary>The WCAG contrast ratio of two colours, from 1 to 21.</summary>
     public static double Contrast(MudColor one, MudColor other)
     {
         var (a, b) = (Luminance(one), Luminance(other));
         return (Math.Max(a, b) + 0.05) / (Math.Min(a, b) + 0.05);
     }
 
-    private static string Towards(MudColor end, MudColor color, MudColor background)
+    private static string Blend(MudColor end, MudColor color, MudColor background)
     {
         var opaque = color.SetAlpha(255);
         var part = Enumerable.Range(0, 51).Select(i => MudColor.Lerp(opaque, end, i / 50f))
-            .First(c => Contrast(c, background) >= Readable);
+            .First(c => Contrast(c, background) >= MinContrast);
         return part.ToString(MudColorOutputFormats.Hex);
     }
 

@@ -2,33 +2,33 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Branding;
 
-/// <summary>The platform's name, logo, colour and help, ready for the pages.</summary>
-/// <param name="Name">The name.</param>
-/// <param name="Logo">The logo; null for the mark of this product.</param>
-/// <param name="Accent">The colour; null for that of this product.</param>
-/// <param name="SupportHref">Where the link to the support leads; null without one.</param>
+/// <summary>The platform's branding: name, logo, accent colour and support link.</summary>
+/// <param name="Name">The platform's display name.</param>
+/// <param name="Logo">The custom logo, or null to use the built-in logo.</param>
+/// <param name="Accent">The custom accent colour, or null to use the default.</param>
+/// <param name="SupportHref">The target of the support link, or null if none is configured.</param>
 internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, string? SupportHref)
 {
-    private const int NameLimit = 40;
+    private const int MaxNameLength = 40;
 
-    /// <summary>The brand of <paramref name="options"/>, which are valid.</summary>
-    public static Brand Of(DashboardOptions options) => new(
+    /// <summary>Creates the brand from validated <paramref name="options"/>.</summary>
+    public static Brand From(DashboardOptions options) => new(
         options.Name,
         options.LogoPath is { } path ? Logo.Read(path) : null,
         options.AccentColor is { } color ? AccentColor.Parse(color) : null,
-        options.SupportAddress is { } address ? HrefOf(address) : null);
+        options.SupportAddress is { } address ? HrefFor(address) : null);
 
-    /// <summary>What is wrong in <paramref name="options"/>, each with its full key.</summary>
+    /// <summary>Returns a validation error for each invalid setting, starting with the setting's full key.</summary>
     public static IEnumerable<string> FaultsOf(DashboardOptions options)
     {
-        if (options.Name.Length > NameLimit)
+        if (options.Name.Length > MaxNameLength)
         {
-            yield return $"Webhook:Dashboard:Name is too long for the top of a page; write {NameLimit} characters at most.";
+            yield return $"Webhook:Dashboard:Name is too long for the top of a page; write {MaxNameLength} characters at most.";
         }
 
-        if (options.LogoPath is { } path && Logo.FaultOf(path) is { } fault)
+        if (options.LogoPath is { } path && Logo.Validate(path) is { } error)
         {
-            yield return $"Webhook:Dashboard:LogoPath {fault}";
+            yield return $"Webhook:Dashboard:LogoPath {error}";
         }
 
         if (options.AccentColor is { } color && AccentColor.Parse(color) is null)
@@ -36,14 +36,14 @@ internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, strin
             yield return "Webhook:Dashboard:AccentColor is not a colour; write it in hexadecimal, such as #0b5d78.";
         }
 
-        if (options.SupportAddress is { } address && HrefOf(address) is null)
+        if (options.SupportAddress is { } address && HrefFor(address) is null)
         {
             yield return "Webhook:Dashboard:SupportAddress leads nowhere; write an e-mail address, or a URL that begins with "
                 + "https://.";
         }
     }
 
-    private static string? HrefOf(string address) =>
+    private static string? HrefFor(string address) =>
         Uri.TryCreate(address, UriKind.Absolute, out var url) && url.Scheme is "https" or "http" or "mailto" ? url.AbsoluteUri
         : EmailAddress.Is(address) && EmailAddress.Read(address) is { } mail
             ? $"mailto:{Uri.EscapeDataString(mail.User)}@{mail.Host}"

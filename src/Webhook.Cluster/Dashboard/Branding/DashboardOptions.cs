@@ -1,17 +1,17 @@
 namespace Webhook.Cluster.Dashboard.Branding;
 
-/// <summary>Section <c>Webhook:Dashboard</c>: what makes the pages the platform's own.</summary>
+/// <summary>Section <c>Webhook:Dashboard</c>: branding of the dashboard and the customer portal.</summary>
 public sealed class DashboardOptions
 {
-    /// <summary>The name by which customers know the platform.</summary>
+    /// <summary>The platform name that customers see.</summary>
     public string Name { get; set; } = "Webhook.Actors";
 
-    /// <summary>A picture that stands before the name: an SVG, PNG, JPEG or WebP file.</summary>
+    /// <summary>Path of the logo shown next to the name: an SVG, PNG, JPEG or WebP file.</summary>
     public string? LogoPath { get; set; }
 
-    /// <summary>Colour of links and buttons.</summary>
+    /// <summary>The colour of links and buttons.</summary>
     public string? AccentColor { get; set; }
 
-    /// <summary>Where customers get help: an e-mail address or a URL.</summary>
+    /// <summary>The support contact shown to customers: an email address or a URL.</summary>
     public string? SupportAddress { get; set; }
 }

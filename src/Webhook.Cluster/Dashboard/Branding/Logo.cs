@@ -2,31 +2,30 @@ using System.Text;
 
 namespace Webhook.Cluster.Dashboard.Branding;
 
-/// <summary>The platform's logo. It is read once, and served by the node itself: pages load nothing from elsewhere.</summary>
-/// <param name="Bytes">The file.</param>
-/// <param name="ContentType">What it is, told by its first bytes.</param>
+/// <summary>The platform's logo. Read once and served by the node, because pages load no third-party resources.</summary>
+/// <param name="Bytes">The file's contents.</param>
+/// <param name="ContentType">The media type, detected from the file's contents.</param>
 internal sealed record Logo(byte[] Bytes, string ContentType)
 {
-    /// <summary>Where it is served.</summary>
     public const string Path = "/logo";
 
-    private const int SizeLimit = 256 * 1024;
+    private const int MaxBytes = 256 * 1024;
 
-    /// <summary>Reads a file that has no fault.</summary>
+    /// <summary>Reads a logo file that has passed validation.</summary>
     public static Logo Read(string path)
     {
         var bytes = File.ReadAllBytes(path);
-        return new Logo(bytes, TypeOf(bytes)!);
+        return new Logo(bytes, DetectType(bytes)!);
     }
 
-    /// <summary>Why the file cannot be used, as the end of a sentence; null when it can.</summary>
-    public static string? FaultOf(string path)
+    /// <summary>Returns null if the file is usable; otherwise an error message to append to the setting's name.</summary>
+    public static string? Validate(string path)
     {
         try
         {
-            return new FileInfo(path).Length > SizeLimit
-                    ? $"is larger than {SizeLimit / 1024} KiB; write the path of a smaller picture."
-                : TypeOf(File.ReadAllBytes(path)) is null
+            return new FileInfo(path).Length > MaxBytes
+                    ? $"is larger than {MaxBytes / 1024} KiB; write the path of a smaller picture."
+                : DetectType(File.ReadAllBytes(path)) is null
                     ? "is no picture that browsers show; write the path of an SVG, PNG, JPEG or WebP file."
                 : null;
         }
@@ -43,13 +42,13 @@ internal sealed record Logo(byte[] Bytes, string ContentType)
             return Results.NotFound();
         }
 
-        // An SVG file that is opened by itself is a page, and might bring scripts.
+        // An SVG that is opened directly is a document and can contain scripts, so sandbox it.
         context.Response.Headers.ContentSecurityPolicy = "default-src 'none'; style-src 'unsafe-inline'; sandbox";
         context.Response.Headers.CacheControl = "max-age=3600";
         return Results.Bytes(logo.Bytes, logo.ContentType);
     }).ExcludeFromDescription();
 
-    private static string? TypeOf(ReadOnlySpan<byte> bytes) =>
+    private static string? DetectType(ReadOnlySpan<byte> bytes) =>
         bytes.Length > 4 && bytes[0] == 0x89 && bytes[1..].StartsWith("PNG"u8) ? "image/png"
         : bytes.StartsWith((ReadOnlySpan<byte>)[0xFF, 0xD8, 0xFF]) ? "image/jpeg"
         : bytes.StartsWith("RIFF"u8) && bytes.Length > 12 && bytes[8..].StartsWith("WEBP"u8) ? "image/webp"

@@ -7,16 +7,16 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
-/// <summary>Members as this node sees them, what each holds, and what can be done to one.</summary>
+/// <summary>Lists the cluster's members as this node sees them, with their shard counts and the leave and down actions.</summary>
 public sealed partial class ClusterPage
 {
     private readonly List<Outcome> _outcomes = [];
-    private readonly List<(MemberMove Move, string Address)> _underWay = [];
+    private readonly List<(MemberAction Move, string Address)> _pending = [];
     private ClusterView? _view;
     private Address? _oldest;
     private IReadOnlyList<RegionView>? _regions;
     private bool _regionsAsked;
-    private Task _asking = Task.CompletedTask;
+    private Task _regionsQuery = Task.CompletedTask;
 
     [Inject]
     private ClusterInspector Inspector { get; set; } = null!;
@@ -34,17 +34,18 @@ public sealed partial class ClusterPage
     private string Summary => (_view!.Members.Count, Unreachable) switch
     {
         (1, _) => "This is the only node.",
-        (var all, 0) => $"All {DisplayText.Of(all)} nodes can be reached.",
-        var (all, lost) => $"{DisplayText.Of(lost)} of {DisplayText.Of(all, "node")} cannot be reached from {Short(_view.Self)}.",
+        (var all, 0) => $"All {DisplayText.Format(all)} nodes can be reached.",
+        var (all, lost) => $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} cannot be reached from "
+            + $"{HostPort(_view.Self)}.",
     };
 
     /// <inheritdoc />
     protected override async Task<Action> ReadAsync(CancellationToken cancellation)
     {
-        // Members are known at once; shards only when every node has answered, which a dead one never does.
-        if (_asking.IsCompleted)
+        // Shard counts need a reply from every node, which a dead node never sends, so load them in the background.
+        if (_regionsQuery.IsCompleted)
         {
-            _asking = AskRegionsAsync(cancellation);
+            _regionsQuery = AskRegionsAsync(cancellation);
         }
 
         var view = await Inspector.LookAsync(withRegions: false, cancellation);
@@ -52,16 +53,16 @@ public sealed partial class ClusterPage
         return () =>
         {
             (_view, _oldest) = (view, oldest);
-            foreach (var (move, address) in _underWay.Where(m => view.Members.All(v => v.Address != m.Address)).ToList())
+            foreach (var (move, address) in _pending.Where(m => view.Members.All(v => v.Address != m.Address)).ToList())
             {
-                _underWay.Remove((move, address));
-                _outcomes.Add(new Outcome(Severity.Success, $"{Short(address)} {move.Ended}"));
+                _pending.Remove((move, address));
+                _outcomes.Add(new Outcome(Severity.Success, $"{HostPort(address)} {move.Ended}"));
             }
         };
     }
 
-    /// <summary>Host and port, by which people know a node.</summary>
-    private static string Short(string address) => address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..];
+    /// <summary>Shortens an Akka address to <c>host:port</c>.</summary>
+    private static string HostPort(string address) => address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..];
 
     private async Task AskRegionsAsync(CancellationToken cancellation)
     {
@@ -72,37 +73,37 @@ public sealed partial class ClusterPage
         }
         catch (OperationCanceledException)
         {
-            // The page was left.
+            // The user left the page.
         }
     }
 
     private RegionView? RegionOf(MemberView member) => _regions?.FirstOrDefault(r => r.Address == member.Address);
 
-    private string DutyOf(MemberView member) => string.Join(", ", new[]
+    private string ClusterRoles(MemberView member) => string.Join(", ", new[]
     {
         member.Leader ? "leader" : null,
         member.Address == _oldest?.ToString() ? "oldest" : null,
     }.OfType<string>());
 
-    private async Task MoveAsync(MemberMove move, string address)
+    private async Task RunActionAsync(MemberAction move, string address)
     {
         var here = address == _view!.Self ? " It is the node that shows you this page: open another one's afterwards." : "";
         var agreed = await Dialogs.ShowMessageBoxAsync(
-            $"{move.Verb} {Short(address)}?", move.Question + here, yesText: move.Verb, cancelText: "Cancel");
+            $"{move.Verb} {HostPort(address)}?", move.Confirmation + here, yesText: move.Verb, cancelText: "Cancel");
         if (agreed != true)
         {
             return;
         }
 
-        if (await OperatorActions.ChangeAsync(move.Name, address, () => Task.FromResult(move.Make(Inspector, address)))
+        if (await OperatorActions.ChangeAsync(move.Name, address, () => Task.FromResult(move.Apply(Inspector, address)))
             is CommandRejected rejected)
         {
-            _outcomes.Add(new Outcome(Severity.Error, $"{Short(address)}: {rejected.Detail}"));
+            _outcomes.Add(new Outcome(Severity.Error, $"{HostPort(address)}: {rejected.Detail}"));
             return;
         }
 
-        _underWay.Add((move, address));
-        _outcomes.Add(new Outcome(Severity.Info, $"{Short(address)} {move.Begun}"));
+        _pending.Add((move, address));
+        _outcomes.Add(new Outcome(Severity.Info, $"{HostPort(address)} {move.Begun}"));
         await RefreshAsync();
     }
 

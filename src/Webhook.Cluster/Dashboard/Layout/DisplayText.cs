@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Webhook.Cluster.Dashboard.Layout;
 
-/// <summary>Numbers and JSON as people read them.</summary>
+/// <summary>Formats numbers and JSON for display.</summary>
 internal static class DisplayText
 {
     private static readonly JsonSerializerOptions Indented = new()
@@ -13,13 +13,13 @@ internal static class DisplayText
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>JSON in lines.</summary>
-    public static string Of(JsonElement json) => JsonSerializer.Serialize(json, Indented);
+    /// <summary>Formats JSON with indentation.</summary>
+    public static string Format(JsonElement json) => JsonSerializer.Serialize(json, Indented);
 
-    /// <summary><c>12,345</c>.</summary>
-    public static string Of(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
+    /// <summary>Formats a number with thousands separators: <c>12,345</c>.</summary>
+    public static string Format(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    /// <summary><c>1 subscription</c>, <c>2 subscriptions</c>.</summary>
-    public static string Of(long number, string noun, string? plural = null) =>
-        $"{Of(number)} {(number == 1 ? noun : plural ?? noun + "s")}";
+    /// <summary>Formats a count with its noun: <c>1 subscription</c>, <c>2 subscriptions</c>.</summary>
+    public static string Format(long number, string noun, string? plural = null) =>
+        $"{Format(number)} {(number == 1 ? noun : plural ?? noun + "s")}";
 }

@@ -2,7 +2,7 @@ using MudBlazor;
 
 namespace Webhook.Cluster.Dashboard.Layout;
 
-/// <summary>Type and shape of what MudBlazor draws. Its colours are in <c>dashboard.css</c>, with all others.</summary>
+/// <summary>Typography and corner radius of MudBlazor components. All colours are defined in <c>dashboard.css</c>.</summary>
 internal static class Theme
 {
     private static readonly string[] Fonts = ["var(--type)"];

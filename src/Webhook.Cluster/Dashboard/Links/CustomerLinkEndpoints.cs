@@ -7,16 +7,18 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Links;
 
-/// <summary><c>/link</c>: exchanges a link's token for a session, or shows what it opens without one.</summary>
+/// <summary>
+/// <c>/link</c>: exchanges a link token for a portal session, or shows unverified contacts the delivery status.
+/// </summary>
 internal static class CustomerLinkEndpoints
 {
-    /// <summary>Where a customer says in time that somebody is still there.</summary>
+    /// <summary>The route that extends a customer's session before it expires.</summary>
     public const string ContinuePath = CustomerLinks.Page + "/continue";
 
-    /// <summary>Where the owner of a contact address says that the webhook is theirs.</summary>
+    /// <summary>The route that verifies a contact's email address.</summary>
     public const string ConfirmPath = CustomerLinks.Page + "/confirm";
 
-    /// <summary>Where they say that it is not.</summary>
+    /// <summary>The route by which a recipient opts out because the webhook is not theirs.</summary>
     public const string DeclinePath = CustomerLinks.Page + "/decline";
 
     public static void Map(IEndpointRouteBuilder routes)
@@ -25,22 +27,22 @@ internal static class CustomerLinkEndpoints
         pages.MapGet(
             CustomerLinks.Page,
             (HttpContext context, [FromQuery] string? from) =>
-                Page(StatusCodes.Status200OK, null, from is null ? null : PageForms.LocalAddress(context, from)));
+                Page(StatusCodes.Status200OK, null, from is null ? null : PageForms.LocalUrl(context, from)));
         pages.MapPost(CustomerLinks.Page, OpenAsync);
         pages.MapPost(ContinuePath, ContinueAsync);
         pages.MapPost(ConfirmPath, ConfirmAsync);
         pages.MapPost(DeclinePath, DeclineAsync);
     }
 
-    /// <summary>The page that links lead to.</summary>
-    /// <param name="status">The answer's status.</param>
-    /// <param name="fault">Why the link opens nothing; null before it was tried.</param>
-    /// <param name="from">The page whose session ended.</param>
-    public static RazorComponentResult<LinkPage> Page(int status, string? fault, string? from = null) =>
+    /// <summary>Renders the landing page of portal links.</summary>
+    /// <param name="status">The HTTP status code.</param>
+    /// <param name="error">Why the link was rejected; null if no token has been submitted yet.</param>
+    /// <param name="from">The page to return to after an expired session.</param>
+    public static RazorComponentResult<LinkPage> Page(int status, string? error, string? from = null) =>
         new(
             new Dictionary<string, object?>
             {
-                [nameof(LinkPage.Fault)] = fault,
+                [nameof(LinkPage.Error)] = error,
                 [nameof(LinkPage.From)] = from,
             })
         {
@@ -50,9 +52,9 @@ internal static class CustomerLinkEndpoints
     private static async Task<IResult> OpenAsync(
         HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs, [FromForm] string? token)
     {
-        var (opened, fault) = await reader.ReadAsync(token, context.RequestAborted);
-        return opened is null ? fault!
-            : opened.HasRights ? await BeginAsync(context, clock, logs, opened)
+        var (opened, error) = await reader.ReadAsync(token, context.RequestAborted);
+        return opened is null ? error!
+            : opened.GrantsAccess ? await SignInAsync(context, clock, logs, opened)
             : await StateAsync(context, reader, opened, token!);
     }
 
@@ -60,21 +62,21 @@ internal static class CustomerLinkEndpoints
         HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs, AuditWriter audit,
         [FromForm] string? token)
     {
-        var (opened, fault) = await reader.ReadAsync(token, context.RequestAborted);
+        var (opened, error) = await reader.ReadAsync(token, context.RequestAborted);
         if (opened is null)
         {
-            return fault!;
+            return error!;
         }
 
-        if (!opened.HasRights)
+        if (!opened.GrantsAccess)
         {
             if (!await HasPortalAccessAsync(context, opened))
             {
                 return await StateAsync(context, reader, opened, token!, isDenied: true);
             }
 
-            await reader.Contacts.SaveAnswerAsync(
-                opened.View.Id, opened.Link.Contact!, isTheirs: true, context.RequestAborted);
+            await reader.Contacts.SaveStatusAsync(
+                opened.View.Id, opened.Link.Contact!, isVerified: true, context.RequestAborted);
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation("The contact of {Subscription} confirmed the address", opened.View.Id);
             audit.Add(
@@ -84,24 +86,24 @@ internal static class CustomerLinkEndpoints
                 "verify contact", opened.View.Id, detail: null, isSure: true);
         }
 
-        return await BeginAsync(context, clock, logs, opened);
+        return await SignInAsync(context, clock, logs, opened);
     }
 
     private static async Task<IResult> DeclineAsync(
         HttpContext context, [AsParameters] LinkReader reader, ILoggerFactory logs, [FromForm] string? token)
     {
-        var (opened, fault) = await reader.ReadAsync(token, context.RequestAborted);
+        var (opened, error) = await reader.ReadAsync(token, context.RequestAborted);
         if (opened is null)
         {
-            return fault!;
+            return error!;
         }
 
-        if (opened.HasRights)
+        if (opened.GrantsAccess)
         {
             return Page(StatusCodes.Status409Conflict, "This address was confirmed. Remove it in the settings of the webhook.");
         }
 
-        await reader.Contacts.SaveAnswerAsync(opened.View.Id, opened.Link.Contact!, isTheirs: false, context.RequestAborted);
+        await reader.Contacts.SaveStatusAsync(opened.View.Id, opened.Link.Contact!, isVerified: false, context.RequestAborted);
         logs.CreateLogger(AuditLog.Category)
             .LogWarning(
                 "The contact of {Subscription} says that this webhook is not theirs, and gets no more mails; have the address "
@@ -110,12 +112,12 @@ internal static class CustomerLinkEndpoints
         return new RazorComponentResult<DeclinedPage>();
     }
 
-    /// <summary>Begins a session with the customer's rights.</summary>
-    private static async Task<IResult> BeginAsync(
+    /// <summary>Starts a customer portal session.</summary>
+    private static async Task<IResult> SignInAsync(
         HttpContext context, TimeProvider clock, ILoggerFactory logs, OpenedLink opened)
     {
         var (link, until, _, _) = opened;
-        // Operators and support see every subscription by their own role, and are in the log by their own name.
+        // Staff need no customer session: their role covers every subscription, and the log records their own name.
         if (!Policies.SeesAll(context.User))
         {
             await Session.AddAsync(context, CustomerSession.Begin(link, until, clock.GetUtcNow()));
@@ -123,7 +125,7 @@ internal static class CustomerLinkEndpoints
                 .LogInformation("A link of key {Key} opened {Subscription} to its customer", link.IssuedBy, link.SubscriptionId);
         }
 
-        return Results.LocalRedirect(PageForms.AddressOf(context, $"/subscriptions/{link.SubscriptionId}"));
+        return Results.LocalRedirect(PageForms.UrlFor(context, $"/subscriptions/{link.SubscriptionId}"));
     }
 
     private static async Task<IResult> StateAsync(
@@ -158,12 +160,12 @@ internal static class CustomerLinkEndpoints
     {
         if (CustomerSession.Of(context.User, subscription) is { } session
             && await client.AskAsync(new GetSubscription(subscription!), context.RequestAborted) is SubscriptionView view
-            && LinkReader.IsStillFor(CustomerSession.LinkOf(session)!, view)
+            && LinkReader.MatchesContact(CustomerSession.LinkOf(session)!, view)
             && CustomerSession.Continue(session, clock.GetUtcNow()) is { } next)
         {
             await Session.AddAsync(context, next);
         }
 
-        return Results.LocalRedirect(PageForms.LocalAddress(context, from));
+        return Results.LocalRedirect(PageForms.LocalUrl(context, from));
     }
 }

@@ -7,35 +7,35 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Dashboard.Links;
 
-/// <summary>Finds out what a link opens now.</summary>
+/// <summary>Validates link tokens against the subscription's current state.</summary>
 [SuppressMessage("Performance", "CA1812", Justification = "The parameters of a request are made of it.")]
 internal sealed record LinkReader(
     CustomerLinks Links, LinkRevocations Revocations, SubscriptionClient Client, ContactTable Contacts)
 {
-    private const string Ended = "This link has ended, or it is incomplete. Ask for a new one.";
+    private const string Expired = "This link has ended, or it is incomplete. Ask for a new one.";
 
-    /// <summary>What <paramref name="token"/> opens, or the page that says why it opens nothing.</summary>
-    public async Task<(OpenedLink? Opened, IResult? Fault)> ReadAsync(string? token, CancellationToken cancellation)
+    /// <summary>Returns the validated link, or an error page that explains why <paramref name="token"/> was rejected.</summary>
+    public async Task<(OpenedLink? Opened, IResult? Error)> ReadAsync(string? token, CancellationToken cancellation)
     {
         if (Links.Open(token ?? "") is not var (link, until))
         {
-            return Fault(StatusCodes.Status410Gone, Ended);
+            return Error(StatusCodes.Status410Gone, Expired);
         }
 
-        var answer = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
-        if (answer is CommandRejected { Reason: not CommandFault.NotFound } rejected)
+        var reply = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
+        if (reply is CommandRejected { Reason: not CommandFault.NotFound } rejected)
         {
-            return Fault(StatusCodes.Status503ServiceUnavailable, rejected.Detail);
+            return Error(StatusCodes.Status503ServiceUnavailable, rejected.Detail);
         }
 
-        if (answer is not SubscriptionView view || view.Generation != link.Generation)
+        if (reply is not SubscriptionView view || view.Generation != link.Generation)
         {
-            return Fault(StatusCodes.Status410Gone, "What this link opened is gone. Ask for a new one.");
+            return Error(StatusCodes.Status410Gone, "What this link opened is gone. Ask for a new one.");
         }
 
-        if (!IsStillFor(link, view))
+        if (!MatchesContact(link, view))
         {
-            return Fault(
+            return Error(
                 StatusCodes.Status410Gone,
                 "This link was sent to an address that is no longer the contact of this webhook. Ask for a new one.");
         }
@@ -43,7 +43,7 @@ internal sealed record LinkReader(
         try
         {
             return await Revocations.ReadAsync(link.SubscriptionId) != link.Revocations
-                ? Fault(StatusCodes.Status410Gone, Ended)
+                ? Error(StatusCodes.Status410Gone, Expired)
                 : (
                     new OpenedLink(
                         link, until, view,
@@ -52,23 +52,25 @@ internal sealed record LinkReader(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return Fault(
+            return Error(
                 StatusCodes.Status503ServiceUnavailable,
                 "The database does not answer just now. Open the link again in a moment.");
         }
     }
 
-    /// <summary>Whether <paramref name="link"/> was made by somebody, or mailed to the present contact.</summary>
-    public static bool IsStillFor(CustomerLink link, SubscriptionView view) =>
+    /// <summary>
+    /// Whether <paramref name="link"/> still applies: an emailed link is void once the contact address changes.
+    /// </summary>
+    public static bool MatchesContact(CustomerLink link, SubscriptionView view) =>
         link.Contact is null || link.Contact == CustomerLinks.ContactOf(view);
 
-    private static (OpenedLink? Opened, IResult? Fault) Fault(int status, string text) =>
+    private static (OpenedLink? Opened, IResult? Error) Error(int status, string text) =>
         (null, CustomerLinkEndpoints.Page(status, text));
 }
 
-/// <summary>A link that opens something.</summary>
-/// <param name="Link">The link.</param>
-/// <param name="Until">When it ends, UTC.</param>
+/// <summary>A link whose token is valid.</summary>
+/// <param name="Link">The token's contents.</param>
+/// <param name="Until">When the link expires.</param>
 /// <param name="View">The subscription.</param>
-/// <param name="HasRights">Whether it opens the customer's page. Else it opens the state only.</param>
-internal sealed record OpenedLink(CustomerLink Link, DateTimeOffset Until, SubscriptionView View, bool HasRights);
+/// <param name="GrantsAccess">Whether the link grants portal access. If false, it shows only the delivery status.</param>
+internal sealed record OpenedLink(CustomerLink Link, DateTimeOffset Until, SubscriptionView View, bool GrantsAccess);

@@ -7,27 +7,28 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Overview;
 
-/// <summary>Something that is wrong now.</summary>
-/// <param name="Severity">Error where delivery stands still or events may be turned away, else a warning; info for what passes by
-/// itself.</param>
-/// <param name="Text">What, and what it means.</param>
-/// <param name="Href">Where to look; null when here is all there is.</param>
+/// <summary>A current problem, shown on the overview page.</summary>
+/// <param name="Severity">
+/// Error if delivery has stopped or events may be rejected, info if the problem should resolve itself, otherwise warning.
+/// </param>
+/// <param name="Text">The problem and its consequence.</param>
+/// <param name="Href">The page with details, if there is one.</param>
 public sealed record Alert(Severity Severity, string Text, string? Href = null);
 
-/// <summary>What is wrong now, in words, the worst first.</summary>
+/// <summary>Derives the overview's alerts from the cluster's state, most severe first.</summary>
 internal static class Alerts
 {
-    private const double LongLag = 10;
+    private const double MaxLagSeconds = 10;
 
-    public static IReadOnlyList<Alert> In(OverviewData overview) =>
-        [.. OfNodes(overview).Concat(OfTable(overview.Table)).OrderByDescending(t => t.Severity)];
+    public static IReadOnlyList<Alert> From(OverviewData overview) =>
+        [.. ForNodes(overview).Concat(ForSubscriptions(overview.Table)).OrderByDescending(t => t.Severity)];
 
-    private static IEnumerable<Alert> OfNodes(OverviewData overview)
+    private static IEnumerable<Alert> ForNodes(OverviewData overview)
     {
         foreach (var member in overview.Cluster.Members)
         {
             var name = member.Address[(member.Address.IndexOf('@', StringComparison.Ordinal) + 1)..];
-            foreach (var alert in OfNode(name, member, overview.Reports.GetValueOrDefault(member.Address)))
+            foreach (var alert in ForNode(name, member, overview.Reports.GetValueOrDefault(member.Address)))
             {
                 yield return alert;
             }
@@ -40,7 +41,7 @@ internal static class Alerts
         }
     }
 
-    private static IEnumerable<Alert> OfNode(string name, MemberView member, NodeReport? report)
+    private static IEnumerable<Alert> ForNode(string name, MemberView member, NodeReport? report)
     {
         if (!member.Reachable)
         {
@@ -62,9 +63,9 @@ internal static class Alerts
             yield break;
         }
 
-        foreach (var fault in report.Faults)
+        foreach (var error in report.Faults)
         {
-            yield return new Alert(Severity.Error, $"{name} is not healthy: {fault}");
+            yield return new Alert(Severity.Error, $"{name} is not healthy: {error}");
         }
 
         foreach (var warning in report.Warnings ?? [])
@@ -84,15 +85,16 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Of(late, "attempt")} of {name} began more than 10 seconds late in the last minute"
+                $"{DisplayText.Format(late, "attempt")} of {name} began more than 10 seconds late in the last minute"
                     + (
                         report.InLine > 0
-                            ? $"; {DisplayText.Of(report.InLine)} more {(report.InLine == 1 ? "waits" : "wait")} because a limit "
+                            ? $"; {DisplayText.Format(report.InLine)} more {(report.InLine == 1 ? "waits" : "wait")} because a "
+                                + "limit "
                                 + "on requests is reached."
                             : "."));
         }
 
-        if (report.SummaryLag > LongLag)
+        if (report.SummaryLag > MaxLagSeconds)
         {
             yield return new Alert(
                 Severity.Warning,
@@ -101,7 +103,7 @@ internal static class Alerts
         }
     }
 
-    private static IEnumerable<Alert> OfTable(SubscriptionTotals? table)
+    private static IEnumerable<Alert> ForSubscriptions(SubscriptionTotals? table)
     {
         if (table is null)
         {
@@ -115,7 +117,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{DisplayText.Of(table.NearlyFull, "subscription")} "
+                $"{DisplayText.Format(table.NearlyFull, "subscription")} "
                     + $"{(table.NearlyFull == 1 ? "holds nearly as many events as it" : "hold nearly as many events as they")}"
                     + " may. Beyond that, new events are rejected.",
                 $"subscriptions?held={table.NearlyFullFrom}");
@@ -125,9 +127,9 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{DisplayText.Of(suspended.Subscriptions, "subscription")} "
+                $"{DisplayText.Format(suspended.Subscriptions, "subscription")} "
                     + $"{(suspended.Subscriptions == 1 ? "is" : "are")} suspended: the endpoint failed every retry. "
-                    + $"{DisplayText.Of(suspended.Undelivered, "event")} "
+                    + $"{DisplayText.Format(suspended.Undelivered, "event")} "
                     + $"{(suspended.Undelivered == 1 ? "waits" : "wait")} there.",
                 "subscriptions?phase=Suspended");
         }
@@ -138,7 +140,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{DisplayText.Of(down, "endpoint")} {(down == 1 ? "has" : "have")} been failing for longer than the retry "
+                $"{DisplayText.Format(down, "endpoint")} {(down == 1 ? "has" : "have")} been failing for longer than the retry "
                     + "schedule. Events are queued, and retries continue while new events arrive.",
                 "subscriptions?failing=true");
         }
@@ -147,7 +149,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Info,
-                $"{DisplayText.Of(failing, "endpoint")} {(failing == 1 ? "is" : "are")} failing and will be retried.",
+                $"{DisplayText.Format(failing, "endpoint")} {(failing == 1 ? "is" : "are")} failing and will be retried.",
                 "subscriptions?failing=true");
         }
 
@@ -155,7 +157,8 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Of(parked, "event")} {(parked == 1 ? "is" : "are")} parked: {(parked == 1 ? "it" : "they")} could "
+                $"{DisplayText.Format(parked, "event")} {(parked == 1 ? "is" : "are")} parked: {(parked == 1 ? "it" : "they")} "
+                    + "could "
                     + "not be delivered while others were.",
                 "subscriptions?parked=true");
         }
@@ -164,10 +167,10 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Of(table.Overdue, "retry", "retries")} should have been made more than a minute ago.",
+                $"{DisplayText.Format(table.Overdue, "retry", "retries")} should have been made more than a minute ago.",
                 "subscriptions?phase=Waiting");
         }
     }
 
-    private static string Times(long count) => count == 1 ? "once" : $"{DisplayText.Of(count)} times";
+    private static string Times(long count) => count == 1 ? "once" : $"{DisplayText.Format(count)} times";
 }

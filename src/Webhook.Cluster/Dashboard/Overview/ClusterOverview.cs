@@ -4,43 +4,43 @@ using Webhook.Cluster.Subscriptions.Listing;
 namespace Webhook.Cluster.Dashboard.Overview;
 
 /// <summary>
-/// Reads what the overview shows, once for all pages that are open on this node. Each source is asked by one reading at a time,
-/// and only while a page is open. If the database hangs, the figures of the nodes still come.
+/// Loads the overview's data on demand and shares it among all pages open on this node. Each source has at most one query in
+/// flight. Node metrics still load if the database hangs.
 /// </summary>
 internal sealed class ClusterOverview(
     ClusterInspector cluster, ClusterReports reports, SubscriptionListCounter counter, SubscriptionListSearch search,
     TimeProvider clock)
 {
-    /// <summary>How long what was read is shown to further pages.</summary>
+    /// <summary>How long a result is cached.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(800);
 
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(1.5);
 
-    /// <summary>How many of the subscriptions that fail are named.</summary>
-    private const int FailingShown = 8;
+    /// <summary>The number of rows under "Longest outages".</summary>
+    private const int MaxOutages = 8;
 
     private readonly Lock _gate = new();
-    private Task<OverviewData>? _look;
+    private Task<OverviewData>? _load;
     private Task<SubscriptionTotals>? _table;
-    private long _lookedAt;
+    private long _loadedAt;
 
-    /// <summary>The cluster now, or as it was less than a second ago.</summary>
-    public Task<OverviewData> LookAsync(CancellationToken cancellation)
+    /// <summary>Returns the cluster's state, cached for less than a second.</summary>
+    public Task<OverviewData> LoadAsync(CancellationToken cancellation)
     {
         lock (_gate)
         {
-            if (_look is null or { IsCompletedSuccessfully: false, IsCompleted: true }
-                || (_look.IsCompleted && clock.GetElapsedTime(_lookedAt) >= RefreshInterval))
+            if (_load is null or { IsCompletedSuccessfully: false, IsCompleted: true }
+                || (_load.IsCompleted && clock.GetElapsedTime(_loadedAt) >= RefreshInterval))
             {
-                _lookedAt = clock.GetTimestamp();
-                _look = Task.Run(LookAsync, CancellationToken.None);
+                _loadedAt = clock.GetTimestamp();
+                _load = Task.Run(LoadAsync, CancellationToken.None);
             }
 
-            return _look.WaitAsync(cancellation);
+            return _load.WaitAsync(cancellation);
         }
     }
 
-    private async Task<OverviewData> LookAsync()
+    private async Task<OverviewData> LoadAsync()
     {
         if (_table is null or { IsCompleted: true })
         {
@@ -48,14 +48,14 @@ internal sealed class ClusterOverview(
         }
 
         var view = await cluster.LookAsync(withRegions: false, CancellationToken.None);
-        var answers = await reports.AskAsync(view, CancellationToken.None);
-        return new OverviewData(view, answers, await InTimeAsync(_table));
+        var nodeReports = await reports.AskAsync(view, CancellationToken.None);
+        return new OverviewData(view, nodeReports, await OrNullAsync(_table));
     }
 
     private async Task<SubscriptionTotals> ReadTableAsync() =>
-        await counter.CountAsync() with { FailingLongest = await search.FailingLongestAsync(FailingShown) };
+        await counter.CountAsync() with { FailingLongest = await search.FailingLongestAsync(MaxOutages) };
 
-    private static async Task<SubscriptionTotals?> InTimeAsync(Task<SubscriptionTotals> read)
+    private static async Task<SubscriptionTotals?> OrNullAsync(Task<SubscriptionTotals> read)
     {
         try
         {
@@ -63,7 +63,7 @@ internal sealed class ClusterOverview(
         }
         catch (Exception)
         {
-            // Why is in the log of the health check, which reads and writes there too.
+            // The database health check logs the cause.
             return null;
         }
     }

@@ -3,9 +3,9 @@ using Webhook.Cluster.Subscriptions.Listing;
 
 namespace Webhook.Cluster.Dashboard.Overview;
 
-/// <summary>The whole cluster at one moment.</summary>
+/// <summary>A snapshot of the cluster for the overview page.</summary>
 /// <param name="Cluster">Members as this node sees them.</param>
-/// <param name="Reports">How each fares, by address; null where one did not answer.</param>
-/// <param name="Table">Totals of the list of subscriptions; null where it could not be read.</param>
+/// <param name="Reports">Each node's report by address; null for a node that did not reply.</param>
+/// <param name="Table">Subscription totals; null if the database query failed.</param>
 internal sealed record OverviewData(
     ClusterView Cluster, IReadOnlyDictionary<string, NodeReport?> Reports, SubscriptionTotals? Table);

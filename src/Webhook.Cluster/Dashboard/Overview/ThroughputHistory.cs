@@ -3,7 +3,7 @@ using Webhook.Cluster.Telemetry;
 
 namespace Webhook.Cluster.Dashboard.Overview;
 
-/// <summary>What the nodes counted in the last hour, summed.</summary>
+/// <summary>The last hour's activity counters, summed across nodes.</summary>
 public sealed class ThroughputHistory
 {
     private const int MinuteSlots = 60 / ActivityHistory.SlotSeconds;
@@ -11,7 +11,6 @@ public sealed class ThroughputHistory
     private readonly IReadOnlyList<NodeReport> _reports;
     private readonly DateTimeOffset _now;
 
-    /// <summary>Sums <paramref name="reports"/> at <paramref name="now"/>.</summary>
     public ThroughputHistory(IEnumerable<NodeReport?> reports, DateTimeOffset now)
     {
         _reports = [.. reports.OfType<NodeReport>()];
@@ -19,9 +18,10 @@ public sealed class ThroughputHistory
     }
 
     /// <summary>
-    /// Counts of the last 60 minutes, oldest first. The last minute ends now. A calendar minute would look like a drop.
+    /// Counts for each of the last 60 minutes, oldest first. Buckets end at the current time, because a partial calendar minute
+    /// would look like a drop.
     /// </summary>
-    /// <param name="counts">Which counts.</param>
+    /// <param name="counts">Selects the counter from a report.</param>
     public double[] ByMinute(Func<NodeReport, IReadOnlyList<long>> counts)
     {
         var minutes = new double[60];
@@ -42,11 +42,11 @@ public sealed class ThroughputHistory
         return minutes;
     }
 
-    /// <summary>How many there were in the last minute.</summary>
+    /// <summary>The selected counter's total for the last minute.</summary>
     public long LastMinute(Func<NodeReport, IReadOnlyList<long>> counts) =>
         _reports.Sum(r => ActivityHistory.LastMinute(counts(r)));
 
-    /// <summary>How many there were in the last hour.</summary>
+    /// <summary>The selected counter's total for the last hour.</summary>
     public long LastHour(Func<NodeReport, IReadOnlyList<long>> counts) => _reports.Sum(r => counts(r).Sum());
 
     private static long Slot(DateTimeOffset time) => time.ToUnixTimeSeconds() / ActivityHistory.SlotSeconds;

@@ -7,22 +7,22 @@ using Webhook.Cluster.Security;
 namespace Webhook.Cluster.Dashboard.SignIn;
 
 /// <summary>
-/// Signs people in by an OpenID Connect provider. Each gets a session as with a key, under the own name and role.
+/// Single sign-on with OpenID Connect. Users get the same kind of session as with an API key, with their own name and role.
 /// </summary>
 internal static partial class OpenIdSignIn
 {
-    /// <summary>Leads to the provider.</summary>
+    /// <summary>The route that redirects to the identity provider.</summary>
     public const string Path = $"{Session.SignInPath}/account";
 
-    /// <summary>Where the provider sends people back to.</summary>
+    /// <summary>The redirect URI's path.</summary>
     private const string CallbackPath = $"{Session.SignInPath}/callback";
 
-    private const int NameLength = 100;
+    private const int MaxNameLength = 100;
 
-    /// <summary>The claims that may name a person, the best first.</summary>
+    /// <summary>The claims that can supply the user's name, in order of preference.</summary>
     private static readonly string[] NameClaims = ["preferred_username", "email", "name", "sub"];
 
-    /// <summary>Adds it where the settings name a provider.</summary>
+    /// <summary>Registers the OpenID Connect handler if a provider is configured.</summary>
     public static void AddOpenIdSignIn(this IServiceCollection services, SignInOptions settings)
     {
         if (settings.IsOn)
@@ -31,14 +31,14 @@ internal static partial class OpenIdSignIn
         }
     }
 
-    /// <summary>Leads to the provider, and from there to <paramref name="from"/>.</summary>
+    /// <summary>Redirects to the identity provider. After sign-in, the user returns to <paramref name="from"/>.</summary>
     public static async Task<IResult> BeginAsync(HttpContext context, ILoggerFactory logs, string? from)
     {
-        var wanted = PageForms.LocalAddress(context, from);
+        var returnUrl = PageForms.LocalUrl(context, from);
         try
         {
             await context.ChallengeAsync(
-                OpenIdConnectDefaults.AuthenticationScheme, new AuthenticationProperties { RedirectUri = wanted });
+                OpenIdConnectDefaults.AuthenticationScheme, new AuthenticationProperties { RedirectUri = returnUrl });
             return Results.Empty;
         }
         catch (InvalidOperationException e) when (!context.Response.HasStarted)
@@ -46,7 +46,7 @@ internal static partial class OpenIdSignIn
             LogFailure(LogOf(logs), e.Message);
             return SignInEndpoints.Page(
                 context, StatusCodes.Status503ServiceUnavailable, "The sign-in service does not answer. Try again in a moment.",
-                wanted);
+                returnUrl);
         }
     }
 
@@ -55,12 +55,12 @@ internal static partial class OpenIdSignIn
         options.Authority = settings.Authority;
         options.ClientId = settings.ClientId;
         options.ClientSecret = settings.ClientSecret;
-        // The rules allow plain http on this machine only.
+        // Options validation permits an http authority only on loopback.
         options.RequireHttpsMetadata = settings.Authority!.StartsWith("https:", StringComparison.OrdinalIgnoreCase);
         options.CallbackPath = CallbackPath;
         options.SignInScheme = Session.SchemeName;
         options.ResponseType = OpenIdConnectResponseType.Code;
-        // A form of another site would come without the cookies that belong to it.
+        // With form_post, the cross-site POST would not carry the SameSite=Lax correlation and nonce cookies.
         options.ResponseMode = OpenIdConnectResponseMode.Query;
         foreach (var cookie in new[] { options.CorrelationCookie, options.NonceCookie })
         {
@@ -74,16 +74,16 @@ internal static partial class OpenIdSignIn
             options.Scope.Add(scope);
         }
 
-        // Some providers tell roles and names only there.
+        // Some providers return roles and names only from the UserInfo endpoint.
         options.GetClaimsFromUserInfoEndpoint = true;
         options.MapInboundClaims = false;
         options.ClaimActions.MapUniqueJsonKey(NameClaims[0], NameClaims[0]);
         options.ClaimActions.MapJsonKey(settings.RoleClaim, settings.RoleClaim);
-        options.Events.OnTicketReceived = context => EndAsync(context, settings);
+        options.Events.OnTicketReceived = context => CompleteAsync(context, settings);
         options.Events.OnRemoteFailure = FailAsync;
     }
 
-    private static async Task EndAsync(TicketReceivedContext context, SignInOptions settings)
+    private static async Task CompleteAsync(TicketReceivedContext context, SignInOptions settings)
     {
         context.HandleResponse();
         var person = context.Principal!;
@@ -116,17 +116,17 @@ internal static partial class OpenIdSignIn
             context.Properties?.RedirectUri);
     }
 
-    private static Task ShowAsync(HttpContext context, int status, string fault, string? from)
+    private static Task ShowAsync(HttpContext context, int status, string error, string? from)
     {
         PageSecurity.Protect(context.Response);
-        return SignInEndpoints.Page(context, status, fault, from).ExecuteAsync(context);
+        return SignInEndpoints.Page(context, status, error, from).ExecuteAsync(context);
     }
 
-    /// <summary>What logs and the audit log call a person.</summary>
+    /// <summary>The user's name as recorded in logs and the audit log.</summary>
     private static string NameOf(ClaimsPrincipal person)
     {
         var name = NameClaims.Select(claim => person.FindFirst(claim)?.Value).First(value => !string.IsNullOrWhiteSpace(value))!;
-        return new string([.. name.Where(c => !char.IsControl(c)).Take(NameLength)]);
+        return new string([.. name.Where(c => !char.IsControl(c)).Take(MaxNameLength)]);
     }
 
     private static ApiRole? RoleOf(ClaimsPrincipal person, SignInOptions settings) =>

@@ -6,10 +6,10 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.SignIn;
 
-/// <summary><c>/sign-in</c> and <c>/sign-out</c>: forms that need no script.</summary>
+/// <summary><c>/sign-in</c> and <c>/sign-out</c>. Both work without JavaScript.</summary>
 internal static class SignInEndpoints
 {
-    private const string AnotherKey = "sign in with one of role operator or support.";
+    private const string RoleHint = "sign in with one of role operator or support.";
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -26,29 +26,27 @@ internal static class SignInEndpoints
         }
     }
 
-    /// <summary>The sign-in page.</summary>
+    /// <summary>Renders the sign-in page.</summary>
     /// <param name="context">The request.</param>
-    /// <param name="status">The answer's status.</param>
-    /// <param name="fault">Why the last try failed; null on the first.</param>
-    /// <param name="from">The page that was wanted.</param>
-    public static RazorComponentResult<SignInPage> Page(HttpContext context, int status, string? fault, string? from) =>
+    /// <param name="status">The HTTP status code.</param>
+    /// <param name="error">Why the previous sign-in failed; null on the first visit.</param>
+    /// <param name="from">The page that was originally requested.</param>
+    public static RazorComponentResult<SignInPage> Page(HttpContext context, int status, string? error, string? from) =>
         new(
             new Dictionary<string, object?>
             {
-                [nameof(SignInPage.Fault)] = fault,
-                [nameof(SignInPage.From)] = PageForms.LocalAddress(context, from),
+                [nameof(SignInPage.Error)] = error,
+                [nameof(SignInPage.From)] = PageForms.LocalUrl(context, from),
             })
         {
             StatusCode = status,
         };
 
-    /// <summary>
-    /// Whoever is signed in goes on, unless the session is about to end: then this is where it is followed by another.
-    /// </summary>
+    /// <summary>Redirects users who are already signed in, unless their session is about to expire and needs renewing.</summary>
     private static IResult Show(HttpContext context, ApiKeyRing keys, TimeProvider clock, [FromQuery] string? from) =>
         keys.IsEmpty
         || (Session.OfStaff(context.User) is { } session && Session.EndOf(session) - clock.GetUtcNow() > Session.Warning)
-            ? Results.LocalRedirect(PageForms.LocalAddress(context, from))
+            ? Results.LocalRedirect(PageForms.LocalUrl(context, from))
             : Page(context, StatusCodes.Status200OK, null, from);
 
     private static async Task<IResult> SignInAsync(
@@ -61,7 +59,7 @@ internal static class SignInEndpoints
     {
         if (keys.IsEmpty)
         {
-            return Results.LocalRedirect(PageForms.LocalAddress(context, from));
+            return Results.LocalRedirect(PageForms.LocalUrl(context, from));
         }
 
         switch (keys.Find(InvisibleCharacters.Trim(key ?? "")))
@@ -73,15 +71,15 @@ internal static class SignInEndpoints
             case { Role: ApiRole.Sender }:
                 return Page(
                     context, StatusCodes.Status403Forbidden,
-                    $"This key may only hand over events and sees nothing here; {AnotherKey}", from);
+                    $"This key may only hand over events and sees nothing here; {RoleHint}", from);
             case { Role: ApiRole.Reader }:
                 return Page(
                     context, StatusCodes.Status403Forbidden,
-                    $"This key is for monitoring, and pages show learners' data; {AnotherKey}", from);
+                    $"This key is for monitoring, and pages show learners' data; {RoleHint}", from);
             case { } known:
                 await Session.AddAsync(context, Session.Begin(known, clock.GetUtcNow()));
                 logs.CreateLogger(AuditLog.Category).LogInformation("Key {Key} signed in to the dashboard", known.Name);
-                return Results.LocalRedirect(PageForms.LocalAddress(context, from));
+                return Results.LocalRedirect(PageForms.LocalUrl(context, from));
         }
     }
 
@@ -89,7 +87,7 @@ internal static class SignInEndpoints
     {
         if (keys.IsEmpty)
         {
-            return Results.LocalRedirect(PageForms.AddressOf(context, "/"));
+            return Results.LocalRedirect(PageForms.UrlFor(context, "/"));
         }
 
         var left = Session.OfStaff(context.User) is null
@@ -98,11 +96,11 @@ internal static class SignInEndpoints
         sessions.SignOut(context.User);
         await context.SignOutAsync(Session.SchemeName);
         return Results.LocalRedirect(
-            PageForms.AddressOf(
+            PageForms.UrlFor(
                 context,
                 left is null
                     ? Session.SignInPath
                     : CustomerLinks.Page
-                        + QueryString.Create(Session.ReturnParameter, PageForms.AddressOf(context, $"/subscriptions/{left}"))));
+                        + QueryString.Create(Session.ReturnParameter, PageForms.UrlFor(context, $"/subscriptions/{left}"))));
     }
 }

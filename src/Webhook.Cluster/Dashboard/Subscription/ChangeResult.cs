@@ -6,18 +6,18 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>How a change ended, in words.</summary>
-/// <param name="Severity">Whether it went well.</param>
-/// <param name="Text">A sentence or two.</param>
-/// <param name="ErrorKind">What kind of error it tells of.</param>
+/// <summary>The message shown to the user after an action.</summary>
+/// <param name="Severity">The alert's severity.</param>
+/// <param name="Text">The message text.</param>
+/// <param name="ErrorKind">The kind of error that the message reports, if any.</param>
 internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind ErrorKind = ErrorKind.Other)
 {
-    /// <summary>The words for an answer of <see cref="SubscriptionPageService"/>.</summary>
-    public static ChangeResult Of(object answer) =>
-        answer switch
+    /// <summary>Describes a reply from <see cref="SubscriptionPageService"/>.</summary>
+    public static ChangeResult From(object reply) =>
+        reply switch
         {
             CommandRejected { Field: { } field } rejected => new(
-                Severity.Error, $"{NameOf(field)}: {rejected.Detail}", rejected.ErrorKind),
+                Severity.Error, $"{LabelFor(field)}: {rejected.Detail}", rejected.ErrorKind),
             CommandRejected rejected => new(Severity.Error, rejected.Detail, rejected.ErrorKind),
             SubscriptionView { Warning: { } warning } view => new(Severity.Warning, $"Changed. {warning}", view.ErrorKind),
             SubscriptionView => new(Severity.Success, "Done."),
@@ -27,17 +27,19 @@ internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind Er
                     + "for typos."),
             ContactSaved saved => new(
                 saved is { View.Warning: null, Verification: VerificationEmailSent } ? Severity.Success : Severity.Warning,
-                string.Join(' ', new[] { "Settings saved.", Of(saved.Verification).Text, saved.View.Warning }.OfType<string>()),
+                string.Join(' ', new[] { "Settings saved.", From(saved.Verification).Text, saved.View.Warning }.OfType<string>()),
                 saved.View.ErrorKind),
             Replayed { NotFound: { Count: > 0 } gone } replayed => new(
                 Severity.Warning,
-                $"{DisplayText.Of(replayed.Queued, "event")} queued again. {DisplayText.Of(gone.Count, "other")} could not be "
+                $"{DisplayText.Format(replayed.Queued, "event")} queued again. {DisplayText.Format(gone.Count, "other")} could "
+                    + "not be "
                     + "sent: payloads are deleted some days after the delivery."),
             Replayed { Detail: not null } replayed => new(
                 Severity.Info,
-                $"{DisplayText.Of(replayed.Queued, "event")} queued again so far. The rest follows in the background. If some "
+                $"{DisplayText.Format(replayed.Queued, "event")} queued again so far. The rest follows in the background. If "
+                    + "some "
                     + "are still missing later, repeat this."),
-            Replayed replayed => new(Severity.Success, $"{DisplayText.Of(replayed.Queued, "event")} queued again."),
+            Replayed replayed => new(Severity.Success, $"{DisplayText.Format(replayed.Queued, "event")} queued again."),
             TestSent { Result: { Outcome: Outcome.Delivered, Warning: { } warning } result } => new(
                 Severity.Warning, $"The endpoint answered {result.Status}, but may have lost the test. {warning}"),
             TestSent { Result: { Outcome: Outcome.Delivered } result } => new(
@@ -45,11 +47,11 @@ internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind Er
             TestSent { Result: var result } => new(
                 Severity.Error, $"The test was not delivered: {result.Error ?? $"the endpoint answered {result.Status}."}",
                 result.ErrorKind),
-            _ => throw new ArgumentOutOfRangeException(nameof(answer), answer.GetType().Name, "No words for this answer."),
+            _ => throw new ArgumentOutOfRangeException(nameof(reply), reply.GetType().Name, "No words for this answer."),
         };
 
-    /// <summary>A field of the API as the pages call it.</summary>
-    private static string NameOf(string field) => field switch
+    /// <summary>Maps an API field name to its form label.</summary>
+    private static string LabelFor(string field) => field switch
     {
         "callback_url" => "Callback URL",
         "authorization" => "Authorization value",

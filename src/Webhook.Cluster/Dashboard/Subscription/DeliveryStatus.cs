@@ -4,11 +4,11 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>What a person can do about a problem with one button.</summary>
+/// <summary>The action that the status card recommends.</summary>
 public enum Remedy
 {
     None,
-    TryNow,
+    RetryNow,
     Resume,
     Replay,
     ChangeUrl,
@@ -16,28 +16,25 @@ public enum Remedy
     SendTest,
 }
 
-/// <summary>How a subscription fares, in words.</summary>
-/// <param name="Tone">How bad it is, as the style sheet names it.</param>
+/// <summary>A subscription's delivery status, as shown on the status card.</summary>
+/// <param name="Tone">The severity, as the suffix of a <c>tone-</c> CSS class.</param>
 /// <param name="Headline">What is happening.</param>
-/// <param name="Why">Why, and what to do about it.</param>
-/// <param name="Next">What happens by itself; null where the countdown says all.</param>
-/// <param name="Remedy">What helps most.</param>
-/// <param name="ErrorKind">What kind of error <paramref name="Why"/> tells of.</param>
+/// <param name="Explanation">The cause, and advice on fixing it.</param>
+/// <param name="Next">What happens next without user action; null if there is nothing to add.</param>
+/// <param name="Remedy">The recommended action.</param>
+/// <param name="ErrorKind">The kind of error that <paramref name="Explanation"/> describes.</param>
 public sealed record DeliveryStatus(
-    string Tone, string Headline, string Why, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
+    string Tone, string Headline, string Explanation, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
 {
-    /// <summary>An endpoint that fails for longer is worth red, though the next retry may be near.</summary>
+    /// <summary>Outages longer than this are shown in red, even if a retry is due soon.</summary>
     private static readonly TimeSpan LongFailing = TimeSpan.FromHours(1);
 
-    /// <summary>How <paramref name="view"/> fares at <paramref name="now"/>.</summary>
-    /// <param name="view">The subscription.</param>
-    /// <param name="attempts">Its latest attempts, newest first.</param>
-    /// <param name="now">UTC.</param>
-    public static DeliveryStatus Of(SubscriptionView view, IEnumerable<AttemptRecord> attempts, DateTimeOffset now)
+    /// <summary>Describes a subscription's status, given its latest <paramref name="attempts"/> (newest first).</summary>
+    public static DeliveryStatus From(SubscriptionView view, IEnumerable<AttemptRecord> attempts, DateTimeOffset now)
     {
-        // The event that was tried last of those that were not delivered.
+        // Find the most recent failure among events that have not been delivered since.
         var attempt = attempts.DistinctBy(a => a.EventId).FirstOrDefault(a => a.Outcome != Outcome.Delivered);
-        var (problem, remedy) = ProblemOf(view, attempt);
+        var (problem, remedy) = Diagnose(view, attempt);
         var kind = attempt?.ErrorKind ?? view.Retry?.ErrorKind ?? ErrorKind.Other;
         var failing = view.FailingSince < now - LongFailing ? "bad" : "warn";
         return view switch
@@ -64,11 +61,11 @@ public sealed record DeliveryStatus(
             { Phase: Phase.Delivering } => new(
                 "good", "Events are being delivered", "They are sent oldest first.", null, Remedy.None),
             { Undelivered: > 0 } => new(
-                failing, $"The endpoint refused {DisplayText.Of(view.Undelivered, "event")}", problem,
+                failing, $"The endpoint refused {DisplayText.Format(view.Undelivered, "event")}", problem,
                 "Then they are sent again. Others are tried meanwhile.", remedy, kind),
             { Parked: > 0 } => new(
                 "warn",
-                $"{DisplayText.Of(view.Parked, "event")} could not be delivered",
+                $"{DisplayText.Format(view.Parked, "event")} could not be delivered",
                 attempt?.Outcome == Outcome.TransformationFailed
                     ? problem
                     : $"The endpoint refused {(view.Parked == 1 ? "it" : "them")} again and again, and took others. "
@@ -83,17 +80,17 @@ public sealed record DeliveryStatus(
         };
     }
 
-    /// <summary>What to do about an answer that is not 2xx, or about none; empty where the problem says it.</summary>
-    /// <param name="status">The answer's; null for none.</param>
-    /// <param name="kind">What kind of error it is.</param>
-    /// <param name="view">The subscription: what shows the endpoint who sends.</param>
+    /// <summary>Troubleshooting advice for a failed attempt. Empty if the error message already contains advice.</summary>
+    /// <param name="status">The HTTP status code; null if there was no response.</param>
+    /// <param name="kind">The kind of error.</param>
+    /// <param name="view">The subscription, whose configured credentials determine the advice for a 401.</param>
     public static (string Advice, Remedy Remedy) AdviceFor(int? status, ErrorKind kind, SubscriptionView view) =>
         kind switch
         {
             ErrorKind.UnknownHost or ErrorKind.NoNameServer => ("Check the URL.", Remedy.ChangeUrl),
             ErrorKind.UndecryptableSecret or ErrorKind.WrongAuthorization => ("", Remedy.ChangeAuthorization),
             ErrorKind.PlainHttp or ErrorKind.ReservedAddress or ErrorKind.WrongUrl => ("", Remedy.ChangeUrl),
-            ErrorKind.EndpointSetup => ("", Remedy.TryNow),
+            ErrorKind.EndpointSetup => ("", Remedy.RetryNow),
             _ => AdviceFor(status, view),
         };
 
@@ -118,35 +115,35 @@ public sealed record DeliveryStatus(
                     + "value.",
                 Remedy.ChangeAuthorization),
             404 or 410 => ("Nothing takes events at this URL. Check it letter by letter.", Remedy.ChangeUrl),
-            // Small servers answer POST with 501.
+            // Minimal servers return 501 for POST requests.
             405 or 501 => ("This URL does not take POST requests. Check it letter by letter.", Remedy.ChangeUrl),
-            415 => ("It does not take JSON at this URL. Have it accept the Content-Type “application/json”.", Remedy.TryNow),
+            415 => ("It does not take JSON at this URL. Have it accept the Content-Type “application/json”.", Remedy.RetryNow),
             >= 300 and < 400 => ("", Remedy.ChangeUrl),
-            429 => ("It asks for fewer requests.", Remedy.TryNow),
-            >= 400 and < 500 and not 408 => ("It does not accept what was sent.", Remedy.TryNow),
+            429 => ("It asks for fewer requests.", Remedy.RetryNow),
+            >= 400 and < 500 and not 408 => ("It does not accept what was sent.", Remedy.RetryNow),
             525 or 526 => (
                 "The network in front of it cannot make a secure connection to its server. Renew the certificate there.",
-                Remedy.TryNow),
-            // From 520 on they are Cloudflare's.
+                Remedy.RetryNow),
+            // Codes from 520 up are specific to Cloudflare.
             408 or 502 or 503 or 504 or >= 520 => (
-                "The program behind it is down or busy. Start it, then try again.", Remedy.TryNow),
-            >= 500 => ("That is an error in the endpoint's own program. Look into its log, then try again.", Remedy.TryNow),
-            _ => ("", Remedy.TryNow),
+                "The program behind it is down or busy. Start it, then try again.", Remedy.RetryNow),
+            >= 500 => ("That is an error in the endpoint's own program. Look into its log, then try again.", Remedy.RetryNow),
+            _ => ("", Remedy.RetryNow),
         };
 
-    /// <summary>Why <paramref name="attempt"/> did not deliver its event, with what helps.</summary>
-    private static (string Sentence, Remedy Remedy) ProblemOf(SubscriptionView view, AttemptRecord? attempt)
+    /// <summary>Explains why <paramref name="attempt"/> failed, and recommends an action.</summary>
+    private static (string Sentence, Remedy Remedy) Diagnose(SubscriptionView view, AttemptRecord? attempt)
     {
         if (attempt is not { Problem: { } problem })
         {
-            return (view.Retry?.LastError ?? "", Remedy.TryNow);
+            return (view.Retry?.LastError ?? "", Remedy.RetryNow);
         }
 
         var (advice, remedy) = AdviceFor(attempt.Status, attempt.ErrorKind, view);
-        var said =
-            attempt.Excerpt?.Trim() is { Length: > 0 } words && words[0] != '<'
-                ? $"It says: “{words}”"
+        var excerpt =
+            attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<'
+                ? $"It says: “{body}”"
                 : "";
-        return (string.Join(' ', new[] { problem, advice, said }.Where(part => part.Length > 0)), remedy);
+        return (string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)), remedy);
     }
 }

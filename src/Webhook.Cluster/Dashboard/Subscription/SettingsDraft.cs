@@ -3,23 +3,22 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>
-/// What the fields of the settings hold until they are saved. Null stands for one that was not touched: somebody else may change
-/// it meanwhile.
+/// Unsaved input of the settings form. Unedited fields are null, so that restoring a draft does not undo another user's changes.
 /// </summary>
 /// <param name="CallbackUrl">The callback URL.</param>
-/// <param name="Authorization">The value of that header.</param>
-/// <param name="Headers">Further headers, in the order of their fields.</param>
-/// <param name="Transformation">The expression.</param>
-/// <param name="ContactEmail">The contact's address.</param>
-/// <param name="MaxInFlight">How many POSTs may be in flight.</param>
+/// <param name="Authorization">The Authorization header.</param>
+/// <param name="Headers">Custom headers, in form order.</param>
+/// <param name="Transformation">The JMESPath expression.</param>
+/// <param name="ContactEmail">The contact's email address.</param>
+/// <param name="MaxInFlight">The maximum number of concurrent requests.</param>
 public sealed record SettingsDraft(
     string? CallbackUrl, HeaderDraft Authorization, IReadOnlyList<HeaderDraft> Headers, string? Transformation,
     string? ContactEmail, int? MaxInFlight)
 {
-    /// <summary>The fields of OAuth; null also in a draft of an earlier version.</summary>
+    /// <summary>The OAuth fields; null if unedited, or if an earlier version wrote the draft.</summary>
     public OAuthDraft? OAuth { get; init; }
 
-    /// <summary>The name by which <see cref="Drafts"/> keeps it.</summary>
+    /// <summary>The draft's key in <see cref="Drafts"/>.</summary>
     public static string NameFor(SubscriptionView view)
     {
         ArgumentNullException.ThrowIfNull(view);
@@ -27,17 +26,17 @@ public sealed record SettingsDraft(
     }
 }
 
-/// <summary>The fields of OAuth.</summary>
-/// <param name="IsUsed">Whether a token is fetched instead of a fixed value.</param>
-/// <param name="TokenUrl">URL of the token server.</param>
-/// <param name="ClientId">The client's id.</param>
-/// <param name="ClientSecret">Its secret.</param>
-/// <param name="Scope">What the token is for.</param>
+/// <summary>Unsaved input of the OAuth fields.</summary>
+/// <param name="IsUsed">Whether OAuth is used instead of a static Authorization header.</param>
+/// <param name="TokenUrl">The token endpoint's URL.</param>
+/// <param name="ClientId">The OAuth client id.</param>
+/// <param name="ClientSecret">The OAuth client secret.</param>
+/// <param name="Scope">The scope to request.</param>
 public sealed record OAuthDraft(bool IsUsed, string TokenUrl, string ClientId, HeaderDraft ClientSecret, string Scope);
 
-/// <summary>The fields of one header.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="IsSet">Whether it had a value.</param>
-/// <param name="IsRemoved">Whether the value is to go.</param>
-/// <param name="Value">What was typed.</param>
+/// <summary>Unsaved input for one header.</summary>
+/// <param name="Name">The header's name.</param>
+/// <param name="IsSet">Whether the header has a stored value.</param>
+/// <param name="IsRemoved">Whether the stored value is marked for removal.</param>
+/// <param name="Value">The value that the user entered.</param>
 public sealed record HeaderDraft(string Name, bool IsSet, bool IsRemoved, string Value);

@@ -3,7 +3,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>What is typed into the settings of a subscription, and the change that it asks for.</summary>
+/// <summary>The model of the settings dialog. Converts its input into a <see cref="SettingsChange"/>.</summary>
 internal sealed class SettingsForm(SubscriptionView view)
 {
     public string CallbackUrl { get; set; } = view.CallbackUrl;
@@ -20,25 +20,25 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public int MaxInFlight { get; set; } = view.MaxInFlight;
 
-    /// <summary>Only what was touched: the rest is left out and stays.</summary>
+    /// <summary>A change that contains only the edited fields.</summary>
     public SettingsChange Change => SettingsChange.None with
     {
-        CallbackUrl = Touched(CallbackUrl, view.CallbackUrl),
-        // Each takes the place of the other.
+        CallbackUrl = IfEdited(CallbackUrl, view.CallbackUrl),
+        // OAuth and a static Authorization header are mutually exclusive.
         Authorization = OAuth.IsUsed ? default : Authorization.Change,
         OAuth = OAuth.Change,
-        Headers = Headers.Where(header => header.Change.IsGiven).ToList() is { Count: > 0 } touched
-            ? touched.Aggregate(HeaderCollection.None, (headers, header) => headers.With(header.Name.Trim(), header.Change.Value))
+        Headers = Headers.Where(header => header.Change.IsGiven).ToList() is { Count: > 0 } edited
+            ? edited.Aggregate(HeaderCollection.None, (headers, header) => headers.With(header.Name.Trim(), header.Change.Value))
             : default(Optional<HeaderCollection>),
-        Transformation = Touched(Transformation, view.Transformation),
-        ContactEmail = Touched(ContactEmail, view.ContactEmail),
+        Transformation = IfEdited(Transformation, view.Transformation),
+        ContactEmail = IfEdited(ContactEmail, view.ContactEmail),
         MaxInFlight = MaxInFlight == view.MaxInFlight ? default : new Optional<int?>(true, MaxInFlight),
     };
 
-    /// <summary>What is probably not meant in the URL as it was typed or pasted; null when it looks well.</summary>
-    public string? UrlRemark => SettingsWarnings.OfUrl(InvisibleCharacters.Trim(CallbackUrl));
+    /// <summary>A warning about a likely mistake in the URL, or null.</summary>
+    public string? UrlWarning => SettingsWarnings.OfUrl(InvisibleCharacters.Trim(CallbackUrl));
 
-    /// <summary>What is missing before it can be saved; null when all is there.</summary>
+    /// <summary>The validation error that prevents saving, or null.</summary>
     public string? Problem =>
         Headers.Find(header => !header.IsSet && string.IsNullOrWhiteSpace(header.Name) && header.Change.IsGiven) is not null
             ? "Give the new header a name, such as X-Api-Key."
@@ -51,46 +51,46 @@ internal sealed class SettingsForm(SubscriptionView view)
             ? $"{twice.Key} is there twice; keep one."
         : null;
 
-    /// <summary>All that was typed.</summary>
+    /// <summary>The current input as a draft.</summary>
     public SettingsDraft Draft =>
         new(
-            Touched(CallbackUrl, view.CallbackUrl).Value,
+            IfEdited(CallbackUrl, view.CallbackUrl).Value,
             Authorization.Draft,
             [.. Headers.Select(header => header.Draft)],
-            Touched(Transformation, view.Transformation).Value,
-            Touched(ContactEmail, view.ContactEmail).Value,
+            IfEdited(Transformation, view.Transformation).Value,
+            IfEdited(ContactEmail, view.ContactEmail).Value,
             MaxInFlight == view.MaxInFlight ? null : MaxInFlight)
         {
             OAuth = OAuth.Change.IsGiven ? OAuth.Draft : null,
         };
 
-    /// <summary>Fills the fields as they were.</summary>
+    /// <summary>Restores the input from a draft.</summary>
     public void Restore(SettingsDraft draft)
     {
         CallbackUrl = draft.CallbackUrl ?? CallbackUrl;
-        Authorization = SecretInput.Of(draft.Authorization);
+        Authorization = SecretInput.From(draft.Authorization);
         Transformation = draft.Transformation ?? Transformation;
         ContactEmail = draft.ContactEmail ?? ContactEmail;
         MaxInFlight = draft.MaxInFlight ?? MaxInFlight;
         OAuth = draft.OAuth is null ? OAuth : new OAuthForm(view.OAuth, draft.OAuth);
         Headers.Clear();
-        Headers.AddRange(draft.Headers.Select(SecretInput.Of));
+        Headers.AddRange(draft.Headers.Select(SecretInput.From));
     }
 
-    internal static Optional<string> Touched(string typed, string? stored) =>
+    internal static Optional<string> IfEdited(string typed, string? stored) =>
         InvisibleCharacters.Trim(typed) == (stored ?? "") ? default(Optional<string>) : typed;
 }
 
-/// <summary>What is typed into the fields of OAuth.</summary>
+/// <summary>The model of the OAuth fields.</summary>
 internal sealed class OAuthForm(OAuthView? stored)
 {
-    /// <summary>The fields as they were.</summary>
+    /// <summary>Restores the input from a draft.</summary>
     public OAuthForm(OAuthView? stored, OAuthDraft draft)
         : this(stored) =>
         (IsUsed, TokenUrl, ClientId, ClientSecret, Scope) =
-            (draft.IsUsed, draft.TokenUrl, draft.ClientId, SecretInput.Of(draft.ClientSecret), draft.Scope);
+            (draft.IsUsed, draft.TokenUrl, draft.ClientId, SecretInput.From(draft.ClientSecret), draft.Scope);
 
-    /// <summary>Whether a token is fetched instead of a fixed value.</summary>
+    /// <summary>Whether OAuth is used instead of a static Authorization header.</summary>
     public bool IsUsed { get; set; } = stored is not null;
 
     public string TokenUrl { get; set; } = stored?.TokenUrl ?? "";
@@ -111,8 +111,8 @@ internal sealed class OAuthForm(OAuthView? stored)
             }
 
             var change = new OAuthChange(
-                SettingsForm.Touched(TokenUrl, stored?.TokenUrl), SettingsForm.Touched(ClientId, stored?.ClientId),
-                ClientSecret.Change, SettingsForm.Touched(Scope, stored?.Scope));
+                SettingsForm.IfEdited(TokenUrl, stored?.TokenUrl), SettingsForm.IfEdited(ClientId, stored?.ClientId),
+                ClientSecret.Change, SettingsForm.IfEdited(Scope, stored?.Scope));
             return stored is not null && change == OAuthChange.None ? default(Optional<OAuthChange>) : change;
         }
     }
@@ -120,37 +120,37 @@ internal sealed class OAuthForm(OAuthView? stored)
     public OAuthDraft Draft => new(IsUsed, TokenUrl, ClientId, ClientSecret.Draft, Scope);
 }
 
-/// <summary>A header whose value is never shown: it stays, is replaced, or is removed.</summary>
-/// <param name="name">The header's name; empty for one that is to be named.</param>
-/// <param name="isSet">Whether there is a value now.</param>
+/// <summary>The model of a write-only secret, which can be kept, replaced or removed.</summary>
+/// <param name="name">The header's name; empty for a newly added header.</param>
+/// <param name="isSet">Whether a value is stored.</param>
 public sealed class SecretInput(string name, bool isSet)
 {
-    /// <summary>Name of the input for the secret of an OAuth client.</summary>
+    /// <summary>The <see cref="Name"/> of the OAuth client secret's input.</summary>
     internal const string ClientSecret = "Client secret";
 
     /// <summary>The header's name.</summary>
     public string Name { get; set; } = name;
 
-    /// <summary>Whether there is a value now.</summary>
+    /// <summary>Whether a value is stored.</summary>
     public bool IsSet => isSet;
 
-    /// <summary>Whether the value is to go.</summary>
+    /// <summary>Whether the stored value is marked for removal.</summary>
     public bool IsRemoved { get; set; }
 
-    /// <summary>What was typed.</summary>
+    /// <summary>The value that the user entered.</summary>
     public string Value { get; set; } = "";
 
-    /// <summary>What becomes of the value.</summary>
+    /// <summary>The change to apply: keep, replace or remove.</summary>
     public Optional<Secret> Change =>
         IsRemoved ? new Optional<Secret>(true, null)
         : InvisibleCharacters.Trim(Value).Length > 0 ? new Secret(Value)
         : default(Optional<Secret>);
 
-    /// <summary>What its fields hold.</summary>
+    /// <summary>The current input as a draft.</summary>
     public HeaderDraft Draft => new(Name, IsSet, IsRemoved, Value);
 
-    /// <summary>What is wrong with the value as it was typed or pasted, or looks wrong; null for nothing.</summary>
-    public string? Remark
+    /// <summary>An error or warning about the entered value, or null.</summary>
+    public string? Warning
     {
         get
         {
@@ -159,7 +159,7 @@ public sealed class SecretInput(string name, bool isSet)
                 return null;
             }
 
-            // The rules for values are the same for all headers; what they say of this one stands beneath its field.
+            // All header values follow the same rules, so validate this value as if it were the Authorization header.
             var change = SettingsRules.Trim(SettingsChange.None with { Authorization = value });
             return SettingsRules.CheckSecrets(change)?.Detail ?? SettingsWarnings.Of(
                 Name == ClientSecret
@@ -169,8 +169,8 @@ public sealed class SecretInput(string name, bool isSet)
         }
     }
 
-    /// <summary>The fields as they were.</summary>
-    public static SecretInput Of(HeaderDraft draft)
+    /// <summary>Restores the input from a draft.</summary>
+    public static SecretInput From(HeaderDraft draft)
     {
         ArgumentNullException.ThrowIfNull(draft);
         return new(draft.Name, draft.IsSet) { IsRemoved = draft.IsRemoved, Value = draft.Value };

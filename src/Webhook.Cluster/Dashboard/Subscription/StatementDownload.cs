@@ -6,15 +6,15 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>The statement of a month, for the subscription's page.</summary>
+/// <summary>Serves a month's delivery statement as CSV to dashboard and portal users.</summary>
 internal static class StatementDownload
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/subscriptions/{id}/statement/{year:int}/{month:int}", GetAsync)
             .WithMetadata(PageMetadata.Instance).RequireAuthorization().ExcludeFromDescription();
 
-    /// <summary>The address of a month's statement, from the page of the same site.</summary>
-    public static string AddressOf(string subscriptionId, DateTimeOffset month) =>
+    /// <summary>The relative URL of a month's delivery statement.</summary>
+    public static string UrlFor(string subscriptionId, DateTimeOffset month) =>
         $"./subscriptions/{subscriptionId}/statement/{month.Year}/{month.Month}";
 
     private static async Task<IResult> GetAsync(
@@ -26,14 +26,14 @@ internal static class StatementDownload
             return Results.NotFound();
         }
 
-        var answer = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        if (answer is SubscriptionView view && (await rights.AuthorizeAsync(context.User, view, Policies.Own)).Succeeded)
+        var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        if (reply is SubscriptionView view && (await rights.AuthorizeAsync(context.User, view, Policies.Own)).Succeeded)
         {
             var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
-            answer = await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted);
+            reply = await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted);
         }
 
-        return answer switch
+        return reply switch
         {
             IAsyncEnumerable<StatementLine> lines => StatementCsv.Of(id, lines),
             CommandRejected { Reason: CommandFault.Unavailable } rejected =>

@@ -10,149 +10,148 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>
-/// What the page of one subscription reads and changes, by the services that the API uses and within the session's rights.
+/// Queries and commands of the subscription page. Uses the same services as the API, and enforces the session's permissions. Any
+/// operation can return a <see cref="CommandRejected"/> instead of its usual reply.
 /// </summary>
 internal sealed class SubscriptionPageService(
     SubscriptionClient client, EventSearch events, RefusedEvents refused, Replayer replayer, SettingsWriter settings,
     LinkIssuer links, ContactVerification verification, DeliveryOptions delivery, OperatorActions session)
 {
-    private static readonly CommandRejected NotYours = new(
+    private static readonly CommandRejected AccessDenied = new(
         CommandFault.NotFound, null, "Your link does not open this subscription; ask for a new one.");
 
-    /// <summary>The subscription with its latest attempts.</summary>
-    /// <returns><see cref="SubscriptionPageData"/>, or a <see cref="CommandRejected"/>, also when the session may not see
-    /// it.</returns>
+    /// <summary>Loads the subscription and its latest attempts as <see cref="SubscriptionPageData"/>.</summary>
     public async Task<object> ReadAsync(string id, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new GetSubscription(id), cancellation);
-        if (answer is not SubscriptionView view)
+        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (reply is not SubscriptionView view)
         {
-            return answer;
+            return reply;
         }
 
-        return !await session.MaySeeAsync(view) ? NotYours
+        return !await session.MaySeeAsync(view) ? AccessDenied
             : await client.AskAsync(new GetAttempts(id), cancellation) is var latest && latest is AttemptList attempts
                 ? new SubscriptionPageData(view, attempts.Attempts)
             : latest;
     }
 
-    /// <summary>Whether the session may change it, and have its events sent again.</summary>
-    public Task<bool> MayChangeAsync(SubscriptionView of) => session.MayChangeAsync(of);
+    /// <summary>Whether the session may change the subscription and replay its events.</summary>
+    public Task<bool> MayChangeAsync(SubscriptionView view) => session.MayChangeAsync(view);
 
-    /// <summary>A page of its events: <see cref="EventList"/>, or a <see cref="CommandRejected"/>.</summary>
+    /// <summary>Returns one page of events as an <see cref="EventList"/>.</summary>
     public Task<object> EventsAsync(
-        SubscriptionView of,
+        SubscriptionView view,
         EventFilter filter,
         long? after,
         int limit,
         CancellationToken cancellation
-    ) => CurrentAsync(of, _ => events.PageAsync(of.Id, filter, after, limit, cancellation), cancellation);
+    ) => CurrentAsync(view, _ => events.PageAsync(view.Id, filter, after, limit, cancellation), cancellation);
 
-    /// <summary>All that is known of one event: <see cref="EventDetail"/>, or a <see cref="CommandRejected"/>.</summary>
-    public Task<object> EventAsync(SubscriptionView of, string eventId, CancellationToken cancellation) =>
-        CurrentAsync(of, _ => events.GetAsync(of.Id, eventId, cancellation), cancellation);
+    /// <summary>Returns an event's <see cref="EventDetail"/>.</summary>
+    public Task<object> EventAsync(SubscriptionView view, string eventId, CancellationToken cancellation) =>
+        CurrentAsync(view, _ => events.GetAsync(view.Id, eventId, cancellation), cancellation);
 
-    /// <summary>
-    /// What only refused events have in common: <see cref="EventsCompared"/>, or a <see cref="CommandRejected"/>.
-    /// </summary>
-    public Task<object> CompareRefusedAsync(SubscriptionView of, CancellationToken cancellation) =>
-        CurrentAsync(of, _ => refused.CompareAsync(of.Id, cancellation), cancellation);
+    /// <summary>Compares refused events with accepted events, and returns <see cref="EventsCompared"/>.</summary>
+    public Task<object> CompareRefusedAsync(SubscriptionView view, CancellationToken cancellation) =>
+        CurrentAsync(view, _ => refused.CompareAsync(view.Id, cancellation), cancellation);
 
-    /// <summary>The newest refused events: a list of <see cref="RefusedEvent"/>, or a <see cref="CommandRejected"/>.</summary>
-    public Task<object> RefusedAsync(SubscriptionView of, int limit, CancellationToken cancellation) =>
-        CurrentAsync(of, _ => refused.NewestAsync(of.Id, limit, cancellation), cancellation);
+    /// <summary>Returns the newest refused events as a list of <see cref="RefusedEvent"/>.</summary>
+    public Task<object> RefusedAsync(SubscriptionView view, int limit, CancellationToken cancellation) =>
+        CurrentAsync(view, _ => refused.NewestAsync(view.Id, limit, cancellation), cancellation);
 
-    /// <summary>Creates a subscription, or a cancelled one again; one that is in use stays as it is.</summary>
-    /// <returns>Its <see cref="SubscriptionView"/>, or a <see cref="CommandRejected"/>.</returns>
+    /// <summary>Creates or reactivates a subscription. Never overwrites an active subscription.</summary>
+    /// <returns>The new <see cref="SubscriptionView"/>.</returns>
     public Task<object> CreateAsync(string id, SettingsChange change, bool? discard) =>
         session.ChangeAsync("create", id, async () =>
             Ids.CheckAnySubscriptionId(id) is { } wrong
                 ? new CommandRejected(CommandFault.Invalid, "id", wrong)
                 : await PutAsync(id, change, discard, onlyNew: true));
 
-    public Task<object> CancelAsync(SubscriptionView of) =>
-        session.ChangeAsync("cancel", of.Id, () => StillAsync(of, () => client.AskAsync(new CancelSubscription(of.Id), default)));
+    public Task<object> CancelAsync(SubscriptionView view) =>
+        session.ChangeAsync(
+            "cancel", view.Id, () => IfActiveAsync(view, () => client.AskAsync(new CancelSubscription(view.Id), default)));
 
-    /// <summary>Makes a link for the customer: an <see cref="IssuedLink"/>, or a <see cref="CommandRejected"/>.</summary>
-    /// <param name="of">The subscription.</param>
-    /// <param name="validFor">How long the link works.</param>
-    /// <param name="calledAt">The address of this page's site, for where no public one is configured.</param>
-    public Task<object> LinkAsync(SubscriptionView of, TimeSpan validFor, string calledAt) =>
-        session.ChangeAsync("new link", of.Id, () =>
-            StillAsync(of, async () => await links.IssueAsync(of.Id, validFor, await session.NameAsync(), calledAt, default)));
+    /// <summary>Creates a customer portal link, and returns an <see cref="IssuedLink"/>.</summary>
+    /// <param name="view">The subscription.</param>
+    /// <param name="validFor">The link's lifetime.</param>
+    /// <param name="baseUrl">The dashboard's base URL, used if no public URL is configured.</param>
+    public Task<object> LinkAsync(SubscriptionView view, TimeSpan validFor, string baseUrl) =>
+        session.ChangeAsync("new link", view.Id, () =>
+            IfActiveAsync(
+                view, async () => await links.IssueAsync(view.Id, validFor, await session.NameAsync(), baseUrl, default)));
 
-    public Task<object> RevokeLinksAsync(SubscriptionView of) =>
-        session.ChangeAsync("revoke links", of.Id, () => links.RevokeAsync(of.Id, default));
+    public Task<object> RevokeLinksAsync(SubscriptionView view) =>
+        session.ChangeAsync("revoke links", view.Id, () => links.RevokeAsync(view.Id, default));
 
-    public Task<object> PauseAsync(SubscriptionView of) =>
-        session.ChangeAsync("pause", of.Id, () => client.AskAsync(new PauseSubscription(of.Id), default));
+    public Task<object> PauseAsync(SubscriptionView view) =>
+        session.ChangeAsync("pause", view.Id, () => client.AskAsync(new PauseSubscription(view.Id), default));
 
     /// <summary>Retries now. Only operators can also end a pause.</summary>
-    public Task<object> ResumeAsync(SubscriptionView of) =>
-        OwnAsync("resume", of, async () =>
+    public Task<object> ResumeAsync(SubscriptionView view) =>
+        ChangeOwnAsync("resume", view, async () =>
         {
             var byCustomer = !await session.IsOperatorAsync();
             // compat: 0.5
             // The actor may run on a node that ignores ByCustomer.
             if (byCustomer
-                && await client.AskAsync(new GetSubscription(of.Id), default) is SubscriptionView { Phase: Phase.Paused })
+                && await client.AskAsync(new GetSubscription(view.Id), default) is SubscriptionView { Phase: Phase.Paused })
             {
                 return CommandRejected.PausedByOperator;
             }
 
-            return await client.AskAsync(new ResumeSubscription(of.Id) { ByCustomer = byCustomer }, default);
+            return await client.AskAsync(new ResumeSubscription(view.Id) { ByCustomer = byCustomer }, default);
         });
 
-    public Task<object> TestAsync(SubscriptionView of) =>
-        OwnAsync("test", of, () => client.AskAsync(new SendTest(of.Id), default, delivery.TestTimeout));
+    public Task<object> TestAsync(SubscriptionView view) =>
+        ChangeOwnAsync("test", view, () => client.AskAsync(new SendTest(view.Id), default, delivery.TestTimeout));
 
-    /// <summary>Sends events again, delivered ones too.</summary>
-    public Task<object> ReplayAsync(SubscriptionView of, IReadOnlyList<string> eventIds) =>
-        OwnAsync("replay", of, () => replayer.ByIdAsync(of.Id, eventIds, default));
+    /// <summary>Replays the given events, whether parked or delivered.</summary>
+    public Task<object> ReplayAsync(SubscriptionView view, IReadOnlyList<string> eventIds) =>
+        ChangeOwnAsync("replay", view, () => replayer.ByIdAsync(view.Id, eventIds, default));
 
-    /// <summary>Sends again what was parked or delivered in a time range.</summary>
-    public Task<object> ReplayBetweenAsync(SubscriptionView of, DateTimeOffset since, DateTimeOffset until) =>
-        OwnAsync("replay of a time range", of, () => replayer.BetweenAsync(of.Id, since, until, default));
+    /// <summary>Replays the events that were parked or delivered in a time range.</summary>
+    public Task<object> ReplayBetweenAsync(SubscriptionView view, DateTimeOffset since, DateTimeOffset until) =>
+        ChangeOwnAsync("replay of a time range", view, () => replayer.BetweenAsync(view.Id, since, until, default));
 
-    /// <summary>
-    /// How many events that would be: a <see cref="Replayed"/> that has not happened, or a <see cref="CommandRejected"/>.
-    /// </summary>
+    /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>: returns the count as <see cref="Replayed"/>.</summary>
     public Task<object> CountBetweenAsync(
-        SubscriptionView of,
+        SubscriptionView view,
         DateTimeOffset since,
         DateTimeOffset until,
         CancellationToken cancellation
-    ) => CurrentAsync(of, _ => replayer.CountBetweenAsync(of.Id, since, until, cancellation), cancellation);
+    ) => CurrentAsync(view, _ => replayer.CountBetweenAsync(view.Id, since, until, cancellation), cancellation);
 
-    public Task<object> ReplayAllAsync(SubscriptionView of) =>
-        OwnAsync("replay of all parked", of, () => replayer.AllParkedAsync(of.Id, default));
+    public Task<object> ReplayAllAsync(SubscriptionView view) =>
+        ChangeOwnAsync("replay of all parked", view, () => replayer.AllParkedAsync(view.Id, default));
 
-    /// <summary>Makes a signing secret: <see cref="SigningSecretCreated"/>, or a <see cref="CommandRejected"/>.</summary>
-    public Task<object> CreateSecretAsync(SubscriptionView of) =>
-        OwnAsync("new signing secret", of, () => settings.CreateSecretAsync(of.Id, default));
+    /// <summary>Creates or rotates the signing secret, and returns <see cref="SigningSecretCreated"/>.</summary>
+    public Task<object> CreateSecretAsync(SubscriptionView view) =>
+        ChangeOwnAsync("new signing secret", view, () => settings.CreateSecretAsync(view.Id, default));
 
-    /// <summary>Changes settings; only operators may change the speed, or enter a signing secret.</summary>
+    /// <summary>Saves settings. Only operators may change the concurrency or supply their own signing secret.</summary>
     /// <returns>A <see cref="SubscriptionView"/>, a <see cref="ContactSaved"/> or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> ChangeAsync(SubscriptionView of, SettingsChange change) =>
+    public Task<object> ChangeAsync(SubscriptionView view, SettingsChange change) =>
         change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven
-            ? session.ChangeAsync("change of settings", of.Id, () => SaveAsync(of, change), change.Given)
-            : session.ChangeAsync("change of settings", of, () => SaveAsync(of, change), change.Given);
+            ? session.ChangeAsync("change of settings", view.Id, () => SaveAsync(view, change), change.Given)
+            : session.ChangeAsync("change of settings", view, () => SaveAsync(view, change), change.Given);
 
     /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> SendVerificationEmailAsync(SubscriptionView of) =>
-        session.ChangeAsync("send verification email", of, () => CurrentAsync(of, verification.SendEmailAsync, default));
+    public Task<object> SendVerificationEmailAsync(SubscriptionView view) =>
+        session.ChangeAsync("send verification email", view, () => CurrentAsync(view, verification.SendEmailAsync, default));
 
-    /// <summary>Verifies the address in <paramref name="of"/>, unless the contact has changed since. Operators only.</summary>
-    public Task<object> MarkContactVerifiedAsync(SubscriptionView of, bool force) =>
-        session.ChangeAsync("verify contact", of.Id, () => CurrentAsync(
-            of, async now => await verification.MarkVerifiedAsync(now, of.ContactEmail ?? "", force) ?? (object)now, default));
+    /// <summary>Verifies the address in <paramref name="view"/>, unless the contact has changed since. Operators only.</summary>
+    public Task<object> MarkContactVerifiedAsync(SubscriptionView view, bool force) =>
+        session.ChangeAsync("verify contact", view.Id, () => CurrentAsync(
+            view,
+            async now => await verification.MarkVerifiedAsync(now, view.ContactEmail ?? "", force) ?? (object)now,
+            default));
 
-    private async Task<object> SaveAsync(SubscriptionView of, SettingsChange change)
+    private async Task<object> SaveAsync(SubscriptionView view, SettingsChange change)
     {
-        var answer = await StillAsync(of, () => PutAsync(of.Id, change));
-        if (answer is not SubscriptionView saved || !change.ContactEmail.IsGiven)
+        var reply = await IfActiveAsync(view, () => PutAsync(view.Id, change));
+        if (reply is not SubscriptionView saved || !change.ContactEmail.IsGiven)
         {
-            return answer;
+            return reply;
         }
 
         try
@@ -169,17 +168,19 @@ internal sealed class SubscriptionPageService(
     }
 
     private async Task<object> PutAsync(string id, SettingsChange change, bool? discard = null, bool onlyNew = false) =>
-        await settings.PutAsync(id, change, discard, onlyNew, default) is var answer && answer is SubscriptionStored stored
+        await settings.PutAsync(id, change, discard, onlyNew, default) is var reply && reply is SubscriptionStored stored
             ? stored.View
-            : answer;
+            : reply;
 
-    private Task<object> OwnAsync(string what, SubscriptionView of, Func<Task<object>> change) =>
-        session.ChangeAsync(what, of, () => StillAsync(of, change));
+    private Task<object> ChangeOwnAsync(string action, SubscriptionView view, Func<Task<object>> change) =>
+        session.ChangeAsync(action, view, () => IfActiveAsync(view, change));
 
-    /// <summary>Makes a change, unless the subscription is cancelled: a change would begin a new generation.</summary>
-    private Task<object> StillAsync(SubscriptionView of, Func<Task<object>> change) =>
+    /// <summary>
+    /// Runs a change unless the subscription is cancelled, in which case the change would start a new generation.
+    /// </summary>
+    private Task<object> IfActiveAsync(SubscriptionView view, Func<Task<object>> change) =>
         CurrentAsync(
-            of,
+            view,
             now =>
                 now.Phase == Phase.Cancelled
                     ? Task.FromResult<object>(
@@ -187,20 +188,18 @@ internal sealed class SubscriptionPageService(
                     : change(),
             default);
 
-    /// <summary>
-    /// Runs <paramref name="work"/> if the subscription is still the one that the page shows, and the session may see it.
-    /// </summary>
-    /// <returns>Its answer, or a <see cref="CommandRejected"/>, also when the database does not answer.</returns>
+    /// <summary>Runs <paramref name="work"/> if the subscription's generation is unchanged and the session may view it.</summary>
+    /// <returns>The reply, or a <see cref="CommandRejected"/> if a check fails or the database is unavailable.</returns>
     private async Task<object> CurrentAsync(
-        SubscriptionView of, Func<SubscriptionView, Task<object>> work, CancellationToken cancellation)
+        SubscriptionView view, Func<SubscriptionView, Task<object>> work, CancellationToken cancellation)
     {
         try
         {
-            return await client.AskAsync(new GetSubscription(of.Id), cancellation) switch
+            return await client.AskAsync(new GetSubscription(view.Id), cancellation) switch
             {
-                SubscriptionView now when now.Generation != of.Generation || !await session.MaySeeAsync(now) => NotYours,
+                SubscriptionView now when now.Generation != view.Generation || !await session.MaySeeAsync(now) => AccessDenied,
                 SubscriptionView now => await work(now),
-                var answer => answer,
+                var reply => reply,
             };
         }
         catch (Exception e) when (Database.IsFault(e))
@@ -215,7 +214,7 @@ internal sealed class SubscriptionPageService(
 /// <param name="Verification"><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</param>
 internal sealed record ContactSaved(SubscriptionView View, object Verification);
 
-/// <summary>What the page of one subscription shows beside its events, read at one time.</summary>
+/// <summary>The data that the subscription page polls for. Events are loaded separately.</summary>
 /// <param name="View">Settings, phase, counts and retry state.</param>
 /// <param name="Attempts">The latest attempts, newest first.</param>
 internal sealed record SubscriptionPageData(SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts);

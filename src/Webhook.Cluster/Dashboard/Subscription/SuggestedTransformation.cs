@@ -3,14 +3,18 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>
-/// An expression that fills a field which refused events lack. It is a beginning: only customers know what fits.
+/// A suggested JMESPath expression that supplies a field missing from refused events. Only a starting point: the customer knows
+/// which value is right.
 /// </summary>
-/// <param name="Expression">The expression.</param>
-/// <param name="Field">The field that it fills.</param>
-/// <param name="Filler">What it sends there.</param>
-internal sealed record SuggestedTransformation(string Expression, string Field, string Filler)
+/// <param name="Expression">The complete JMESPath expression.</param>
+/// <param name="Field">The path of the missing field.</param>
+/// <param name="Fallback">The JMESPath expression for the fallback value.</param>
+internal sealed record SuggestedTransformation(string Expression, string Field, string Fallback)
 {
-    /// <summary>One that goes before the expression that is <paramref name="present"/>; null where nothing is lacking.</summary>
+    /// <summary>
+    /// Returns a suggestion that is piped into the <paramref name="present"/> transformation, or null if no field is missing or
+    /// that transformation already supplies it.
+    /// </summary>
     public static SuggestedTransformation? For(EventDifference difference, string? present)
     {
         if (difference.Kind is not (DifferenceKind.Missing or DifferenceKind.Empty))
@@ -25,7 +29,7 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
             "score" or "score_percent" or "lesson.retake_score" => "`0`",
             _ => "'none'",
         };
-        // The name of a custom field may have full stops, too.
+        // Split into at most three parts, because a custom field's name may contain dots.
         var fill = Fill("@", "", difference.Field.Split('.', 3), filler);
         return present?.Contains(fill, StringComparison.Ordinal) == true
             ? null
@@ -35,7 +39,7 @@ internal sealed record SuggestedTransformation(string Expression, string Field, 
     private static string Fill(string outer, string path, ReadOnlySpan<string> names, string filler)
     {
         var field = path + names[0];
-        // Only custom fields may be missing as a whole.
+        // user.custom_fields is the only parent object that can itself be missing.
         var inner = field == "user.custom_fields" ? $"{field} || `{{}}`" : field;
         var value = names.Length == 1 ? $"{field} || {filler}" : Fill(inner, $"{field}.", names[1..], filler);
         return $"merge({outer}, {{{names[0]}: {value}}})";

@@ -2,11 +2,11 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
-/// <summary>A way from one phase to another, in words; the rules themselves are in the core.</summary>
-/// <param name="From">Where it begins.</param>
-/// <param name="To">Where it leads.</param>
-/// <param name="When">What takes it.</param>
-/// <param name="Path">Its line in the picture of the phases, as SVG writes it.</param>
+/// <summary>A phase transition in the state diagram. For display only; the rules are in <c>Webhook.Domain</c>.</summary>
+/// <param name="From">The source phase.</param>
+/// <param name="To">The target phase.</param>
+/// <param name="When">A description of the trigger.</param>
+/// <param name="Path">The arrow's SVG path data.</param>
 internal sealed record Transition(Phase From, Phase To, string When, string Path)
 {
     private const string Paused = "an operator pauses it";
@@ -39,10 +39,10 @@ internal sealed record Transition(Phase From, Phase To, string When, string Path
         new(Phase.Paused, Phase.Cancelled, Cancelled, "M244 208H118"),
     ];
 
-    /// <summary>What leads out of <paramref name="phase"/>; pausing and cancelling last.</summary>
+    /// <summary>The transitions from <paramref name="phase"/>, with pause and cancel last.</summary>
     public static IEnumerable<Transition> OutOf(Phase phase) => All.Where(t => t.From == phase);
 
-    /// <summary>What is drawn: pausing and cancelling, which lead out of nearly every phase, only out of this one.</summary>
+    /// <summary>The arrows to draw. To avoid clutter, pause and cancel are drawn only from the current phase.</summary>
     public static IEnumerable<Transition> DrawnIn(Phase phase) =>
         All.Where(t => t.From == phase || t.To is not (Phase.Paused or Phase.Cancelled));
 }

@@ -5,18 +5,18 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
 
-/// <summary>What can be done to all subscriptions of a filter.</summary>
-/// <param name="Name">The call's word.</param>
-/// <param name="Verb">How a button names it.</param>
-/// <param name="Effect">What it does, in a sentence.</param>
-/// <param name="Narrow">The subscriptions of a filter that it is for.</param>
-/// <param name="Make">Makes the change to one.</param>
+/// <summary>An action that applies to every subscription matching a filter.</summary>
+/// <param name="Name">The action's name in the audit log.</param>
+/// <param name="Verb">The verb in menu and button labels.</param>
+/// <param name="Effect">The explanation in the confirmation dialog.</param>
+/// <param name="NarrowFilter">Narrows the filter to the subscriptions that the action applies to.</param>
+/// <param name="Apply">Applies the action to one subscription.</param>
 public sealed record BulkAction(
     string Name,
     string Verb,
     string Effect,
-    Func<SubscriptionListFilter, SubscriptionListFilter> Narrow,
-    Func<IServiceProvider, string, CancellationToken, Task<object>> Make)
+    Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter,
+    Func<IServiceProvider, string, CancellationToken, Task<object>> Apply)
 {
     public static IReadOnlyList<BulkAction> All { get; } =
     [

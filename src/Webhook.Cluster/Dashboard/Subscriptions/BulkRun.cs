@@ -4,32 +4,34 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
 
-/// <summary>Goes through all rows of a filter, some at once, and makes one change to each.</summary>
-/// <param name="search">Finds the rows.</param>
-/// <param name="change">Makes the change to one subscription.</param>
+/// <summary>Applies a change to every subscription that matches a filter, with bounded concurrency.</summary>
+/// <param name="search">Finds the matching subscriptions.</param>
+/// <param name="change">Applies the change to one subscription.</param>
 internal sealed class BulkRun(SubscriptionListSearch search, Func<string, CancellationToken, Task<object>> change)
 {
-    /// <summary>More at once would only wait for the database: most have to be woken first.</summary>
-    private const int AtOnce = 32;
+    /// <summary>
+    /// Higher concurrency would only queue at the database, because most subscriptions must be recovered first.
+    /// </summary>
+    private const int MaxConcurrency = 32;
 
     private const int PageSize = 500;
-    private const int FaultsKept = 5;
+    private const int MaxErrors = 5;
 
-    private readonly ConcurrentDictionary<string, int> _faults = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, int> _errors = new(StringComparer.Ordinal);
     private int _done;
-    private int _refused;
+    private int _rejected;
 
-    /// <summary>How many were changed.</summary>
+    /// <summary>The number of subscriptions that were changed.</summary>
     public int Done => Volatile.Read(ref _done);
 
-    /// <summary>How many refused the change.</summary>
-    public int Refused => Volatile.Read(ref _refused);
+    /// <summary>The number of subscriptions that rejected the change.</summary>
+    public int Rejected => Volatile.Read(ref _rejected);
 
-    /// <summary>Why, the most frequent first, with how many said so.</summary>
-    public IEnumerable<(string Fault, int Times)> Faults =>
-        _faults.OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(FaultsKept);
+    /// <summary>The most frequent rejection messages, with their counts.</summary>
+    public IEnumerable<(string Error, int Times)> Errors =>
+        _errors.OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(MaxErrors);
 
-    /// <summary>Runs to the end of the rows, or until it is cancelled; what was changed until then stays so.</summary>
+    /// <summary>Runs until all matches are processed or the token is cancelled. Completed changes are not rolled back.</summary>
     public async Task RunAsync(SubscriptionListFilter filter, CancellationToken cancellation)
     {
         string? after = null;
@@ -37,18 +39,18 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
         {
             await Parallel.ForEachAsync(
                 page,
-                new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellation },
-                async (row, ends) => Count(await change(row.Id, ends)));
+                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellation },
+                async (row, token) => Count(await change(row.Id, token)));
             after = page[^1].Id;
         }
     }
 
-    private void Count(object answer)
+    private void Count(object reply)
     {
-        if (answer is CommandRejected rejected)
+        if (reply is CommandRejected rejected)
         {
-            Interlocked.Increment(ref _refused);
-            _faults.AddOrUpdate(rejected.Detail, 1, (_, times) => times + 1);
+            Interlocked.Increment(ref _rejected);
+            _errors.AddOrUpdate(rejected.Detail, 1, (_, times) => times + 1);
         }
         else
         {

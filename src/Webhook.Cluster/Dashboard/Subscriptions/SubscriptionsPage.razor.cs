@@ -5,9 +5,7 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
 
-/// <summary>
-/// The list over the whole cluster. What is looked for stands in the address, so that it can be kept and passed on.
-/// </summary>
+/// <summary>Lists the subscriptions of the whole cluster. Filters are in the URL, so they can be bookmarked and shared.</summary>
 public sealed partial class SubscriptionsPage
 {
     private const int PageSize = 50;
@@ -18,31 +16,31 @@ public sealed partial class SubscriptionsPage
     private bool _hasBefore;
     private bool _hasAfter;
 
-    /// <summary>Only this phase.</summary>
+    /// <summary>Filters by phase.</summary>
     [SupplyParameterFromQuery]
     public string? Phase { get; set; }
 
-    /// <summary>Only where this is in the id or the host.</summary>
+    /// <summary>Filters by text in the id or host.</summary>
     [SupplyParameterFromQuery]
     public string? Search { get; set; }
 
-    /// <summary><see cref="Held"/> as it stands in the address. Blazor breaks the page where a number is none.</summary>
+    /// <summary>The raw value of <see cref="Held"/>. Bound as a string, because Blazor throws on an invalid number.</summary>
     [SupplyParameterFromQuery(Name = "held")]
     public string? HeldText { get; set; }
 
-    /// <summary><see cref="Failing"/> as it stands in the address.</summary>
+    /// <summary>The raw value of <see cref="Failing"/>.</summary>
     [SupplyParameterFromQuery(Name = "failing")]
     public string? FailingText { get; set; }
 
-    /// <summary><see cref="Parked"/> as it stands in the address.</summary>
+    /// <summary>The raw value of <see cref="Parked"/>.</summary>
     [SupplyParameterFromQuery(Name = "parked")]
     public string? ParkedText { get; set; }
 
-    /// <summary>Only ids after this one.</summary>
+    /// <summary>Paging cursor: lists the subscriptions after this id.</summary>
     [SupplyParameterFromQuery]
     public string? After { get; set; }
 
-    /// <summary>Only ids before this one.</summary>
+    /// <summary>Paging cursor: lists the subscriptions before this id.</summary>
     [SupplyParameterFromQuery]
     public string? Before { get; set; }
 
@@ -58,16 +56,16 @@ public sealed partial class SubscriptionsPage
     [Inject]
     private NavigationManager Navigation { get; set; } = null!;
 
-    /// <summary>Only those that hold so many events, or more.</summary>
+    /// <summary>Filters by a minimum number of queued and parked events.</summary>
     private int? Held => int.TryParse(HeldText, NumberStyles.None, CultureInfo.InvariantCulture, out var held) ? held : null;
 
-    /// <summary>Only those that have delivered nothing since an attempt failed.</summary>
+    /// <summary>Filters for subscriptions that have delivered nothing since a failed attempt.</summary>
     private bool Failing => IsTrue(FailingText);
 
-    /// <summary>Only those with parked events.</summary>
+    /// <summary>Filters for subscriptions with parked events.</summary>
     private bool Parked => IsTrue(ParkedText);
 
-    /// <summary>The phase as the list has it; one that does not exist finds nothing.</summary>
+    /// <summary>The phase filter in its canonical spelling. An unknown phase matches nothing.</summary>
     private string? Chosen => Phase is null ? null : SubscriptionListFilter.PhaseNamed(Phase) ?? Phase;
 
     private SubscriptionListFilter Filter => new(Chosen, Search, WithParked: Parked, HeldFrom: Held ?? 0, Failing: Failing);
@@ -78,13 +76,13 @@ public sealed partial class SubscriptionsPage
     protected override async Task<Action> ReadAsync(CancellationToken cancellation)
     {
         var (after, before) = (After, Before);
-        // Beside the rows, which nobody shall wait longer for than they take.
+        // Count in the background, so that a slow count does not delay the rows.
         if (_counting.IsCompleted)
         {
             _counting = CountAsync(cancellation);
         }
 
-        // One row more than is shown tells whether there is another page on that side.
+        // Fetch one extra row to find out whether there is another page.
         var rows = (await Rows.PageAsync(Filter, after, before, PageSize + 1, cancellation)).ToList();
         var more = rows.Count > PageSize;
         if (more)
@@ -109,13 +107,13 @@ public sealed partial class SubscriptionsPage
         }
         catch (Exception)
         {
-            // The rows tell of a database that does not answer; a page that was left wants none.
+            // Either the page was closed, or the database is unavailable and the row query reports that.
         }
     }
 
-    private string HrefOf(string? phase) => HrefOf(phase, Search);
+    private string HrefFor(string? phase) => HrefFor(phase, Search);
 
-    private string HrefOf(string? phase, string? search, string? after = null, string? before = null)
+    private string HrefFor(string? phase, string? search, string? after = null, string? before = null)
     {
         var fields = new Dictionary<string, string?>
         {
@@ -131,5 +129,5 @@ public sealed partial class SubscriptionsPage
         return $"subscriptions{query}";
     }
 
-    private void SearchFor(string? text) => Navigation.NavigateTo(HrefOf(Chosen, text?.Trim()), replace: true);
+    private void SearchFor(string? text) => Navigation.NavigateTo(HrefFor(Chosen, text?.Trim()), replace: true);
 }

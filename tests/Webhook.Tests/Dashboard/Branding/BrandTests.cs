@@ -16,7 +16,7 @@ public sealed class BrandTests : IDisposable
     [InlineData("#000")]
     [InlineData("rgb(255, 255, 255)")]
     [InlineData("#0b5d78")]
-    public void Any_colour_can_be_read_on_both_themes(string text)
+    public void Any_accent_colour_has_enough_contrast_in_both_themes(string text)
     {
         var accent = AccentColor.Parse(text)!;
         foreach (var (color, surface, page) in new[] { (accent.Light, "#ffffff", "#f4f6f6"), (accent.Dark, "#161d20", "#0e1315") })
@@ -28,7 +28,7 @@ public sealed class BrandTests : IDisposable
     }
 
     [Fact]
-    public void A_colour_that_can_be_read_stays_as_it_is()
+    public void A_colour_with_enough_contrast_is_unchanged()
     {
         Assert.Equal("#0b5d78", AccentColor.Parse("#0B5D78")!.Light);
         Assert.Equal("#74c6e2", AccentColor.Parse("#74c6e2")!.Dark);
@@ -40,15 +40,15 @@ public sealed class BrandTests : IDisposable
     [InlineData("SupportAddress", "our help desk", "SupportAddress leads nowhere")]
     [InlineData("SupportAddress", "javascript:alert(1)", "SupportAddress leads nowhere")]
     [InlineData("LogoPath", "/nowhere/logo.svg", "LogoPath cannot be read")]
-    public void What_cannot_be_shown_is_named_before_the_node_starts(string key, string value, string fault) =>
+    public void Invalid_branding_settings_fail_validation(string key, string value, string fault) =>
         Assert.StartsWith($"Webhook:Dashboard:{fault}", Assert.Single(OptionsFaults.Of(($"Dashboard:{key}", value))), StringComparison.Ordinal);
 
     [Fact]
-    public void A_file_that_is_no_picture_is_no_logo() =>
+    public void A_logo_must_be_an_image() =>
         Assert.Contains("is no picture", Assert.Single(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.txt", "Acme")))), StringComparison.Ordinal);
 
     [Fact]
-    public async Task Who_has_no_key_sees_the_platforms_name_logo_colour_and_help()
+    public async Task Anonymous_pages_show_the_platforms_branding()
     {
         const string Drawing = """<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 9 9"><circle cx="4" cy="4" r="4"/></svg>""";
         await using var node = await ApiNode.StartAsync(

@@ -10,7 +10,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Dashboard.Links;
 
-/// <summary>What the contact sees who opens the link of a mail, until the address is confirmed.</summary>
+/// <summary>The page that an emailed link opens while the contact address is unverified.</summary>
 public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassFixture<KeyedNode>, IClassFixture<Chromium>
 {
     [Theory]
@@ -86,7 +86,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
     }
 
     [Fact]
-    public async Task Whoever_got_the_mail_by_mistake_says_so_and_is_thanked()
+    public async Task A_recipient_who_was_emailed_by_mistake_can_opt_out()
     {
         var link = await MailedLinkAsync("mistyped-1", "https://127.0.0.1/results");
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
@@ -105,7 +105,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
 
     private static string LocalPart(string link) => new Uri(link).PathAndQuery + new Uri(link).Fragment;
 
-    /// <summary>The link that a mail to the contact of a new subscription would have.</summary>
+    /// <summary>Creates a subscription and returns the link that its contact would be emailed.</summary>
     private async Task<string> MailedLinkAsync(string id, string url)
     {
         keyed.Node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);

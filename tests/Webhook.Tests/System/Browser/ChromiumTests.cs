@@ -1,6 +1,6 @@
 namespace Webhook.Tests.Browser;
 
-/// <summary>What the other tests of this folder rest on: the checks must be able to fail.</summary>
+/// <summary>Verifies that the page checks used by the other browser tests can actually fail.</summary>
 public sealed class ChromiumTests(Chromium chromium) : IClassFixture<Chromium>
 {
     [Fact]

@@ -4,12 +4,12 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>What a customer can do with a link, and what not.</summary>
+/// <summary>What customers can and cannot do with a portal link.</summary>
 [Collection(nameof(Browsers))]
 public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
-    public async Task It_opens_one_subscription_with_the_customers_rights_and_nothing_else_until_that_is_created_anew()
+    public async Task A_link_grants_customer_access_to_one_subscription_until_it_is_recreated()
     {
         await Customers.CreateAsync("linked-1", Endpoint.UrlOf("well"));
         await Customers.CreateAsync("linked-2", Endpoint.UrlOf("well"));
@@ -40,12 +40,12 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
 
         Assert.Equal((int)HttpStatusCode.Unauthorized, (await Window.Page.APIRequest.GetAsync("/v1/subscriptions/linked-1")).Status);
         await Window.GoAsync("/subscriptions/linked-1");
-        await Customers.CreateAnewAsync("linked-1", Endpoint.UrlOf("well"));
+        await Customers.RecreateAsync("linked-1", Endpoint.UrlOf("well"));
         await Window.SaysAsync("Your link does not open this subscription");
     }
 
     [Fact]
-    public async Task A_customer_sets_a_header_makes_a_secret_and_sees_what_a_transformation_does()
+    public async Task A_customer_adds_a_header_creates_a_secret_and_previews_a_transformation()
     {
         await Customers.CreateAsync("linked-4", Endpoint.UrlOf("well"), events: 1);
         await Customers.UntilAsync("linked-4", v => v.GetProperty("delivered").GetInt64() == 1, "there is a real event");
@@ -105,7 +105,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
     {
         await Customers.CreateAsync("linked-6", Endpoint.UrlOf("fails"), events: 1);
         await OpenAsync(await Customers.LinkAsync("linked-6"));
-        await Customers.FollowsAsync(Window, "linked-6", "Suspended");
+        await Customers.WaitForPhaseAsync(Window, "linked-6", "Suspended");
         Endpoint.Answer = _ => 200;
         await Window.OpenDialogAsync("Send a test");
         await Window.SaysAsync("The test was delivered");
@@ -114,13 +114,13 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Button, "Send the 1 waiting event now").ClickAsync();
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("paused");
         await Window.LeaveDialogAsync("Close");
-        await Customers.FollowsAsync(Window, "linked-6", "Paused");
+        await Customers.WaitForPhaseAsync(Window, "linked-6", "Paused");
         await Expect(Window.By(AriaRole.Button, "Resume")).ToHaveCountAsync(0);
         await Expect(Window.By(AriaRole.Button, "Try now")).ToHaveCountAsync(0);
     }
 
     [Fact]
-    public async Task Looking_at_the_address_opens_nothing_nor_does_a_token_that_was_changed_and_the_token_leaves_the_address()
+    public async Task A_link_needs_a_click_and_an_intact_token_and_the_token_is_removed_from_the_URL()
     {
         await Customers.CreateAsync("linked-3", Endpoint.UrlOf("well"));
         var link = await Customers.LinkAsync("linked-3");
@@ -137,7 +137,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.Page.GotoAsync("/link");
         await Window.SaysAsync("The link is incomplete.");
 
-        // Entered in the same tab, it changes only what stands behind "#".
+        // Opening the link in the same tab changes only the URL fragment.
         await Window.Page.GotoAsync(link);
         await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
         await Window.SaysAsync("Ready for the first event");

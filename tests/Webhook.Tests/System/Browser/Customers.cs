@@ -7,10 +7,10 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>What a test arranges beside the browser, through a node's HTTP interface.</summary>
+/// <summary>Sets up test data through a node's HTTP API.</summary>
 internal sealed class Customers(INode node)
 {
-    /// <summary>How their endpoints answer, each as its path says.</summary>
+    /// <summary>Chooses the endpoint's response by the URL's path.</summary>
     public static Reply AnswerOf(Received post) => post.Subscription switch
     {
         "fails" => new Reply(500, "out of order"),
@@ -31,7 +31,7 @@ internal sealed class Customers(INode node)
         }
     }
 
-    /// <summary>Hands over an event of this learner, or of the sample's.</summary>
+    /// <summary>Sends an event for <paramref name="learner"/>, or for the sample learner.</summary>
     public async Task SendAsync(string id, string eventId, User? learner = null)
     {
         var lesson = Lessons.Sample(id, eventId);
@@ -48,14 +48,14 @@ internal sealed class Customers(INode node)
     public Task UntilAsync(string id, Func<JsonElement, bool> condition, string what) =>
         Eventually.TrueAsync(async () => condition(await ViewAsync(id)), $"{id}: {what}", seconds: 60);
 
-    /// <summary>Waits for the phase, and until the open page shows it without being loaded again.</summary>
-    public async Task FollowsAsync(BrowserWindow window, string id, string phase)
+    /// <summary>Waits until the subscription reaches the phase and the open page shows it without a reload.</summary>
+    public async Task WaitForPhaseAsync(BrowserWindow window, string id, string phase)
     {
         await UntilAsync(id, v => v.GetProperty("phase").GetString() == phase, $"it is {phase}");
         await window.Page.Locator("h1 .phase", new() { HasText = phase }).WaitForAsync();
     }
 
-    /// <summary>A link for the customer, as its path with the token.</summary>
+    /// <summary>Creates a portal link and returns its path and token.</summary>
     public async Task<string> LinkAsync(string id, string? validFor = null)
     {
         using var answer = await node.Api.PostAsJsonAsync($"/v1/subscriptions/{id}/link", new { valid_for = validFor });
@@ -64,16 +64,16 @@ internal sealed class Customers(INode node)
         return new Uri(link).PathAndQuery + new Uri(link).Fragment;
     }
 
-    /// <summary>Waits until operators can read in the audit log who changed what.</summary>
+    /// <summary>Waits until the change appears in the audit log.</summary>
     public Task ChangedAsync(string id, string change, string by) => Eventually.TrueAsync(
         async () => (await node.Api.GetFromJsonAsync<JsonElement>($"/v1/audit?subscription={id}")).GetProperty("changes").EnumerateArray()
             .Any(c => c.GetProperty("change").GetString() == change && c.GetProperty("by").GetString() == by),
         $"{change} of {id} by {by} is in the audit log");
 
-    public async Task CreateAnewAsync(string id, string url)
+    public async Task RecreateAsync(string id, string url)
     {
         using var gone = await node.Api.DeleteAsync(new Uri($"/v1/subscriptions/{id}", UriKind.Relative));
-        using var anew = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}?discard=true", new { callback_url = url });
-        anew.EnsureSuccessStatusCode();
+        using var created = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}?discard=true", new { callback_url = url });
+        created.EnsureSuccessStatusCode();
     }
 }

@@ -2,13 +2,13 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>Three nodes in this process that form a cluster, for all tests of pages. No test may end one.</summary>
+/// <summary>An in-process three-node cluster shared by the browser tests. Tests must not stop its nodes.</summary>
 public sealed class DashboardCluster : IAsyncLifetime
 {
-    /// <summary>The key of role operator that all three take.</summary>
+    /// <summary>The operator key of all three nodes.</summary>
     public const string Key = "operator-key-of-the-shared-cluster";
 
-    /// <summary>The key of role support that all three take.</summary>
+    /// <summary>The support key of all three nodes.</summary>
     public const string SupportKey = "support-key-of-the-shared-cluster";
 
     private static readonly string[] Settings =

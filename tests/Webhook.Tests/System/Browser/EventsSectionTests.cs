@@ -4,14 +4,14 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>The events on a customer's page, used as the customer uses them.</summary>
+/// <summary>The event list in the customer portal.</summary>
 [Collection(nameof(Browsers))]
 public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     private static readonly User Ann = new("7", "Ann Ander", "ann@example.com");
 
     [Fact]
-    public async Task By_keyboard_alone_one_learners_event_is_found_explained_and_sent_again()
+    public async Task An_event_can_be_found_inspected_and_replayed_with_the_keyboard()
     {
         await Customers.CreateAsync("events-1", Endpoint.UrlOf("refuses"), events: 1);
         await Customers.SendAsync("events-1", "lesson-2", Ann);
@@ -48,7 +48,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task A_selection_and_a_time_range_are_sent_again_delivered_ones_too_after_their_number_was_said()
+    public async Task Selected_events_and_time_ranges_can_be_replayed_after_a_count_is_shown()
     {
         await Customers.CreateAsync("events-2", Endpoint.UrlOf("well"), events: 3);
         await Customers.UntilAsync("events-2", v => v.GetProperty("delivered").GetInt64() == 3, "all are delivered");
@@ -76,7 +76,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task Each_filter_shows_its_events_page_by_page_and_Back_closes_a_dialog_before_it_leaves_the_filter()
+    public async Task Filters_are_paginated_and_Back_closes_a_dialog_before_navigating()
     {
         await Customers.CreateAsync("events-3", Endpoint.UrlOf("fails"), events: 30);
         await OpenAsync("events-3");

@@ -1,6 +1,6 @@
 namespace Webhook.Tests.Browser;
 
-/// <summary>A window on a real cluster, with an endpoint of every mood behind it.</summary>
+/// <summary>Base class that provides a browser window on the shared cluster, and a scripted endpoint.</summary>
 public abstract class OnCluster(DashboardCluster cluster, Chromium chromium) : IClassFixture<Chromium>, IAsyncLifetime
 {
     private protected DashboardCluster Cluster => cluster;

@@ -5,7 +5,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>The buttons of the pages about all: list, cluster, theme, sign-out.</summary>
+/// <summary>Operator actions: the subscription list, the cluster page, the theme and sign-out.</summary>
 [Collection(nameof(Browsers))]
 public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
@@ -16,7 +16,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task What_a_search_finds_and_nothing_else_is_paused_and_resumed_after_a_question()
+    public async Task Bulk_actions_ask_for_confirmation_and_affect_only_the_search_results()
     {
         foreach (var id in new[] { "bulk-1", "bulk-2", "besides-1" })
         {
@@ -32,7 +32,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         Assert.Equal(("Paused", "Paused", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2"), await PhaseAsync("besides-1")));
         var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Phases" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
         await paused.ClickAsync();
-        // The rows were there before, so they do not tell that the page has changed.
+        // The rows look the same before and after, so wait for the filter to become current.
         await Expect(paused).ToHaveAttributeAsync("aria-current", "page");
         await BothAreListedAsync("Paused");
         await ChangeAllAsync("Resume");
@@ -45,12 +45,12 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();
 
-        // The list follows a change within moments, and a change of all counts its rows.
+        // The list lags slightly, and a bulk action counts the list's rows.
         Task BothAreListedAsync(string phase) => Expect(Window.Page.Locator("tbody tr").Filter(new() { HasText = phase })).ToHaveCountAsync(2);
     }
 
     [Fact]
-    public async Task An_address_with_values_that_mean_nothing_shows_the_list()
+    public async Task Invalid_query_values_are_ignored()
     {
         await Customers.CreateAsync("address-1", Endpoint.UrlOf("well"));
         await Window.GoAsync("/subscriptions?held=many&failing=perhaps&parked=2");
@@ -59,7 +59,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task A_subscription_is_created_linked_cancelled_and_created_again_with_what_it_held()
+    public async Task A_subscription_is_created_linked_cancelled_and_reactivated_with_its_events()
     {
         await Window.GoAsync("/subscriptions");
         await Window.OpenDialogAsync("New subscription");
@@ -80,7 +80,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
         await ChooseAsync("Cancel the subscription …");
         await Window.LeaveDialogAsync("Cancel the subscription");
-        await Customers.FollowsAsync(Window, "made-1", "Cancelled");
+        await Customers.WaitForPhaseAsync(Window, "made-1", "Cancelled");
         await Window.OpenDialogAsync("Create it again");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
@@ -98,7 +98,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task No_member_is_moved_by_one_press_of_a_button()
+    public async Task Leave_and_down_require_confirmation()
     {
         var begin = DateTimeOffset.UtcNow;
         await Window.GoAsync("/cluster");
@@ -110,7 +110,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
             await Window.LeaveDialogAsync("Cancel");
         }
 
-        // A later change is in the audit log, and none of a member.
+        // Once a later change is in the audit log, a leave or down would be there too.
         await Customers.CreateAsync("unmoved-1", Endpoint.UrlOf("well"));
         await Customers.ChangedAsync("unmoved-1", "create", "harness");
         var changes = (await Cluster.Nodes[0].Api.GetFromJsonAsync<JsonElement>("/v1/audit")).GetProperty("changes").EnumerateArray();
@@ -119,11 +119,11 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
-    public async Task A_theme_that_is_chosen_stays_and_who_signs_out_is_out()
+    public async Task The_chosen_theme_persists_and_signing_out_ends_the_session()
     {
         await Window.By(AriaRole.Button, "Theme").ClickAsync();
         await Window.Page.GetByText("Dark", new() { Exact = true }).ClickAsync();
-        // A page that is left before the choice has come back to it does not know of it.
+        // Wait for the round trip; navigating earlier would lose the choice.
         await Expect(Window.Page.Locator("html")).ToHaveAttributeAsync("data-theme", "dark");
         await Window.GoAsync("/subscriptions");
         await Expect(Window.Page.Locator("html")).ToHaveAttributeAsync("data-theme", "dark");

@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 namespace Webhook.Tests.Browser;
 
 /// <summary>
-/// Somebody else's site, as a chat or webmail on the web: it shows one text that became a link. Nodes are at 127.0.0.1, so to a browser <c>localhost</c> is another
-/// site.
+/// A third-party site, such as a web chat, that shows one link. Nodes listen on 127.0.0.1, so browsers treat <c>localhost</c> as
+/// a different site.
 /// </summary>
 internal sealed class OtherSite : LoopbackServer
 {
@@ -19,7 +19,7 @@ internal sealed class OtherSite : LoopbackServer
 
     public static Task<OtherSite> LinkingToAsync(string address) => StartAsync($"<a href=\"{WebUtility.HtmlEncode(address)}\">look at this</a>");
 
-    /// <summary>One whose button sends a form to <paramref name="address"/>.</summary>
+    /// <summary>Starts a site whose button posts a form to <paramref name="address"/>.</summary>
     public static Task<OtherSite> PostingToAsync(string address) => StartAsync($"<form method=post action=\"{WebUtility.HtmlEncode(address)}\"><button>look at this</button></form>");
 
     private static Task<OtherSite> StartAsync(string html) => StartAsync(new OtherSite(html));

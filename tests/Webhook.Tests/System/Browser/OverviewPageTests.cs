@@ -3,12 +3,12 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>The overview is live, and the cluster's page refuses in words.</summary>
+/// <summary>The overview and cluster pages.</summary>
 [Collection(nameof(Browsers))]
 public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromium) : IClassFixture<Chromium>
 {
     [Fact]
-    public async Task The_overview_of_one_node_follows_what_is_done_by_another()
+    public async Task The_overview_reflects_changes_made_on_another_node()
     {
         var customers = new Customers(cluster.Nodes[0]);
         foreach (var id in new[] { "figure-1", "figure-2" })
@@ -16,7 +16,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
             await customers.CreateAsync(id, "https://example.com/hook");
         }
 
-        // What is nowhere has no figure.
+        // Tiles with a count of zero are hidden, so pause one subscription first.
         using var first = await cluster.Nodes[0].Api.PostAsync(new Uri("/v1/subscriptions/figure-2/pause", UriKind.Relative), null);
         await using var window = await chromium.OpenAsync(cluster.Nodes[1].Setup.Url);
         await window.SignInAsync(DashboardCluster.Key);
@@ -28,7 +28,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
-    public async Task The_clusters_page_shows_who_is_oldest_and_tells_why_a_node_cannot_be_declared_dead()
+    public async Task The_cluster_page_shows_the_oldest_node_and_explains_why_a_node_cannot_down_itself()
     {
         await using var window = await chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
         await window.SignInAsync(DashboardCluster.Key);

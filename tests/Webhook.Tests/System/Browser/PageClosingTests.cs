@@ -6,7 +6,7 @@ namespace Webhook.Tests.Browser;
 public sealed class PageClosingTests(Chromium chromium) : IClassFixture<Chromium>
 {
     [Fact]
-    public async Task Open_pages_do_not_keep_a_node_from_stopping_and_come_back_by_themselves()
+    public async Task Open_pages_do_not_delay_shutdown_and_reload_after_a_restart()
     {
         using var node = new NodeProcess();
         await node.StartAsync();

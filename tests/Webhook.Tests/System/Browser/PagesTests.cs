@@ -2,7 +2,7 @@ using Microsoft.Playwright;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>Every page, in both themes, on a desk and in the hand.</summary>
+/// <summary>Every page in both themes, at desktop and phone widths.</summary>
 [Collection(nameof(Browsers))]
 public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IClassFixture<Chromium>
 {
@@ -12,7 +12,7 @@ public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IC
     [Theory]
     [InlineData(ColorScheme.Light)]
     [InlineData(ColorScheme.Dark)]
-    public async Task Each_page_is_readable_for_all_fits_a_telephone_and_has_the_browser_complain_of_nothing(ColorScheme theme)
+    public async Task Each_page_is_accessible_fits_a_phone_and_logs_no_browser_errors(ColorScheme theme)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(Customers.AnswerOf);
         var customers = new Customers(cluster.Nodes[0]);
@@ -39,7 +39,7 @@ public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IC
             await window.Page.SetViewportSizeAsync(BrowserWindow.Desk, 900);
         }
 
-        await customers.FollowsAsync(window, "customer-1", "Suspended");
+        await customers.WaitForPhaseAsync(window, "customer-1", "Suspended");
         await window.ShootAsync($"README-{theme}", isWhole: false);
         window.AssertQuiet();
     }

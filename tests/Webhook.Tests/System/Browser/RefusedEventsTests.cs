@@ -4,12 +4,12 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>A customer whose endpoint refuses some events finds out which, changes what is sent, and gets them all.</summary>
+/// <summary>A customer diagnoses refused events, fixes them with a transformation and replays them.</summary>
 [Collection(nameof(Browsers))]
 public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
-    public async Task What_refused_events_have_in_common_is_said_beside_the_way_to_change_it_and_then_all_arrive()
+    public async Task Refused_events_are_diagnosed_and_delivered_after_a_transformation_is_added()
     {
         await Customers.CreateAsync("strict-1", Endpoint.UrlOf("strict"), events: 3);
         await Customers.SendAsync("strict-1", "unknown-1", new User("7", "Ann <b>Archer</b>", "ann@example.com"));

@@ -3,12 +3,12 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>Several tabs, links from other sites, other nodes, and sessions that end.</summary>
+/// <summary>Sessions across tabs, sites and nodes, and session expiry.</summary>
 [Collection(nameof(Browsers))]
 public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
     [Fact]
-    public async Task Two_links_and_a_sign_in_that_wait_in_tabs_all_open_and_none_ends_another()
+    public async Task Portal_and_operator_sessions_opened_in_different_tabs_coexist()
     {
         await Customers.CreateAsync("tabs-1", Endpoint.UrlOf("well"));
         await Customers.CreateAsync("tabs-2", Endpoint.UrlOf("well"));
@@ -30,7 +30,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await ShowsAsync(second, "tabs-2");
         await Expect(second.GetByRole(AriaRole.Navigation)).Not.ToHaveCountAsync(0);
 
-        // Who is signed in needs no second press, and stays an operator.
+        // A signed-in operator needs no extra click and keeps the operator role.
         await second.GotoAsync("about:blank");
         await second.GotoAsync(await Customers.LinkAsync("tabs-1"));
         await ShowsAsync(second, "tabs-1");
@@ -38,7 +38,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task Who_supports_customers_sees_each_page_and_nothing_there_that_changes_anything()
+    public async Task The_support_role_has_read_only_access_to_every_page()
     {
         await Customers.CreateAsync("helped-1", Endpoint.UrlOf("well"));
         await Customers.SendAsync("helped-1", "lesson-1");
@@ -70,7 +70,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     [InlineData("/subscriptions/clicked-1.", "/subscriptions/clicked-1")]
     [InlineData("/subscriptions/clicked-1>", "/subscriptions/clicked-1")]
     [InlineData("/cluster).", "/cluster")]
-    public async Task A_link_in_a_chat_opens_the_page_of_who_is_signed_in_and_a_form_there_changes_nothing(string address, string opened)
+    public async Task Cross_site_links_keep_the_session_and_cross_site_forms_are_rejected(string address, string opened)
     {
         await Customers.CreateAsync("clicked-1", Endpoint.UrlOf("well"));
         await Window.SignInAsync(DashboardCluster.Key);
@@ -85,7 +85,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task A_customers_link_that_a_mail_program_made_longer_opens_on_any_node_until_links_are_revoked()
+    public async Task A_portal_link_with_trailing_punctuation_works_on_any_node_until_revoked()
     {
         await Customers.CreateAsync("moved-1", Endpoint.UrlOf("well"));
         var link = await Customers.LinkAsync("moved-1");
@@ -108,7 +108,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
         await Window.SaysAsync("This link has ended");
 
-        // The tab that was left goes on once a new link was opened beside it.
+        // The expired tab continues once a new link has been opened in another tab.
         await Window.Page.GotoAsync("/subscriptions/moved-1");
         await Window.SaysAsync("Your session has ended.");
         var tab = await NewTabAsync();
@@ -119,7 +119,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task Before_a_session_ends_its_page_says_so_and_what_was_typed_outlasts_the_page_until_the_dialog_is_closed()
+    public async Task Session_expiry_is_announced_and_drafts_survive_a_reload_until_the_dialog_is_closed()
     {
         await Customers.CreateAsync("ends-1", Endpoint.UrlOf("well"));
         await Window.Page.GotoAsync(await Customers.LinkAsync("ends-1", "00:04:00"));
@@ -138,7 +138,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     }
 
     [Fact]
-    public async Task A_page_that_the_browser_translated_goes_on_showing_what_is_true()
+    public async Task A_page_translated_by_the_browser_keeps_updating()
     {
         await Customers.CreateAsync("translated-1", Endpoint.UrlOf("well"));
         await Window.SignInAsync(DashboardCluster.Key);
@@ -156,7 +156,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
             await Expect(Phase).ToHaveTextAsync($"[{phase}]");
         }
 
-        // What the page removes and adds goes well too, and the original can be had again.
+        // Adding and removing elements also works, and so does switching back to the original language.
         await Customers.SendAsync("translated-1", "lesson-1");
         await Expect(Window.Page.Locator(".outcome-delivered").First).ToBeVisibleAsync();
         await Window.Page.EvaluateAsync(ShowOriginal);
@@ -165,7 +165,9 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         Window.AssertQuiet();
     }
 
-    /// <summary>What Chrome's translation does to a page: two nested elements stand in the place of each text, which it keeps for later.</summary>
+    /// <summary>
+    /// Imitates Chrome's translation, which replaces each text node with two nested font elements and keeps the original.
+    /// </summary>
     private const string Translate = """
         () => {
           document.documentElement.classList.add('translated-ltr');

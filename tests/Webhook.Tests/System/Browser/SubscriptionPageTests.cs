@@ -3,7 +3,7 @@ using static Microsoft.Playwright.Assertions;
 
 namespace Webhook.Tests.Browser;
 
-/// <summary>The page of one subscription, used as an operator uses it, on a real cluster.</summary>
+/// <summary>The subscription page as operators use it, on a real cluster.</summary>
 [Collection(nameof(Browsers))]
 public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
 {
@@ -14,7 +14,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
     }
 
     [Fact]
-    public async Task It_says_why_nothing_arrives_counts_down_follows_each_phase_and_heals_by_another_URL()
+    public async Task The_page_explains_failures_tracks_each_phase_and_recovers_after_a_URL_change()
     {
         await Customers.CreateAsync("page-1", Endpoint.UrlOf("well"));
         await Window.GoAsync("/subscriptions/page-1");
@@ -27,18 +27,18 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.SaysAsync("Done.");
 
         await Customers.SendAsync("page-1", "lesson-1");
-        await Customers.FollowsAsync(Window, "page-1", "Waiting");
+        await Customers.WaitForPhaseAsync(Window, "page-1", "Waiting");
         await Window.SaysAsync("The endpoint answered 500.");
         await Window.SaysAsync("out of order");
         await Expect(Window.Page.GetByRole(AriaRole.Timer)).ToHaveTextAsync(new System.Text.RegularExpressions.Regex("^0:0[0-2]$"));
-        await Customers.FollowsAsync(Window, "page-1", "Suspended");
+        await Customers.WaitForPhaseAsync(Window, "page-1", "Suspended");
         await Window.SaysAsync("All 4 attempts failed");
 
         await Window.By(AriaRole.Button, "Send a test").ClickAsync();
         await Window.SaysAsync("The test was not delivered");
         await Window.LeaveDialogAsync("Close");
         await ChangeUrlAsync(Endpoint.UrlOf("well"));
-        await Customers.FollowsAsync(Window, "page-1", "Idle");
+        await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");
         await Expect(Window.Page.Locator(".outcome-delivered")).ToHaveCountAsync(1);
         await Window.By(AriaRole.Button, "Send a test").ClickAsync();
         await Window.SaysAsync("The test was delivered: 200");
@@ -49,7 +49,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
     }
 
     [Fact]
-    public async Task Pausing_asks_first_and_what_hangs_is_shown_as_under_way()
+    public async Task Pausing_requires_confirmation_and_a_hanging_request_shows_as_delivering()
     {
         await Customers.CreateAsync("page-2", Endpoint.UrlOf("hangs"), events: 1);
         await Window.GoAsync("/subscriptions/page-2");
@@ -59,14 +59,14 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         Assert.Equal("Delivering", (await Customers.ViewAsync("page-2")).GetProperty("phase").GetString());
         await Window.By(AriaRole.Button, "Pause").ClickAsync();
         await Window.By(AriaRole.Dialog, "Pause?").GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
-        await Customers.FollowsAsync(Window, "page-2", "Paused");
+        await Customers.WaitForPhaseAsync(Window, "page-2", "Paused");
         await Window.By(AriaRole.Button, "Resume").ClickAsync();
-        await Customers.FollowsAsync(Window, "page-2", "Delivering");
+        await Customers.WaitForPhaseAsync(Window, "page-2", "Delivering");
         Window.AssertQuiet();
     }
 
     [Fact]
-    public async Task A_header_value_is_set_and_removed_and_never_shown_and_an_unknown_id_is_said_to_be_none()
+    public async Task The_Authorization_value_is_write_only_and_an_unknown_id_is_reported()
     {
         await Customers.CreateAsync("page-4", Endpoint.UrlOf("locked"), events: 1);
         await Window.GoAsync("/subscriptions/page-4");

@@ -2,7 +2,7 @@ using Webhook.Cluster.Mail;
 
 namespace Webhook.Tests.Mail;
 
-public sealed class MailAnswerTests
+public sealed class SmtpResponseTests
 {
     [Theory]
     [InlineData("550 5.1.1 <ann@example.com>: Recipient address rejected: User unknown")]
@@ -12,7 +12,7 @@ public sealed class MailAnswerTests
     [InlineData("556 5.1.10 Recipient address has null MX")]
     [InlineData("550 Unrouteable address")]
     [InlineData("550 No such user here, see https://192.5.1.7/help")]
-    public void Only_what_is_about_the_recipient_is_their_fault(string answer) => Assert.True(MailAnswer.IsAboutRecipient(answer, namedRecipient: true));
+    public void Recipient_rejections_are_recognized(string response) => Assert.True(SmtpResponse.IsAboutRecipient(response, isRcptResponse: true));
 
     [Theory]
     [InlineData("554 5.7.1 <ann@example.com>: Relay access denied")]
@@ -22,12 +22,12 @@ public sealed class MailAnswerTests
     [InlineData("553 sorry, that domain isn't in my list of allowed rcpthosts (#5.7.1)")]
     [InlineData("550 relay not permitted")]
     [InlineData("550 Sender verify failed")]
-    public void Whoever_refuses_the_sender_says_nothing_of_the_recipient(string answer) => Assert.False(MailAnswer.IsAboutRecipient(answer, namedRecipient: true));
+    public void Sender_rejections_are_not_blamed_on_the_recipient(string response) => Assert.False(SmtpResponse.IsAboutRecipient(response, isRcptResponse: true));
 
     [Theory]
     [InlineData("554 Message rejected: Email address is not verified.", false)]
     [InlineData("550 5.7.60 SMTP; Client does not have permissions to send as this sender", false)]
     [InlineData("550 5.1.1 User unknown", true)]
-    public void An_answer_to_the_whole_mail_is_about_the_recipient_only_if_its_code_says_so(string answer, bool isAboutRecipient) =>
-        Assert.Equal(isAboutRecipient, MailAnswer.IsAboutRecipient(answer, namedRecipient: false));
+    public void A_response_to_the_message_data_is_about_the_recipient_only_if_its_code_says_so(string response, bool isAboutRecipient) =>
+        Assert.Equal(isAboutRecipient, SmtpResponse.IsAboutRecipient(response, isRcptResponse: false));
 }

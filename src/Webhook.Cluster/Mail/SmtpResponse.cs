@@ -1,0 +1,37 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+
+namespace Webhook.Cluster.Mail;
+
+/// <summary>
+/// Classifies an SMTP rejection as being about the recipient, or about the sender or this node. Uses the RFC 3463 enhanced status
+/// code if there is one, and keywords otherwise.
+/// </summary>
+internal static partial class SmtpResponse
+{
+    /// <summary>Whether <paramref name="response"/> is about the recipient.</summary>
+    /// <param name="response">The SMTP response.</param>
+    /// <param name="isRcptResponse">True if the server responded to RCPT TO, false if it responded to the message data.</param>
+    public static bool IsAboutRecipient(string response, bool isRcptResponse)
+    {
+        var code = Code().Match(response);
+        return (NumberOf(code.Groups[1]), NumberOf(code.Groups[2])) switch
+        {
+            (1, 7 or 8) => false,
+            // An "undefined" code is no more informative than a missing code.
+            (0, _) or (1, 0) => isRcptResponse && !SenderWords().IsMatch(response),
+            // Bad address, mailbox problem, routing failure, or non-ASCII address not permitted.
+            (1 or 2 or 4, _) or (6, 7) => true,
+            _ => false,
+        };
+    }
+
+    private static int NumberOf(Group digits) =>
+        digits.Success ? int.Parse(digits.ValueSpan, CultureInfo.InvariantCulture) : 0;
+
+    [GeneratedRegex(@"(?<![\d.])[45]\.(\d{1,3})\.(\d{1,3})(?!\.?\d)")]
+    private static partial Regex Code();
+
+    [GeneratedRegex("relay|sender|authenti|not verified|rcpthosts", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex SenderWords();
+}

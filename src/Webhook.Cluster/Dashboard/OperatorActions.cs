@@ -54,7 +54,8 @@ internal sealed class OperatorActions(
         {
             var reply = allowed
                 ? await change()
-                : new CommandRejected(CommandFault.Conflict, null, "Your session may not do this; sign in again.");
+                : new CommandRejected(CommandFault.Conflict, null, "Your session has expired or lacks permission. Sign in "
+                    + "again.");
             result = reply is CommandRejected rejected ? rejected.Reason.ToString() : Done;
             detail ??= AuditLog.DetailOf(reply);
             return reply;
@@ -65,13 +66,13 @@ internal sealed class OperatorActions(
             var (key, isCustomer) = (CustomerSession.KeyOf(user, target) ?? "", CustomerSession.IsCustomer(user, target));
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation(
-                    "{Key} did {Change} {Target} in the dashboard{By}: {Result}", key, action, target.ReplaceLineEndings(" "),
-                    isCustomer ? ", by its customer's link" : "", result);
+                    "{Key} ran {Change} on {Target} in the dashboard{By}: {Result}", key, action, target.ReplaceLineEndings(" "),
+                    isCustomer ? " (customer portal)" : "", result);
             if (result is Done or Stopped or nameof(CommandFault.Unavailable))
             {
                 audit.Add(
                     isCustomer ? AuditEntry.CustomersLink : key, action, target,
-                    isCustomer ? string.Join(", ", new[] { detail, $"the link was made by {key}" }.OfType<string>()) : detail,
+                    isCustomer ? string.Join(", ", new[] { detail, $"link issued by {key}" }.OfType<string>()) : detail,
                     isSure: result == Done);
             }
         }

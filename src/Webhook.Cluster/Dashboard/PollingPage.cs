@@ -54,7 +54,7 @@ public abstract class PollingPage : ComponentBase, IDisposable
         catch (Exception e) when (!_disposal.IsCancellationRequested)
         {
             Failed = true;
-            Logs.CreateLogger(GetType()).LogWarning(e, "A page of the dashboard could not be read; it is tried again");
+            Logs.CreateLogger(GetType()).LogWarning(e, "Failed to load a dashboard page; will retry");
         }
         catch (Exception) when (_disposal.IsCancellationRequested)
         {

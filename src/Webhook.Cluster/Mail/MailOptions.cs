@@ -67,7 +67,7 @@ internal static class MailRules
         {
             return options is { User: null, Password: null, From: null, Port: null }
                 ? []
-                : [$"{Section}:Host is missing; write the name of the mail server, or leave out all of {Section}."];
+                : [$"{Section}:Host is missing. Set the SMTP server's host name, or remove the {Section} section."];
         }
 
         return ValidateServer(options)
@@ -75,8 +75,8 @@ internal static class MailRules
                 string.IsNullOrEmpty(publicUrl)
                     ?
                     [
-                        "Webhook:Http:PublicUrl is missing; mails to customers lead to a page there, so write the address by "
-                            + "which they reach a node, such as https://webhooks.example.com.",
+                        "Webhook:Http:PublicUrl is missing. Links in customer emails need it. Set it to the cluster's public "
+                            + "URL, such as https://webhooks.example.com.",
                     ]
                     : []);
     }
@@ -85,38 +85,38 @@ internal static class MailRules
     {
         if (Uri.CheckHostName(options.Host) == UriHostNameType.Unknown)
         {
-            yield return $"{Section}:Host is not the name of a server; write the name only, such as smtp.example.com, and its "
-                + $"port as {Section}:Port.";
+            yield return $"{Section}:Host is not a valid host name. Use only the name, such as smtp.example.com, and put the "
+                + $"port in {Section}:Port.";
         }
 
         if (options.Port is < 1 or > 65535)
         {
-            yield return $"{Section}:Port is out of range; write a whole number from 1 to 65535, or leave it out.";
+            yield return $"{Section}:Port is out of range. Use an integer from 1 to 65535, or omit it.";
         }
 
         if (string.IsNullOrEmpty(options.From))
         {
-            yield return $"{Section}:From is missing; write the sender's address, such as Webhooks <webhooks@example.com>.";
+            yield return $"{Section}:From is missing. Set the sender's address, such as Webhooks <webhooks@example.com>.";
         }
         else if (ParseAddress(options.From) is null)
         {
-            yield return $"{Section}:From is not one e-mail address; write it as webhooks@example.com or Webhooks "
+            yield return $"{Section}:From is not a single email address. Use webhooks@example.com or Webhooks "
                 + "<webhooks@example.com>.";
         }
 
         if (options.PerMinute is < 1 or > 10_000)
         {
-            yield return $"{Section}:PerMinute is out of range; write a whole number from 1 to 10000.";
+            yield return $"{Section}:PerMinute is out of range. Use an integer from 1 to 10000.";
         }
 
         if (string.IsNullOrEmpty(options.User) != string.IsNullOrEmpty(options.Password))
         {
             yield return $"{Section}:{(string.IsNullOrEmpty(options.User) ? nameof(options.User) : nameof(options.Password))} is "
-                + "missing; write both User and Password, or neither.";
+                + "missing. Set both User and Password, or neither.";
         }
         else if (options is { Tls: MailTls.None, User.Length: > 0 } && !LoopbackHost.Is(options.Host!))
         {
-            yield return $"{Section}:Tls is none, so the password could be read on its way; write starttls or always.";
+            yield return $"{Section}:Tls is none, so the password would be sent unencrypted. Use starttls or always.";
         }
     }
 

@@ -110,37 +110,36 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         failure switch
         {
             MailKit.Security.AuthenticationException =>
-                "does not accept the user and password; look at Webhook:Mail:User and Password.",
-            ServiceNotAuthenticatedException => "wants a user and password; set Webhook:Mail:User and Password.",
+                "rejected the credentials. Check Webhook:Mail:User and Password.",
+            ServiceNotAuthenticatedException => "requires authentication. Set Webhook:Mail:User and Password.",
             SslHandshakeException => options.Tls == MailTls.Always
-                ? "and this node found no way to encrypt the connection. Its certificate must be valid for this name and known "
-                    + "to the machine; where the port begins without TLS, write starttls as Webhook:Mail:Tls."
-                : "and this node found no way to encrypt the connection. Its certificate must be valid for this name and known "
-                    + "to the machine.",
+                ? "failed the TLS handshake. Its certificate must be trusted and match the host name. If the port uses "
+                    + "STARTTLS, set Webhook:Mail:Tls to starttls."
+                : "failed the TLS handshake. Its certificate must be trusted and match the host name.",
             NotSupportedException when options.Tls == MailTls.StartTls && !_client.IsSecure =>
-                "does not offer STARTTLS; write always or none as Webhook:Mail:Tls.",
+                "does not offer STARTTLS. Set Webhook:Mail:Tls to always or none.",
             NotSupportedException when _client.Capabilities.HasFlag(SmtpCapabilities.Authentication) =>
-                $"takes no password, only {string.Join(", ", _client.AuthenticationMechanisms)}; use a mail server that takes "
-                    + "passwords.",
+                $"supports only {string.Join(", ", _client.AuthenticationMechanisms)}. Use a mail server that supports password "
+                    + "authentication.",
             NotSupportedException => options.Tls == MailTls.None
-                ? "asks for no user and password without TLS; leave out Webhook:Mail:User and Password, or write starttls as "
-                    + "Webhook:Mail:Tls."
-                : "asks for no user and password; leave out Webhook:Mail:User and Password.",
+                ? "does not offer authentication without TLS. Remove Webhook:Mail:User and Password, or set Webhook:Mail:Tls to "
+                    + "starttls."
+                : "does not offer authentication. Remove Webhook:Mail:User and Password.",
             SmtpCommandException { ErrorCode: SmtpErrorCode.SenderNotAccepted } e =>
-                $"does not accept the sender ({(int)e.StatusCode} {e.Message}); look at Webhook:Mail:From.",
-            SmtpCommandException e => $"answered {(int)e.StatusCode} {e.Message}.",
-            SocketException e => $"cannot be reached: {e.Message}.",
-            TimeoutException => $"did not answer within {TimeoutSeconds} s.",
+                $"rejected the sender ({(int)e.StatusCode} {e.Message}). Check Webhook:Mail:From.",
+            SmtpCommandException e => $"returned {(int)e.StatusCode} {e.Message}.",
+            SocketException e => $"is unreachable: {e.Message}.",
+            TimeoutException => $"did not respond within {TimeoutSeconds} s.",
             ProtocolException or ServiceNotConnectedException =>
-                "does not speak SMTP here, or ended the connection; look at Webhook:Mail:Port and Tls.",
-            IOException => "ended the connection.",
+                "closed the connection or is not an SMTP server. Check Webhook:Mail:Port and Tls.",
+            IOException => "closed the connection.",
             _ => null,
         };
 }
 
 /// <summary>The SMTP server rejected one email, for example because the recipient is unknown.</summary>
 internal sealed class MailRefusedException(string response, MailRefusal refusal, Exception inner)
-    : Exception($"The mail server answered {response}", inner)
+    : Exception($"The mail server returned {response}", inner)
 {
     /// <summary>The SMTP response, including its status code.</summary>
     public string Response => response;

@@ -261,33 +261,32 @@ internal sealed partial class MailSweep(
         _isDown = false;
     }
 
-    [LoggerMessage(LogLevel.Warning, "Mails to customers wait, and are tried again each minute: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Cannot send customer emails; retrying every minute: {Fault}")]
     private partial void LogServerDown(string fault);
 
-    [LoggerMessage(LogLevel.Information, "The mail server takes mails again.")]
+    [LoggerMessage(LogLevel.Information, "Mail server is available again")]
     private partial void LogServerUp();
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The mail server refuses the contact of subscription {Id}; have the address corrected. It answered: {Answer}"
+        "Mail server rejected the contact address of subscription {Id}; correct the address. Response: {Answer}"
     )]
     private partial void LogRefused(string id, string answer);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The mail server refuses this node or its sender; look at Webhook:Mail:From and User. The mail to the contact of "
-            + "subscription {Id} is kept, and tried again in 15 minutes. The server answered: {Answer}"
+        "Mail server rejected this node or the sender; check Webhook:Mail:From and User. Retrying the email for subscription "
+            + "{Id} in 15 minutes. Response: {Answer}"
     )]
     private partial void LogSenderRefused(string id, string answer);
 
     [LoggerMessage(
         LogLevel.Information,
-        "The mail server does not yet take the mail to the contact of subscription {Id}. It is tried again in 15 minutes. The "
-            + "server answered: {Answer}"
+        "Mail server deferred the email for subscription {Id}; retrying in 15 minutes. Response: {Answer}"
     )]
     private partial void LogPostponed(string id, string answer);
 
-    [LoggerMessage(LogLevel.Warning, "The search for customers to be told something failed, and goes on in a minute: {Fault}.")]
+    [LoggerMessage(LogLevel.Warning, "Email sweep failed; retrying in 1 minute: {Fault}")]
     protected override partial void LogFailure(string fault);
 
     /// <summary>The progress of one sweep.</summary>

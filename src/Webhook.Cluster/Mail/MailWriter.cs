@@ -23,7 +23,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     /// </summary>
     public static readonly TimeSpan LinkLifetime = CustomerLinks.Range.Most;
 
-    private string[] SupportNotes => support is null ? [] : [$"Do you need help? Contact {support}"];
+    private string[] SupportNotes => support is null ? [] : [$"Need help? Contact {support}"];
 
     /// <summary>Composes an outage, recovery or parked-events email.</summary>
     /// <param name="details">What happened.</param>
@@ -48,14 +48,14 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             facts.Add(("Reason", attempt.Problem!));
             if (ExcerptOf(attempt) is { Length: > 0 } body)
             {
-                facts.Add(("It said", body));
+                facts.Add(("Response", body));
             }
         }
 
-        facts.Add(("Events waiting", Format(view.Undelivered)));
+        facts.Add(("Queued events", Format(view.Undelivered)));
         if (view.Parked > 0)
         {
-            facts.Add(("Refused and kept", Format(view.Parked)));
+            facts.Add(("Parked events", Format(view.Parked)));
         }
 
         facts.Add(("Subscription", view.Id));
@@ -104,13 +104,12 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         Compose(
             to,
             new MailContent(
-                "Test message",
+                "Test email",
                 [
-                    "Webhook.Actors can send mails by this server.",
-                    "Customers whose endpoint takes no data get a message like this one, with a link that begins as the one "
-                        + "below.",
+                    "Your Webhook.Actors mail settings are working.",
+                    "Customers get an email like this when their endpoint fails. Their links use the base URL of the link below.",
                 ],
-                "Open the dashboard")
+                "Open dashboard")
             {
                 Link = publicUrl,
             },
@@ -123,43 +122,43 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         return notice switch
         {
             CustomerNotice.Recovered => new MailContent(
-                $"Deliveries to {host} work again",
+                $"Deliveries to {host} have resumed",
                 [
-                    $"{host} accepts data again.",
+                    $"{host} is accepting events again.",
                     view.Undelivered == 0
-                        ? "Everything that was waiting has been delivered."
-                        : "What is still waiting follows, oldest first.",
+                        ? "All queued events have been delivered."
+                        : "The remaining queued events are being delivered, oldest first.",
                 ],
-                "Open the page of your webhook"),
+                "Open customer portal"),
             CustomerNotice.Parked => new MailContent(
                 $"{CountEvents(view.Parked)} could not be delivered to {host}",
                 [
                     latest == Outcome.TransformationFailed
-                        ? "The transformation in the settings of your webhook failed for "
+                        ? "Your webhook's payload transformation failed for "
                             + $"{(view.Parked == 1 ? "this event" : "the latest of these events")}, so it was not sent."
-                        : $"{host} accepts data, but not {(view.Parked == 1 ? "this event" : "these events")}.",
-                    $"Nothing is lost: we keep {(view.Parked == 1 ? "it" : "them")}, but send "
-                        + $"{(view.Parked == 1 ? "it" : "them")} again only when you ask for it.",
+                        : $"{host} is accepting other events, but refused {(view.Parked == 1 ? "this event" : "these events")}.",
+                    "Parked events are kept, but not retried until you replay them.",
                 ],
-                $"See why, and send {(view.Parked == 1 ? "it" : "them")} again"),
+                "Review and replay"),
             _ => new MailContent(
                 $"Deliveries to {host} are {(notice == CustomerNotice.OutageReminder ? "still " : "")}"
                     + (view.Phase == Phase.Suspended ? "suspended" : "failing"),
                 [
                     view.Phase == Phase.Suspended
-                        ? $"{host} has accepted no data{since}, so we have stopped sending."
-                        : $"{host} has accepted no data{since}. We are still retrying.",
-                    "Nothing is lost: we keep all events, and send them once your endpoint works.",
+                        ? $"{host} has not accepted any events{since}, so we have suspended delivery."
+                        : $"{host} has not accepted any events{since}. We are still retrying.",
+                    "Queued events are kept and can be delivered once your endpoint is fixed. If the queue fills up, new events "
+                        + "are rejected and may never reach you, so please fix it soon.",
                 ],
-                "See what is wrong, and try again"),
+                "View details and retry"),
         };
     }
 
     private string[] ConfirmedNotes(IssuedLink link) =>
     [
-        $"The link works until {FormatDay(link.ValidUntil)}. Whoever has it can change this webhook, so do not pass it on.",
-        $"You get these messages from {platform} because your address is the contact of this subscription. To stop them, open "
-            + "the page and remove the address in its settings.",
+        $"The link expires on {FormatDay(link.ValidUntil)}. Anyone who has it can change this webhook, so do not share it.",
+        $"You are receiving this email from {platform} because your address is the contact for this webhook. To unsubscribe, "
+            + "remove the address under Settings in the customer portal.",
     ];
 
     private string[] UnconfirmedNotes(IssuedLink link) =>
@@ -173,7 +172,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     private static string[] OptOutNotes(IssuedLink link) =>
     [
         "Not your webhook? Open the link and choose “Stop these emails”.",
-        $"The link works until {FormatDay(link.ValidUntil)}.",
+        $"The link expires on {FormatDay(link.ValidUntil)}.",
     ];
 
     /// <summary>The response excerpt, or null if it is HTML.</summary>

@@ -19,7 +19,7 @@ internal sealed class TestMail(MailOptions options, Func<MailServer> connect, Ma
         try
         {
             return new MailOutcome(
-                Sent: true, $"The mail server answered: {await server.SendAsync(mail, cancellationToken)}");
+                Sent: true, $"The mail server returned: {await server.SendAsync(mail, cancellationToken)}");
         }
         catch (Exception e) when (e is MailRefusedException or MailServerException)
         {

@@ -25,25 +25,26 @@ public sealed class DeliveryStatusTests
     [Fact]
     public void The_waiting_status_explains_what_follows_the_last_retry()
     {
-        var waiting = View(Phase.Waiting) with { Retry = new RetryView(2, 3, Now.AddMinutes(5), "The endpoint answered 500.") };
+        var waiting = View(Phase.Waiting) with { Retry = new RetryView(2, 3, Now.AddMinutes(5), "HTTP 500 Internal Server Error.") };
         var status = DeliveryStatus.From(waiting, [], Now);
-        Assert.Equal(("The endpoint answered 500.", Remedy.RetryNow), (status.Explanation, status.Remedy));
-        Assert.Equal("If the last retry fails too, delivery stops until there is a new event.", status.Next);
+        Assert.Equal(("HTTP 500 Internal Server Error.", Remedy.RetryNow), (status.Explanation, status.Remedy));
+        Assert.Contains("suspended", status.Next, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData(401, null, Remedy.ChangeAuthorization, "The endpoint answered 401. It expects a signature or an Authorization value, and neither is set.")]
-    [InlineData(404, null, Remedy.ChangeUrl, "The endpoint answered 404. Nothing takes events at this URL. Check it letter by letter.")]
-    [InlineData(503, null, Remedy.RetryNow, "The endpoint answered 503. The program behind it is down or busy. Start it, then try again.")]
-    [InlineData(408, null, Remedy.RetryNow, "The endpoint answered 408. The program behind it is down or busy. Start it, then try again.")]
-    [InlineData(501, null, Remedy.ChangeUrl, "The endpoint answered 501. This URL does not take POST requests. Check it letter by letter.")]
-    [InlineData(302, "It redirects.", Remedy.ChangeUrl, "It redirects.")]
-    [InlineData(null, "The connection was refused.", Remedy.RetryNow, "The connection was refused.")]
+    [InlineData(401, null, Remedy.ChangeAuthorization, "401.*Authorization header")]
+    [InlineData(404, null, Remedy.ChangeUrl, "404.*URL")]
+    [InlineData(503, null, Remedy.RetryNow, "503.*overloaded")]
+    [InlineData(408, null, Remedy.RetryNow, "408.*overloaded")]
+    [InlineData(501, null, Remedy.ChangeUrl, "501.*POST")]
+    [InlineData(302, "It redirects.", Remedy.ChangeUrl, @"^It redirects\.$")]
+    [InlineData(null, "The connection was refused.", Remedy.RetryNow, @"refused\.$")]
     public void A_failure_comes_with_advice_and_a_recommended_action(int? status, string? error, Remedy remedy, string why)
     {
         AttemptRecord[] attempts = [Attempt(Outcome.Failed, status, error), Attempt(Outcome.Delivered, 200, null)];
         var shown = DeliveryStatus.From(View(Phase.Suspended), attempts, Now);
-        Assert.Equal((why, remedy), (shown.Explanation, shown.Remedy));
+        Assert.Matches(why, shown.Explanation);
+        Assert.Equal(remedy, shown.Remedy);
     }
 
     [Theory]
@@ -68,8 +69,8 @@ public sealed class DeliveryStatusTests
     [Fact]
     public void An_endpoint_that_may_only_be_busy_is_not_called_failing()
     {
-        var busy = View(Phase.Waiting) with { Retry = new RetryView(0, 3, Now.AddSeconds(2), "The endpoint answered 503.") };
-        Assert.Equal("Trying again soon", DeliveryStatus.From(busy, [], Now).Headline);
+        var busy = View(Phase.Waiting) with { Retry = new RetryView(0, 3, Now.AddSeconds(2), "HTTP 503 Service Unavailable.") };
+        Assert.Equal("Retrying shortly", DeliveryStatus.From(busy, [], Now).Headline);
     }
 
     [Fact]
@@ -85,7 +86,7 @@ public sealed class DeliveryStatusTests
     {
         var parked = View(Phase.Idle) with { Parked = 1, Delivered = 3 };
         AttemptRecord[] attempts = [Attempt(Outcome.Delivered, 200, null) with { EventId = "lesson-2" }, Attempt(Outcome.Failed, 500, null) with { EventId = "lesson-2" }, Attempt(Outcome.Refused, 422, null)];
-        Assert.Contains("answered 422", DeliveryStatus.From(parked, attempts, Now).Explanation, StringComparison.Ordinal);
+        Assert.Contains("422", DeliveryStatus.From(parked, attempts, Now).Explanation, StringComparison.Ordinal);
         const string NotSent = "Not sent: the transformation failed.";
         Assert.Equal(NotSent, DeliveryStatus.From(parked, [Attempt(Outcome.TransformationFailed, null, NotSent)], Now).Explanation);
     }

@@ -71,7 +71,7 @@ public sealed class SettingsFormTests
 
     [Theory]
     [InlineData("", "value", "a name")]
-    [InlineData("X-New", " ", "X-New a value")]
+    [InlineData("X-New", " ", "value for X-New")]
     [InlineData("x-api-key", "value", "twice")]
     public void An_incomplete_or_duplicate_header_is_a_validation_error(string name, string value, string problem)
     {

@@ -31,10 +31,10 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
         using var visitor = new ScriptlessBrowser(shared.Node);
         using var wrong = await visitor.SignInAsync("no-such-key-anywhere");
         Assert.Equal(HttpStatusCode.Unauthorized, wrong.StatusCode);
-        Assert.Contains("not known", await wrong.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("Unknown API key", await wrong.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         using var sender = await visitor.SignInAsync(KeyedNode.SenderKey);
         Assert.Equal(HttpStatusCode.Forbidden, sender.StatusCode);
-        Assert.Contains("may only hand over events", await sender.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("only send events", await sender.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         Assert.DoesNotContain(visitor.Cookies.GetAllCookies(), c => c.Name == "webhook-session");
     }
 

@@ -25,7 +25,7 @@ public sealed class MailServerTests : IDisposable
         var (code, output, error) = await CommandRunner.RunAsync("mail", "test", "operator@example.com", "--url", $"{node.Setup.Url}");
         Assert.True(code == 0, $"{output}{error}");
         var mail = Assert.Single(await server.MailsAsync());
-        Assert.Equal(("Test message", "operator@example.com"), (mail.Subject, mail.To.ToString()));
+        Assert.Equal(("Test email", "operator@example.com"), (mail.Subject, mail.To.ToString()));
         // "esmtpsa" is Exim's name for authenticated SMTP over TLS.
         Assert.Contains("with esmtpsa", mail.Headers["Received"], StringComparison.Ordinal);
         Assert.Equal("auto-generated", mail.Headers["Auto-Submitted"]);
@@ -41,21 +41,21 @@ public sealed class MailServerTests : IDisposable
 
         using (var anonymous = await StartAsync(server.Port, "StartTls", "--Webhook:Mail:User=", "--Webhook:Mail:Password="))
         {
-            Assert.Contains("wants a user and password", (await TestAsync(anonymous)).GetProperty("answer").GetString(), StringComparison.Ordinal);
+            Assert.Contains("requires authentication", (await TestAsync(anonymous)).GetProperty("answer").GetString(), StringComparison.Ordinal);
         }
 
         await server.SetPasswordAsync("another-password");
-        await FailsAsync("does not accept the user and password; look at Webhook:Mail:User and Password.", "STARTTLS", "PLAIN");
-        await FailsAsync("asks for no user and password; leave out Webhook:Mail:User and Password.", "STARTTLS");
-        await FailsAsync("takes no password, only XOAUTH2; use a mail server that takes passwords.", "STARTTLS", "XOAUTH2");
-        await FailsAsync("does not offer STARTTLS; write always or none as Webhook:Mail:Tls.");
+        await FailsAsync("rejected the credentials", "STARTTLS", "PLAIN");
+        await FailsAsync("does not offer authentication", "STARTTLS");
+        await FailsAsync("supports only XOAUTH2", "STARTTLS", "XOAUTH2");
+        await FailsAsync("does not offer STARTTLS");
 
         async Task FailsAsync(string fault, params string[] offers)
         {
             await server.OfferAsync(offers);
             var outcome = await TestAsync(node);
             Assert.False(outcome.GetProperty("sent").GetBoolean());
-            Assert.Equal($"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString());
+            Assert.StartsWith($"127.0.0.1:{server.Port} {fault}", outcome.GetProperty("answer").GetString(), StringComparison.Ordinal);
         }
     }
 

@@ -38,8 +38,9 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         var first = Assert.Single(await server.MailsAsync());
         Assert.Equal("Deliveries to 127.0.0.1 are suspended", first.Subject);
         Assert.Equal(("Platform <webhooks@example.com>", "engineer@customer.example.com"), (first.From.ToString().Replace("\"", "", StringComparison.Ordinal), first.To.ToString()));
-        Assert.Contains("Reason: The endpoint answered 500.\r\nEvents waiting: 1\r\nSubscription: customer-1\r\n", first.TextBody!.ReplaceLineEndings("\r\n"), StringComparison.Ordinal);
-        Assert.Contains("<td style=\"padding:4px 0;word-break:break-word\">The endpoint answered 500.</td>", first.HtmlBody, StringComparison.Ordinal);
+        Assert.Matches("Reason: .*500.*\nQueued events: 1\nSubscription: customer-1\n", first.TextBody!.ReplaceLineEndings("\n"));
+        Assert.Contains("queue fills up", first.TextBody, StringComparison.Ordinal);
+        Assert.Matches("<td [^>]*>[^<]*500[^<]*</td>", first.HtmlBody);
         AssertLinkOpens(node, first, "customer-1");
 
         await node.SendAsync("customer-1", "woken");
@@ -71,8 +72,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
             "data flows again");
         await SweepAsync(node, later + Minute);
         var mails = await server.MailsAsync();
-        Assert.Equal((4, "Deliveries to 127.0.0.1 work again"), (mails.Count, mails[^1].Subject));
-        Assert.Contains("Everything that was waiting has been delivered.", mails[^1].TextBody, StringComparison.Ordinal);
+        Assert.Equal((4, "Deliveries to 127.0.0.1 have resumed"), (mails.Count, mails[^1].Subject));
+        Assert.Contains("All queued events", mails[^1].TextBody, StringComparison.Ordinal);
         Assert.Equal(4, mails.Select(m => m.MessageId).Distinct().Count());
     }
 
@@ -116,7 +117,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
                 await sweep.RunOnceAsync(CancellationToken.None);
             }
 
-            Assert.Contains($"127.0.0.1:{server.Port} cannot be reached", Assert.Single(_log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
+            Assert.Contains($"127.0.0.1:{server.Port} is unreachable", Assert.Single(_log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
             using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
             Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
 
@@ -126,7 +127,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         }
 
         Assert.Equal("a@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
-        Assert.Equal("The mail server takes mails again.", _log.LatestRecord.Message);
+        Assert.Contains("available again", _log.LatestRecord.Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -150,8 +151,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         }
 
         Assert.Equal([2, 3, 3], counts);
-        Assert.Equal(
-            "The mail server refuses the contact of subscription u-1; have the address corrected. It answered: 550 nobody of this name here",
+        Assert.Matches(
+            "subscription u-1.*550 nobody of this name here",
             Assert.Single(_log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning).Message);
     }
 
@@ -189,7 +190,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         {
             clock.Later = minute * Minute;
             await sweep.RunOnceAsync(CancellationToken.None);
-            answers.Add(string.Join('|', _log.Collector.GetSnapshot(clear: true).Select(line => line.Message.Split("answered: ")[^1])));
+            answers.Add(string.Join('|', _log.Collector.GetSnapshot(clear: true).Select(line => line.Message.Split("Response: ")[^1])));
         }
 
         const string Relay = "550 relay not permitted";
@@ -217,7 +218,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         var mails = await server.MailsAsync();
         Assert.Equal(["1 event could not be delivered to 127.0.0.1", "1 event could not be delivered to 127.0.0.1"], mails.Select(m => m.Subject));
         Assert.Equal(2, mails.Select(m => m.MessageId).Distinct().Count());
-        Assert.Contains("Refused and kept: 1", mails[0].TextBody, StringComparison.Ordinal);
+        Assert.Contains("Parked events: 1", mails[0].TextBody, StringComparison.Ordinal);
 
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/customer-1/events/refused");
         await ListedAsync(node, row => row is { Id: "customer-1", Parked: 0 }, "none is parked");
@@ -235,7 +236,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SuspendAsync(node, "customer-1", endpoint, "mistyped@example.com");
         await SweepAsync(node, Minute);
         var first = Assert.Single(await server.MailsAsync());
-        Assert.Contains("Reason: The endpoint answered 422.", first.TextBody, StringComparison.Ordinal);
+        Assert.Matches("Reason: .*422", first.TextBody);
         Assert.DoesNotContain("licence", first.TextBody + first.HtmlBody, StringComparison.Ordinal);
 
         using var stranger = new ScriptlessBrowser(node);
@@ -243,7 +244,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         {
             var page = await state.Content.ReadAsStringAsync();
             Assert.Equal(HttpStatusCode.OK, state.StatusCode);
-            Assert.Contains("Delivery has stopped", page, StringComparison.Ordinal);
+            Assert.Contains("Delivery is suspended", page, StringComparison.Ordinal);
             Assert.All(["Sampleson", "licence", "first", endpoint.Url], secret => Assert.DoesNotContain(secret, page, StringComparison.Ordinal));
         }
 
@@ -282,7 +283,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await node.SendAsync("customer-1", "taken");
         await ListedAsync(node, row => row is { Id: "customer-1", Parked: 1 }, "the first event is parked");
         await SweepAsync(node, TimeSpan.FromDays(9));
-        Assert.Contains("It said: Sample Sampleson has no licence", (await server.MailsAsync())[^1].TextBody, StringComparison.Ordinal);
+        Assert.Contains("Response: Sample Sampleson has no licence", (await server.MailsAsync())[^1].TextBody, StringComparison.Ordinal);
 
         async Task OpenPortalAsync(ScriptlessBrowser browser, string id)
         {

@@ -23,7 +23,7 @@ internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, strin
     {
         if (options.Name.Length > MaxNameLength)
         {
-            yield return $"Webhook:Dashboard:Name is too long for the top of a page; write {MaxNameLength} characters at most.";
+            yield return $"Webhook:Dashboard:Name is too long for the page header. Use at most {MaxNameLength} characters.";
         }
 
         if (options.LogoPath is { } path && Logo.Validate(path) is { } error)
@@ -33,13 +33,12 @@ internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, strin
 
         if (options.AccentColor is { } color && AccentColor.Parse(color) is null)
         {
-            yield return "Webhook:Dashboard:AccentColor is not a colour; write it in hexadecimal, such as #0b5d78.";
+            yield return "Webhook:Dashboard:AccentColor is not a colour. Use a hex value such as #0b5d78.";
         }
 
         if (options.SupportAddress is { } address && HrefFor(address) is null)
         {
-            yield return "Webhook:Dashboard:SupportAddress leads nowhere; write an e-mail address, or a URL that begins with "
-                + "https://.";
+            yield return "Webhook:Dashboard:SupportAddress is invalid. Use an email address or an https:// URL.";
         }
     }
 

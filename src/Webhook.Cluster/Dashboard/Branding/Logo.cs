@@ -24,9 +24,9 @@ internal sealed record Logo(byte[] Bytes, string ContentType)
         try
         {
             return new FileInfo(path).Length > MaxBytes
-                    ? $"is larger than {MaxBytes / 1024} KiB; write the path of a smaller picture."
+                    ? $"is larger than {MaxBytes / 1024} KiB. Use a smaller image."
                 : DetectType(File.ReadAllBytes(path)) is null
-                    ? "is no picture that browsers show; write the path of an SVG, PNG, JPEG or WebP file."
+                    ? "is not a supported image. Use an SVG, PNG, JPEG or WebP file."
                 : null;
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -34,8 +34,8 @@ public sealed partial class ClusterPage
     private string Summary => (_view!.Members.Count, Unreachable) switch
     {
         (1, _) => "This is the only node.",
-        (var all, 0) => $"All {DisplayText.Format(all)} nodes can be reached.",
-        var (all, lost) => $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} cannot be reached from "
+        (var all, 0) => $"All {DisplayText.Format(all)} nodes are reachable.",
+        var (all, lost) => $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} unreachable from "
             + $"{HostPort(_view.Self)}.",
     };
 
@@ -87,7 +87,7 @@ public sealed partial class ClusterPage
 
     private async Task RunActionAsync(MemberAction move, string address)
     {
-        var here = address == _view!.Self ? " It is the node that shows you this page: open another one's afterwards." : "";
+        var here = address == _view!.Self ? " This node is serving your dashboard, so switch to another node afterwards." : "";
         var agreed = await Dialogs.ShowMessageBoxAsync(
             $"{move.Verb} {HostPort(address)}?", move.Confirmation + here, yesText: move.Verb, cancelText: "Cancel");
         if (agreed != true)

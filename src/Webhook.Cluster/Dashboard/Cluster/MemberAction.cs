@@ -22,18 +22,18 @@ internal sealed record MemberAction(
     public static readonly MemberAction Leave = new(
         "leave",
         "Leave",
-        "It takes no more events, hands its subscriptions over and ends, which takes up to 90 seconds. Its supervisor may start "
-            + "it again.",
-        "was told to leave and hands over.",
+        "The node stops accepting events, hands off its subscriptions and exits. This takes up to 90 seconds. A process "
+            + "supervisor may restart it.",
+        "is leaving and handing off its subscriptions.",
         "has left.",
         (cluster, address) => cluster.Leave(address));
 
     public static readonly MemberAction Down = new(
         "down",
         "Down",
-        "Only for a member that is dead for certain. One that still runs ends itself without handing over; its subscriptions "
-            + "come back on the others.",
-        "is declared dead.",
-        "is gone.",
+        "Only down a node that you know is dead. A node that is still running exits without a handoff. Its subscriptions "
+            + "restart on the remaining nodes.",
+        "is marked as down.",
+        "has been removed.",
         (cluster, address) => cluster.Down(address));
 }

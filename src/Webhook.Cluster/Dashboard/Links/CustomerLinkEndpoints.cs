@@ -78,7 +78,7 @@ internal static class CustomerLinkEndpoints
             await reader.Contacts.SaveStatusAsync(
                 opened.View.Id, opened.Link.Contact!, isVerified: true, context.RequestAborted);
             logs.CreateLogger(AuditLog.Category)
-                .LogInformation("The contact of {Subscription} confirmed the address", opened.View.Id);
+                .LogInformation("Contact address of {Subscription} verified", opened.View.Id);
             audit.Add(
                 CustomerSession.IsCustomer(context.User, opened.View.Id)
                     ? AuditEntry.CustomersLink
@@ -100,13 +100,14 @@ internal static class CustomerLinkEndpoints
 
         if (opened.GrantsAccess)
         {
-            return Page(StatusCodes.Status409Conflict, "This address was confirmed. Remove it in the settings of the webhook.");
+            return Page(StatusCodes.Status409Conflict, "This address is verified. To stop emails, remove it in the webhook's "
+                + "settings.");
         }
 
         await reader.Contacts.SaveStatusAsync(opened.View.Id, opened.Link.Contact!, isVerified: false, context.RequestAborted);
         logs.CreateLogger(AuditLog.Category)
             .LogWarning(
-                "The contact of {Subscription} says that this webhook is not theirs, and gets no more mails; have the address "
+                "Contact of {Subscription} reported that the webhook is not theirs; emails are stopped until the address is "
                     + "corrected",
                 opened.View.Id);
         return new RazorComponentResult<DeclinedPage>();
@@ -122,7 +123,7 @@ internal static class CustomerLinkEndpoints
         {
             await Session.AddAsync(context, CustomerSession.Begin(link, until, clock.GetUtcNow()));
             logs.CreateLogger(AuditLog.Category)
-                .LogInformation("A link of key {Key} opened {Subscription} to its customer", link.IssuedBy, link.SubscriptionId);
+                .LogInformation("Portal link issued by {Key} opened {Subscription}", link.IssuedBy, link.SubscriptionId);
         }
 
         return Results.LocalRedirect(PageForms.UrlFor(context, $"/subscriptions/{link.SubscriptionId}"));

@@ -8,11 +8,11 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Dashboard.Links;
 
 /// <summary>Validates link tokens against the subscription's current state.</summary>
-[SuppressMessage("Performance", "CA1812", Justification = "The parameters of a request are made of it.")]
+[SuppressMessage("Performance", "CA1812", Justification = "Instantiated by [AsParameters] binding.")]
 internal sealed record LinkReader(
     CustomerLinks Links, LinkRevocations Revocations, SubscriptionClient Client, ContactTable Contacts)
 {
-    private const string Expired = "This link has ended, or it is incomplete. Ask for a new one.";
+    private const string Expired = "This link has expired or is incomplete. Request a new link.";
 
     /// <summary>Returns the validated link, or an error page that explains why <paramref name="token"/> was rejected.</summary>
     public async Task<(OpenedLink? Opened, IResult? Error)> ReadAsync(string? token, CancellationToken cancellation)
@@ -30,14 +30,14 @@ internal sealed record LinkReader(
 
         if (reply is not SubscriptionView view || view.Generation != link.Generation)
         {
-            return Error(StatusCodes.Status410Gone, "What this link opened is gone. Ask for a new one.");
+            return Error(StatusCodes.Status410Gone, "The subscription for this link no longer exists. Request a new link.");
         }
 
         if (!MatchesContact(link, view))
         {
             return Error(
                 StatusCodes.Status410Gone,
-                "This link was sent to an address that is no longer the contact of this webhook. Ask for a new one.");
+                "This link was sent to an address that is no longer this webhook's contact. Request a new link.");
         }
 
         try
@@ -54,7 +54,7 @@ internal sealed record LinkReader(
         {
             return Error(
                 StatusCodes.Status503ServiceUnavailable,
-                "The database does not answer just now. Open the link again in a moment.");
+                "The service is temporarily unavailable. Open the link again in a moment.");
         }
     }
 

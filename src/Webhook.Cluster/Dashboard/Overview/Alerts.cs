@@ -37,7 +37,9 @@ internal static class Alerts
         if (overview.Cluster.Members.Select(m => m.Version).Distinct().Count() > 1)
         {
             yield return new Alert(
-                Severity.Info, "Nodes run different versions; finish the update before senders send new fields.", "cluster");
+                Severity.Info,
+                "Nodes are running different versions. Finish the upgrade before senders use new fields.",
+                "cluster");
         }
     }
 
@@ -47,7 +49,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{name} is unreachable. Its subscriptions come back on other nodes about 25 seconds after it was lost.",
+                $"{name} is unreachable. Its subscriptions restart on other nodes about 25 seconds after contact was lost.",
                 "cluster");
             yield break;
         }
@@ -59,13 +61,13 @@ internal static class Alerts
 
         if (report is null)
         {
-            yield return new Alert(Severity.Warning, $"{name} did not answer, so its part is missing in the charts.");
+            yield return new Alert(Severity.Warning, $"{name} did not respond, so the charts omit its data.");
             yield break;
         }
 
         foreach (var error in report.Faults)
         {
-            yield return new Alert(Severity.Error, $"{name} is not healthy: {error}");
+            yield return new Alert(Severity.Error, $"{name} is unhealthy: {error}");
         }
 
         foreach (var warning in report.Warnings ?? [])
@@ -77,20 +79,17 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{name} could not write or read the journal {Times(failures)} in the last minute; senders are told to send "
-                    + "again.");
+                $"{name} had {DisplayText.Format(failures, "journal failure")} in the last minute. Senders are asked to retry.");
         }
 
         if (ActivityHistory.LastMinute(report.Late) is > 0 and var late)
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Format(late, "attempt")} of {name} began more than 10 seconds late in the last minute"
+                $"{DisplayText.Format(late, "attempt")} on {name} started more than 10 seconds late in the last minute"
                     + (
                         report.InLine > 0
-                            ? $"; {DisplayText.Format(report.InLine)} more {(report.InLine == 1 ? "waits" : "wait")} because a "
-                                + "limit "
-                                + "on requests is reached."
+                            ? $"; {DisplayText.Format(report.InLine)} more blocked by a concurrency limit."
                             : "."));
         }
 
@@ -98,8 +97,8 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"Lists and figures of {name}'s subscriptions may "
-                    + $"be {TimeText.Of(TimeSpan.FromSeconds(report.SummaryLag))} old.");
+                $"Lists and totals may lag by {TimeText.Of(TimeSpan.FromSeconds(report.SummaryLag))} "
+                    + $"for subscriptions on {name}.");
         }
     }
 
@@ -109,7 +108,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                "The list of subscriptions cannot be read, so its figures are missing: the database does not answer.");
+                "The database is not responding, so subscription totals are unavailable.");
             yield break;
         }
 
@@ -118,8 +117,7 @@ internal static class Alerts
             yield return new Alert(
                 Severity.Error,
                 $"{DisplayText.Format(table.NearlyFull, "subscription")} "
-                    + $"{(table.NearlyFull == 1 ? "holds nearly as many events as it" : "hold nearly as many events as they")}"
-                    + " may. Beyond that, new events are rejected.",
+                    + $"{(table.NearlyFull == 1 ? "has" : "have")} a nearly full queue. A full queue rejects new events.",
                 $"subscriptions?held={table.NearlyFullFrom}");
         }
 
@@ -128,9 +126,9 @@ internal static class Alerts
             yield return new Alert(
                 Severity.Error,
                 $"{DisplayText.Format(suspended.Subscriptions, "subscription")} "
-                    + $"{(suspended.Subscriptions == 1 ? "is" : "are")} suspended: the endpoint failed every retry. "
+                    + $"{(suspended.Subscriptions == 1 ? "is" : "are")} suspended after all retries failed. "
                     + $"{DisplayText.Format(suspended.Undelivered, "event")} "
-                    + $"{(suspended.Undelivered == 1 ? "waits" : "wait")} there.",
+                    + $"{(suspended.Undelivered == 1 ? "is" : "are")} queued.",
                 "subscriptions?phase=Suspended");
         }
 
@@ -157,9 +155,8 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Format(parked, "event")} {(parked == 1 ? "is" : "are")} parked: {(parked == 1 ? "it" : "they")} "
-                    + "could "
-                    + "not be delivered while others were.",
+                $"{DisplayText.Format(parked, "event")} {(parked == 1 ? "is" : "are")} parked and will not be retried until "
+                    + "replayed.",
                 "subscriptions?parked=true");
         }
 
@@ -167,10 +164,8 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"{DisplayText.Format(table.Overdue, "retry", "retries")} should have been made more than a minute ago.",
+                $"{DisplayText.Format(table.Overdue, "retry", "retries")} overdue by more than a minute.",
                 "subscriptions?phase=Waiting");
         }
     }
-
-    private static string Times(long count) => count == 1 ? "once" : $"{DisplayText.Format(count)} times";
 }

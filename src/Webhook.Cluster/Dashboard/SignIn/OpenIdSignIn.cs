@@ -45,7 +45,7 @@ internal static partial class OpenIdSignIn
         {
             LogFailure(LogOf(logs), e.Message);
             return SignInEndpoints.Page(
-                context, StatusCodes.Status503ServiceUnavailable, "The sign-in service does not answer. Try again in a moment.",
+                context, StatusCodes.Status503ServiceUnavailable, "The identity provider is unavailable. Try again in a moment.",
                 returnUrl);
         }
     }
@@ -92,7 +92,7 @@ internal static partial class OpenIdSignIn
         {
             await ShowAsync(
                 context.HttpContext, StatusCodes.Status403Forbidden,
-                $"You are signed in as {name}, but have no role here. Ask whoever runs the sign-in service for one.",
+                $"You are signed in as {name}, but have no role for this dashboard. Ask your administrator for access.",
                 context.ReturnUri);
             return;
         }
@@ -112,7 +112,7 @@ internal static partial class OpenIdSignIn
         LogFailure(LogOf(logs), context.Failure?.Message ?? "");
         return ShowAsync(
             context.HttpContext, StatusCodes.Status401Unauthorized,
-            "The sign-in did not succeed. Try again; if it fails once more, the node's log says why.",
+            "Sign-in failed. Try again, and check the node's log if the problem persists.",
             context.Properties?.RedirectUri);
     }
 
@@ -139,6 +139,6 @@ internal static partial class OpenIdSignIn
     [LoggerMessage(LogLevel.Information, "{Person} signed in to the dashboard as {Role}")]
     private static partial void LogSignIn(ILogger log, string person, ApiRole role);
 
-    [LoggerMessage(LogLevel.Warning, "Somebody could not sign in to the dashboard by OpenID Connect: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "OpenID Connect sign-in failed: {Reason}")]
     private static partial void LogFailure(ILogger log, string reason);
 }

@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Dashboard.SignIn;
 /// <summary><c>/sign-in</c> and <c>/sign-out</c>. Both work without JavaScript.</summary>
 internal static class SignInEndpoints
 {
-    private const string RoleHint = "sign in with one of role operator or support.";
+    private const string RoleHint = "Sign in with an operator or support key.";
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -67,15 +67,15 @@ internal static class SignInEndpoints
             case null:
                 return Page(
                     context, StatusCodes.Status401Unauthorized,
-                    PastedKey.FaultOf(key ?? "") ?? "This key is not known; look it up in the node's configuration.", from);
+                    PastedKey.FaultOf(key ?? "") ?? "Unknown API key. Check the key in the node's configuration.", from);
             case { Role: ApiRole.Sender }:
                 return Page(
                     context, StatusCodes.Status403Forbidden,
-                    $"This key may only hand over events and sees nothing here; {RoleHint}", from);
+                    $"Sender keys can only send events. {RoleHint}", from);
             case { Role: ApiRole.Reader }:
                 return Page(
                     context, StatusCodes.Status403Forbidden,
-                    $"This key is for monitoring, and pages show learners' data; {RoleHint}", from);
+                    $"Reader keys cannot open the dashboard, which shows learner data. {RoleHint}", from);
             case { } known:
                 await Session.AddAsync(context, Session.Begin(known, clock.GetUtcNow()));
                 logs.CreateLogger(AuditLog.Category).LogInformation("Key {Key} signed in to the dashboard", known.Name);

@@ -19,8 +19,8 @@ internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind Er
             CommandRejected { Field: { } field } rejected => new(
                 Severity.Error, $"{LabelFor(field)}: {rejected.Detail}", rejected.ErrorKind),
             CommandRejected rejected => new(Severity.Error, rejected.Detail, rejected.ErrorKind),
-            SubscriptionView { Warning: { } warning } view => new(Severity.Warning, $"Changed. {warning}", view.ErrorKind),
-            SubscriptionView => new(Severity.Success, "Done."),
+            SubscriptionView { Warning: { } warning } view => new(Severity.Warning, $"Changes saved. {warning}", view.ErrorKind),
+            SubscriptionView => new(Severity.Success, "Changes saved."),
             VerificationEmailSent sent => new(
                 Severity.Success,
                 $"Verification email sent to {sent.To}. Open its link in this browser. If it does not arrive, check the address "
@@ -31,39 +31,40 @@ internal sealed record ChangeResult(Severity Severity, string Text, ErrorKind Er
                 saved.View.ErrorKind),
             Replayed { NotFound: { Count: > 0 } gone } replayed => new(
                 Severity.Warning,
-                $"{DisplayText.Format(replayed.Queued, "event")} queued again. {DisplayText.Format(gone.Count, "other")} could "
-                    + "not be "
-                    + "sent: payloads are deleted some days after the delivery."),
+                $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "other")} "
+                    + "could not be replayed: payloads are deleted a few days after delivery."),
             Replayed { Detail: not null } replayed => new(
                 Severity.Info,
-                $"{DisplayText.Format(replayed.Queued, "event")} queued again so far. The rest follows in the background. If "
-                    + "some "
-                    + "are still missing later, repeat this."),
-            Replayed replayed => new(Severity.Success, $"{DisplayText.Format(replayed.Queued, "event")} queued again."),
+                $"{DisplayText.Format(replayed.Queued, "event")} queued for replay so far; the rest will follow in the "
+                    + "background. If any are still missing later, replay again."),
+            Replayed replayed => new(Severity.Success, $"{DisplayText.Format(replayed.Queued, "event")} queued for replay."),
             TestSent { Result: { Outcome: Outcome.Delivered, Warning: { } warning } result } => new(
-                Severity.Warning, $"The endpoint answered {result.Status}, but may have lost the test. {warning}"),
+                Severity.Warning, $"{StatusOf(result)}, but the endpoint may have discarded the test event. {warning}"),
             TestSent { Result: { Outcome: Outcome.Delivered } result } => new(
-                Severity.Success, $"The test was delivered: {result.Status} within {TimeText.Short(result.Duration)}."),
+                Severity.Success, $"Test delivered: {StatusOf(result)} in {TimeText.Short(result.Duration)}."),
             TestSent { Result: var result } => new(
-                Severity.Error, $"The test was not delivered: {result.Error ?? $"the endpoint answered {result.Status}."}",
+                Severity.Error, $"Test failed: {result.Error ?? $"{StatusOf(result)}."}",
                 result.ErrorKind),
-            _ => throw new ArgumentOutOfRangeException(nameof(reply), reply.GetType().Name, "No words for this answer."),
+            _ => throw new ArgumentOutOfRangeException(nameof(reply), reply.GetType().Name, "Unexpected reply type."),
         };
+
+    private static string StatusOf(PostResult result) =>
+        result.Status is { } status ? HttpStatusText.Describe(status) : "No response";
 
     /// <summary>Maps an API field name to its form label.</summary>
     private static string LabelFor(string field) => field switch
     {
         "callback_url" => "Callback URL",
-        "authorization" => "Authorization value",
+        "authorization" => "Authorization header",
         "oauth" => "OAuth",
         "oauth.token_url" => "Token URL",
-        "oauth.client_id" => "Client id",
+        "oauth.client_id" => "Client ID",
         "oauth.client_secret" => "Client secret",
         "oauth.scope" => "Scope",
-        "headers" => "Further headers",
+        "headers" => "Custom headers",
         "transformation" => "Transformation",
-        "contact_email" => "Contact e-mail address",
-        "max_in_flight" => "POSTs at once",
+        "contact_email" => "Contact email",
+        "max_in_flight" => "Max concurrent requests",
         _ => field,
     };
 }

@@ -40,43 +40,44 @@ public sealed record DeliveryStatus(
         return view switch
         {
             { Phase: Phase.Cancelled } => new(
-                "quiet", "This subscription is cancelled", "Nothing is accepted or sent any more.",
-                "What it holds is kept for a while, and goes on if it is created again.", Remedy.None),
+                "quiet", "This subscription is cancelled", "Events are no longer accepted or delivered.",
+                "Undelivered events are kept for a limited time and will be delivered if the subscription is reactivated.",
+                Remedy.None),
             { Phase: Phase.Paused } => new(
-                "quiet", "Delivery is paused", "The platform paused delivery. Events are still accepted and queued.",
+                "quiet", "Delivery is paused", "The platform paused delivery. New events are queued until the queue is full.",
                 "Nothing is sent until the platform's support team resumes delivery.", Remedy.Resume),
             { Phase: Phase.Suspended } => new(
-                "bad", "Delivery has stopped", problem,
-                $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}, so nothing "
-                    + "is sent now. Delivery starts again with a new event, with changed settings, or when you try now.",
+                "bad", "Delivery is suspended", problem,
+                $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. Delivery "
+                    + "resumes when a new event arrives, the URL or credentials change, or you choose Retry now.",
                 remedy, kind),
             { Phase: Phase.Waiting, Retry.Number: 0 } => new(
-                failing, "Trying again soon", problem, "The endpoint may only be busy, so no retry is used up.",
+                failing, "Retrying shortly", problem, "The endpoint may just be busy, so this does not count as a retry.",
                 Remedy.None, kind),
             { Phase: Phase.Waiting } => new(
-                failing, "Delivery fails", problem, "If the last retry fails too, delivery stops until there is a new event.",
+                failing, "Delivery is failing", problem,
+                "If the last retry fails, delivery is suspended until a new event arrives.",
                 remedy, kind),
             { Phase: Phase.Delivering, FailingSince: not null } => new(
-                failing, "Trying again", problem, "An attempt is under way.", Remedy.None, kind),
+                failing, "Retrying", problem, "An attempt is in progress.", Remedy.None, kind),
             { Phase: Phase.Delivering } => new(
-                "good", "Events are being delivered", "They are sent oldest first.", null, Remedy.None),
+                "good", "Delivering events", "Events are delivered oldest first.", null, Remedy.None),
             { Undelivered: > 0 } => new(
                 failing, $"The endpoint refused {DisplayText.Format(view.Undelivered, "event")}", problem,
-                "Then they are sent again. Others are tried meanwhile.", remedy, kind),
+                "Refused events are retried. Other events are not held up.", remedy, kind),
             { Parked: > 0 } => new(
                 "warn",
                 $"{DisplayText.Format(view.Parked, "event")} could not be delivered",
                 attempt?.Outcome == Outcome.TransformationFailed
                     ? problem
-                    : $"The endpoint refused {(view.Parked == 1 ? "it" : "them")} again and again, and took others. "
-                        + problem,
-                $"{(view.Parked == 1 ? "It is" : "They are")} kept, and sent again only when you "
-                    + $"replay {(view.Parked == 1 ? "it" : "them")}.",
+                    : $"The endpoint repeatedly refused {(view.Parked == 1 ? "this event" : "these events")} while accepting "
+                        + $"others. {problem}",
+                "Parked events are kept, but not retried until you replay them.",
                 Remedy.Replay, kind),
             { Delivered: 0 } => new(
-                "info", "Ready for the first event", "Send a test to see whether the endpoint takes it.",
-                "The first event is sent as soon as there is one.", Remedy.SendTest),
-            _ => new("good", "Everything is delivered", "The next event is sent as soon as there is one.", null, Remedy.None),
+                "info", "Ready for the first event", "Send a test to check your endpoint.",
+                "Events are delivered as soon as they arrive.", Remedy.SendTest),
+            _ => new("good", "All events delivered", "New events are delivered as soon as they arrive.", null, Remedy.None),
         };
     }
 
@@ -101,33 +102,31 @@ public sealed record DeliveryStatus(
                 (view.AuthorizationSet, view.SecretSet) switch
                 {
                     (true, true) =>
-                        "It does not accept the signature or the Authorization value. Compare the signing secret and that value "
-                            + "with what it expects.",
-                    (true, false) => "It does not accept the Authorization value. Compare that with the one it expects.",
+                        "Check that the signing secret and the Authorization header match what the endpoint expects.",
+                    (true, false) => "Check that the Authorization header matches what the endpoint expects.",
                     (false, true) =>
-                        "It does not accept the signature, or expects an Authorization value too. Compare the signing secret "
-                            + "with the one that it uses.",
-                    _ => "It expects a signature or an Authorization value, and neither is set.",
+                        "Check that the endpoint uses the same signing secret, and whether it also requires an Authorization "
+                            + "header.",
+                    _ => "The endpoint requires authentication. Set an Authorization header or a signing secret.",
                 },
                 Remedy.ChangeAuthorization),
             403 => (
-                "It does not let this request in. Check its firewall, its protection of web forms (CSRF), and the Authorization "
-                    + "value.",
+                "Check the endpoint's firewall, its CSRF protection and the Authorization header.",
                 Remedy.ChangeAuthorization),
-            404 or 410 => ("Nothing takes events at this URL. Check it letter by letter.", Remedy.ChangeUrl),
+            404 or 410 => ("Check the URL for typos.", Remedy.ChangeUrl),
             // Minimal servers return 501 for POST requests.
-            405 or 501 => ("This URL does not take POST requests. Check it letter by letter.", Remedy.ChangeUrl),
-            415 => ("It does not take JSON at this URL. Have it accept the Content-Type “application/json”.", Remedy.RetryNow),
+            405 or 501 => ("This URL does not accept POST requests. Check it for typos.", Remedy.ChangeUrl),
+            415 => ("Configure the endpoint to accept the content type “application/json”.", Remedy.RetryNow),
             >= 300 and < 400 => ("", Remedy.ChangeUrl),
-            429 => ("It asks for fewer requests.", Remedy.RetryNow),
-            >= 400 and < 500 and not 408 => ("It does not accept what was sent.", Remedy.RetryNow),
+            429 => ("The endpoint is rate limiting requests.", Remedy.RetryNow),
+            >= 400 and < 500 and not 408 => ("The endpoint did not accept the request.", Remedy.RetryNow),
             525 or 526 => (
-                "The network in front of it cannot make a secure connection to its server. Renew the certificate there.",
+                "The CDN cannot establish a TLS connection to the origin server. Renew the origin's certificate.",
                 Remedy.RetryNow),
             // Codes from 520 up are specific to Cloudflare.
             408 or 502 or 503 or 504 or >= 520 => (
-                "The program behind it is down or busy. Start it, then try again.", Remedy.RetryNow),
-            >= 500 => ("That is an error in the endpoint's own program. Look into its log, then try again.", Remedy.RetryNow),
+                "The application is down or overloaded. Check that it is running, then retry.", Remedy.RetryNow),
+            >= 500 => ("Check the endpoint's logs for the error, then retry.", Remedy.RetryNow),
             _ => ("", Remedy.RetryNow),
         };
 
@@ -142,7 +141,7 @@ public sealed record DeliveryStatus(
         var (advice, remedy) = AdviceFor(attempt.Status, attempt.ErrorKind, view);
         var excerpt =
             attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<'
-                ? $"It says: “{body}”"
+                ? $"Response: “{body}”"
                 : "";
         return (string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)), remedy);
     }

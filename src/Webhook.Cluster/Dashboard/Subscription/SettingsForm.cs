@@ -41,14 +41,14 @@ internal sealed class SettingsForm(SubscriptionView view)
     /// <summary>The validation error that prevents saving, or null.</summary>
     public string? Problem =>
         Headers.Find(header => !header.IsSet && string.IsNullOrWhiteSpace(header.Name) && header.Change.IsGiven) is not null
-            ? "Give the new header a name, such as X-Api-Key."
+            ? "Enter a name for the new header, such as X-Api-Key."
         : Headers.Find(header => !header.IsSet && !string.IsNullOrWhiteSpace(header.Name) && !header.Change.IsGiven) is { } empty
-            ? $"Give {empty.Name.Trim()} a value, or remove it."
+            ? $"Enter a value for {empty.Name.Trim()}, or remove the header."
         : Headers
             .GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
             .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1)
             is { } twice
-            ? $"{twice.Key} is there twice; keep one."
+            ? $"{twice.Key} is listed twice. Remove the duplicate."
         : null;
 
     /// <summary>The current input as a draft.</summary>

@@ -18,7 +18,7 @@ internal sealed class SubscriptionPageService(
     LinkIssuer links, ContactVerification verification, DeliveryOptions delivery, OperatorActions session)
 {
     private static readonly CommandRejected AccessDenied = new(
-        CommandFault.NotFound, null, "Your link does not open this subscription; ask for a new one.");
+        CommandFault.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
 
     /// <summary>Loads the subscription and its latest attempts as <see cref="SubscriptionPageData"/>.</summary>
     public async Task<object> ReadAsync(string id, CancellationToken cancellation)
@@ -184,7 +184,7 @@ internal sealed class SubscriptionPageService(
             now =>
                 now.Phase == Phase.Cancelled
                     ? Task.FromResult<object>(
-                        new CommandRejected(CommandFault.Conflict, null, "It is cancelled, so nothing is sent any more."))
+                        new CommandRejected(CommandFault.Conflict, null, "The subscription is cancelled."))
                     : change(),
             default);
 
@@ -204,7 +204,7 @@ internal sealed class SubscriptionPageService(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return new CommandRejected(CommandFault.Unavailable, null, "The database does not answer; try again.");
+            return new CommandRejected(CommandFault.Unavailable, null, "The database is unavailable. Try again.");
         }
     }
 }

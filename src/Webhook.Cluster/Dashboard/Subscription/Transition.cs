@@ -9,25 +9,25 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <param name="Path">The arrow's SVG path data.</param>
 internal sealed record Transition(Phase From, Phase To, string When, string Path)
 {
-    private const string Paused = "an operator pauses it";
-    private const string Cancelled = "an operator cancels it";
+    private const string Paused = "an operator pauses delivery";
+    private const string Cancelled = "an operator cancels the subscription";
 
     private static readonly Transition[] All =
     [
         new(
-            Phase.Idle, Phase.Delivering, "an event is accepted or replayed, or a deferred one is due again", "M116 22H242"),
-        new(Phase.Delivering, Phase.Idle, "nothing is left to send now", "M244 36H118"),
+            Phase.Idle, Phase.Delivering, "an event is accepted or replayed, or a deferred event is due", "M116 22H242"),
+        new(Phase.Delivering, Phase.Idle, "no more events are due", "M244 36H118"),
         new(Phase.Delivering, Phase.Waiting, "an attempt fails", "M288 48V96"),
         new(
             Phase.Waiting, Phase.Delivering,
-            "the retry is due, somebody resumes it, or its URL, header value or secret changes", "M312 98V50"),
+            "the retry is due, you choose Retry now, or the URL or credentials change", "M312 98V50"),
         new(Phase.Waiting, Phase.Suspended, "the last retry fails", "M244 118H118"),
         new(
             Phase.Suspended, Phase.Delivering,
-            "a new event is accepted, somebody resumes or replays, or its URL, header value or secret changes",
+            "a new event arrives, you retry or replay, or the URL or credentials change",
             "M96 98 252 47"),
-        new(Phase.Paused, Phase.Delivering, "an operator resumes it", "M352 190V46"),
-        new(Phase.Cancelled, Phase.Idle, "it is created again", "M8 190V46"),
+        new(Phase.Paused, Phase.Delivering, "an operator resumes delivery", "M352 190V46"),
+        new(Phase.Cancelled, Phase.Idle, "the subscription is reactivated", "M8 190V46"),
         new(Phase.Idle, Phase.Paused, Paused, "M108 44 250 192"),
         new(Phase.Delivering, Phase.Paused, Paused, "M258 47C226 90 226 150 258 189"),
         new(Phase.Waiting, Phase.Paused, Paused, "M300 138V186"),

@@ -23,19 +23,19 @@ public sealed record BulkAction(
         new(
             "pause",
             "Pause",
-            "They accept and queue, and send nothing until they are resumed.",
+            "New events are queued, but nothing is delivered until you resume.",
             filter => filter,
             Ask(id => new PauseSubscription(id))),
         new(
             "resume",
             "Resume",
-            "They try now, and all their retries are available again.",
+            "Delivery is attempted immediately, and retry counts are reset.",
             filter => filter,
             Ask(id => new ResumeSubscription(id))),
         new(
             "replay",
-            "Replay parked events of",
-            "All their parked events go to the end of the outbox and are sent again.",
+            "Replay",
+            "Each subscription's parked events are added to the end of its queue and delivered again.",
             filter => filter with { WithParked = true },
             (services, id, cancellation) => services.GetRequiredService<Replayer>().AllParkedAsync(id, cancellation)),
     ];

@@ -30,16 +30,16 @@ public sealed partial class BulkDialog
     private string Question => _total switch
     {
         null => "Counting …",
-        0 => "No subscription matches.",
+        0 => "No matching subscriptions.",
         { } total => $"{Action.Verb} {DisplayText.Format(total, "subscription")} {FilterText}?",
     };
 
     private string FilterText => string.Join(", ", new[]
     {
-        Filter.Phase is null ? "of every phase" : $"of phase {Filter.Phase}",
-        string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in id or host",
-        Filter.HeldFrom > 0 ? $"that hold {DisplayText.Format(Filter.HeldFrom)} events or more" : null,
-        Filter.Failing ? "that have delivered nothing since an attempt failed" : null,
+        Filter.Phase is null ? "in any phase" : $"in phase {Filter.Phase}",
+        string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in the ID or host",
+        Filter.HeldFrom > 0 ? $"with at least {DisplayText.Format(Filter.HeldFrom)} queued or parked events" : null,
+        Filter.Failing ? "with a failing endpoint" : null,
         Filter.WithParked ? "with parked events" : null,
     }.OfType<string>());
 
@@ -49,8 +49,8 @@ public sealed partial class BulkDialog
             (false, false) => "",
             (false, true) => "Stopping. ",
             (true, true) => "Stopped. ",
-            (true, false) => "Ended. ",
-        } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(_total ?? 0)} changed.";
+            (true, false) => "Finished. ",
+        } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(_total ?? 0)} updated.";
 
     private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Rejected) / total) : 100;
 
@@ -70,7 +70,7 @@ public sealed partial class BulkDialog
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            _error = "The database does not answer; close this and try again.";
+            _error = "The database is unavailable. Close this dialog and try again.";
         }
     }
 
@@ -100,7 +100,7 @@ public sealed partial class BulkDialog
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            _error = "The database does not answer, so the change stopped. Start it again for the rest.";
+            _error = "The action stopped because the database is unavailable. Run it again to finish.";
         }
 
         _ended = true;

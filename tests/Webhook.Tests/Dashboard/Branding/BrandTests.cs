@@ -37,15 +37,15 @@ public sealed class BrandTests : IDisposable
     [Theory]
     [InlineData("Name", "A name that is far too long for the top of a page", "Name is too long")]
     [InlineData("AccentColor", "greenish", "AccentColor is not a colour")]
-    [InlineData("SupportAddress", "our help desk", "SupportAddress leads nowhere")]
-    [InlineData("SupportAddress", "javascript:alert(1)", "SupportAddress leads nowhere")]
+    [InlineData("SupportAddress", "our help desk", "SupportAddress is invalid")]
+    [InlineData("SupportAddress", "javascript:alert(1)", "SupportAddress is invalid")]
     [InlineData("LogoPath", "/nowhere/logo.svg", "LogoPath cannot be read")]
     public void Invalid_branding_settings_fail_validation(string key, string value, string fault) =>
         Assert.StartsWith($"Webhook:Dashboard:{fault}", Assert.Single(OptionsFaults.Of(($"Dashboard:{key}", value))), StringComparison.Ordinal);
 
     [Fact]
     public void A_logo_must_be_an_image() =>
-        Assert.Contains("is no picture", Assert.Single(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.txt", "Acme")))), StringComparison.Ordinal);
+        Assert.Contains("not a supported image", Assert.Single(OptionsFaults.Of(("Dashboard:LogoPath", FileOf("logo.txt", "Acme")))), StringComparison.Ordinal);
 
     [Fact]
     public async Task Anonymous_pages_show_the_platforms_branding()

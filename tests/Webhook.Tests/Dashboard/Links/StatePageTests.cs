@@ -23,7 +23,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         var link = await MailedLinkAsync(id, endpoint.UrlOf("results"));
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!, BrowserWindow.Hand, theme);
         await window.Page.GotoAsync(link);
-        await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await window.By(AriaRole.Button, "Open portal").ClickAsync();
         await window.SaysAsync("No portal link");
         await window.AssertAccessibleAsync();
         await window.AssertNoSidewaysScrollAsync();
@@ -37,7 +37,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
 
         var portal = await window.Page.Context.NewPageAsync();
         await portal.GotoAsync(await PortalLinkAsync(keyed.Node, id));
-        await portal.GetByRole(AriaRole.Button, new() { Name = "Open my webhook" }).ClickAsync();
+        await portal.GetByRole(AriaRole.Button, new() { Name = "Open portal" }).ClickAsync();
         await portal.WaitForURLAsync($"**/subscriptions/{id}");
         await window.By(AriaRole.Button, "Verify address").ClickAsync();
         await window.SaysAsync("Ready for the first event");
@@ -53,7 +53,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await node.CreateAsync("customer-1", "https://127.0.0.1/results");
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.Page.GotoAsync(await PortalLinkAsync(node, "customer-1"));
-        await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await window.By(AriaRole.Button, "Open portal").ClickAsync();
 
         await EnterAsync("unknown@example.com");
         await window.SaysAsync("rejected unknown@example.com");
@@ -80,7 +80,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         async Task EnterAsync(string address)
         {
             await window.OpenDialogAsync("Settings");
-            await window.Labelled("Contact e-mail address").FillAsync(address);
+            await window.Labelled("Contact email").FillAsync(address);
             await window.LeaveDialogAsync("Save");
         }
     }
@@ -91,7 +91,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         var link = await MailedLinkAsync("mistyped-1", "https://127.0.0.1/results");
         await using var window = await chromium.OpenAsync(keyed.Node.Http.BaseAddress!);
         await window.Page.GotoAsync(link);
-        await window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await window.By(AriaRole.Button, "Open portal").ClickAsync();
         await window.By(AriaRole.Button, "Stop these emails").ClickAsync();
         await window.SaysAsync("no more emails");
         await window.AssertAccessibleAsync();

@@ -21,14 +21,14 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.Page.GetByRole(AriaRole.Navigation)).ToHaveCountAsync(0);
         await Window.AssertAccessibleAsync();
 
-        await Window.By(AriaRole.Button, "Send a test").ClickAsync();
-        await Window.SaysAsync("The test was delivered");
+        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.SaysAsync("Test delivered");
         await Window.LeaveDialogAsync("Close");
         await Window.OpenDialogAsync("Settings");
-        await Expect(Window.Labelled("POSTs at once")).ToHaveCountAsync(0);
+        await Expect(Window.Labelled("Max concurrent requests")).ToHaveCountAsync(0);
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("refuses"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.SaysAsync("Done.");
+        await Window.SaysAsync("Changes saved");
         await Expect(Window.Page.GetByText("customer's link")).ToHaveCountAsync(0);
         Window.AssertQuiet();
         await Customers.ChangedAsync("linked-1", "change of settings", by: "customer's link");
@@ -41,7 +41,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         Assert.Equal((int)HttpStatusCode.Unauthorized, (await Window.Page.APIRequest.GetAsync("/v1/subscriptions/linked-1")).Status);
         await Window.GoAsync("/subscriptions/linked-1");
         await Customers.RecreateAsync("linked-1", Endpoint.UrlOf("well"));
-        await Window.SaysAsync("Your link does not open this subscription");
+        await Window.SaysAsync("not valid for this subscription");
     }
 
     [Fact]
@@ -51,14 +51,14 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Customers.UntilAsync("linked-4", v => v.GetProperty("delivered").GetInt64() == 1, "there is a real event");
         await OpenAsync(await Customers.LinkAsync("linked-4"));
         await Window.OpenDialogAsync("Settings");
-        await Window.By(AriaRole.Button, "Add a header").ClickAsync();
-        await Window.Labelled("Name of the header").FillAsync("X-Api-Key");
-        await Window.Labelled("Value of the header").FillAsync("of-this-test");
+        await Window.By(AriaRole.Button, "Add header").ClickAsync();
+        await Window.Labelled("Header name").FillAsync("X-Api-Key");
+        await Window.Labelled("Header value").FillAsync("of-this-test");
         await Window.By(AriaRole.Button, "Create secret").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
         await Window.Labelled("Transformation").FillAsync("{who: user.name");
         await Window.SaysAsync("The expression ends too early");
-        await Window.Labelled("Result for").SelectOptionAsync("lesson-1");
+        await Window.Labelled("Preview with").SelectOptionAsync("lesson-1");
         await Window.Labelled("Transformation").FillAsync("{who: user.name}");
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"who\": \"Sample Sampleson\"");
         await Window.AssertAccessibleAsync();
@@ -72,8 +72,8 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.Labelled("Callback URL").PressAsync("Escape");
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         await Window.OpenDialogAsync("Settings");
-        await Window.Labelled("Authorization value").FillAsync("Bearer of-this-test");
-        await Window.Labelled("Authorization value").PressAsync("Enter");
+        await Window.Labelled("Authorization header").FillAsync("Bearer of-this-test");
+        await Window.Labelled("Authorization header").PressAsync("Enter");
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         await Customers.UntilAsync("linked-4", v => v.GetProperty("authorization_set").GetBoolean(), "the header value alone is saved");
         Window.AssertQuiet();
@@ -92,7 +92,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.LeaveDialogAsync("Cancel");
         Assert.False((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
 
-        await Window.SaysAsync("set; it is never shown");
+        await Window.SaysAsync("Set (hidden)");
         await Window.OpenDialogAsync("Settings");
         await Window.By(AriaRole.Button, "Rotate secret").ClickAsync();
         await Window.By(AriaRole.Button, "Rotate").ClickAsync();
@@ -107,16 +107,16 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await OpenAsync(await Customers.LinkAsync("linked-6"));
         await Customers.WaitForPhaseAsync(Window, "linked-6", "Suspended");
         Endpoint.Answer = _ => 200;
-        await Window.OpenDialogAsync("Send a test");
-        await Window.SaysAsync("The test was delivered");
+        await Window.OpenDialogAsync("Send test");
+        await Window.SaysAsync("Test delivered");
 
         using var paused = await Cluster.Nodes[0].Api.PostAsync(new Uri("/v1/subscriptions/linked-6/pause", UriKind.Relative), null);
-        await Window.By(AriaRole.Button, "Send the 1 waiting event now").ClickAsync();
+        await Window.By(AriaRole.Button, "Deliver 1 queued event now").ClickAsync();
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("paused");
         await Window.LeaveDialogAsync("Close");
         await Customers.WaitForPhaseAsync(Window, "linked-6", "Paused");
         await Expect(Window.By(AriaRole.Button, "Resume")).ToHaveCountAsync(0);
-        await Expect(Window.By(AriaRole.Button, "Try now")).ToHaveCountAsync(0);
+        await Expect(Window.By(AriaRole.Button, "Retry now")).ToHaveCountAsync(0);
     }
 
     [Fact]
@@ -125,7 +125,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Customers.CreateAsync("linked-3", Endpoint.UrlOf("well"));
         var link = await Customers.LinkAsync("linked-3");
         await Window.Page.GotoAsync(link);
-        await Window.By(AriaRole.Button, "Open my webhook").WaitForAsync();
+        await Window.By(AriaRole.Button, "Open portal").WaitForAsync();
         Assert.EndsWith("/link", Window.Page.Url, StringComparison.Ordinal);
         await Window.AssertAccessibleAsync();
         await Window.Page.GotoAsync("/subscriptions/linked-3");
@@ -133,13 +133,13 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         Assert.Contains("/sign-in", Window.Page.Url, StringComparison.Ordinal);
 
         await OpenAsync($"{link[..^9]}{(link[^9] == 'A' ? 'B' : 'A')}{link[^8..]}");
-        await Window.SaysAsync("This link has ended, or it is incomplete.");
+        await Window.SaysAsync("This link has expired");
         await Window.Page.GotoAsync("/link");
         await Window.SaysAsync("The link is incomplete.");
 
         // Opening the link in the same tab changes only the URL fragment.
         await Window.Page.GotoAsync(link);
-        await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
         await Window.SaysAsync("Ready for the first event");
         await Window.Page.GotoAsync("/link");
         await Window.By(AriaRole.Link, "Open linked-3").ClickAsync();
@@ -150,6 +150,6 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
     {
         await Window.Page.GotoAsync("about:blank");
         await Window.Page.GotoAsync(link);
-        await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
     }
 }

@@ -20,7 +20,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await OpenAsync("events-1");
         await Window.By(AriaRole.Button, "Show event lesson-3").First.WaitForAsync();
 
-        await TabToAsync(Window.Labelled("Search by event id, name or e-mail address"));
+        await TabToAsync(Window.Labelled("Search by event ID, name or email"));
         await Window.Page.Keyboard.TypeAsync("ann@");
         await Expect(Rows).ToHaveCountAsync(1);
         await TabToAsync(Rows.GetByRole(AriaRole.Button, new() { Name = "Show event lesson-2" }));
@@ -30,7 +30,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("\"name\": \"Ann Ander\"");
         await Window.AssertAccessibleAsync();
 
-        await TabToAsync(Window.By(AriaRole.Button, "Copy the command"));
+        await TabToAsync(Window.By(AriaRole.Button, "Copy command"));
         var copied = await Window.ClipboardAfterAsync(async () =>
         {
             await Window.Page.Keyboard.PressAsync("Enter");
@@ -38,12 +38,12 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         });
         Assert.StartsWith($"curl -X POST -i -g --path-as-is '{Endpoint.UrlOf("refuses")}'", copied, StringComparison.Ordinal);
 
-        await Window.Labelled("Command for").SelectOptionAsync("PowerShell");
-        await Expect(Window.By(AriaRole.Region, "Send it yourself")).ToContainTextAsync("Invoke-WebRequest");
+        await Window.Labelled("Format").SelectOptionAsync("PowerShell");
+        await Expect(Window.By(AriaRole.Region, "Reproduce the request")).ToContainTextAsync("Invoke-WebRequest");
 
-        await TabToAsync(Window.By(AriaRole.Button, "Send it again"));
+        await TabToAsync(Window.By(AriaRole.Button, "Replay event"));
         await Window.Page.Keyboard.PressAsync("Enter");
-        await Window.SaysAsync("1 event queued again.");
+        await Window.SaysAsync("1 event queued for replay");
         Window.AssertQuiet();
     }
 
@@ -58,19 +58,19 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.AssertNoSidewaysScrollAsync();
         await Window.Labelled("Select lesson-1").CheckAsync();
         await Window.Labelled("Select lesson-3").CheckAsync();
-        await Window.By(AriaRole.Button, "Send 2 events again").ClickAsync();
-        await Window.SaysAsync("2 events queued again.");
+        await Window.By(AriaRole.Button, "Replay 2 events").ClickAsync();
+        await Window.SaysAsync("2 events queued for replay");
         await Customers.UntilAsync("events-2", v => v.GetProperty("delivered").GetInt64() == 5, "both are delivered again");
 
-        await Window.OpenDialogAsync("Send a time range again …");
-        await Window.SaysAsync("3 events in this time.");
+        await Window.OpenDialogAsync("Replay time range …");
+        await Window.SaysAsync("3 events in this range");
         await Window.AssertAccessibleAsync();
         await Window.Labelled("From").FillAsync("2001-01-01T00:00");
-        await Window.Labelled("Until (now, if empty)").FillAsync("2001-01-02T00:00");
-        await Window.SaysAsync("Nothing was delivered or parked in this time");
-        await Window.Labelled("Until (now, if empty)").FillAsync("");
-        await Window.By(AriaRole.Button, "Send 3 events again").ClickAsync();
-        await Window.SaysAsync("3 events queued again.");
+        await Window.Labelled("To (optional)").FillAsync("2001-01-02T00:00");
+        await Window.SaysAsync("No events to replay");
+        await Window.Labelled("To (optional)").FillAsync("");
+        await Window.By(AriaRole.Button, "Replay 3 events").ClickAsync();
+        await Window.SaysAsync("3 events queued for replay");
         await Customers.UntilAsync("events-2", v => v.GetProperty("delivered").GetInt64() == 8, "all are delivered again");
         Window.AssertQuiet();
     }
@@ -86,7 +86,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.By(AriaRole.Button, "Previous").ClickAsync();
         await Expect(Rows).ToHaveCountAsync(25);
         await Window.Page.GetByRole(AriaRole.Link, new() { Name = "Parked" }).ClickAsync();
-        await Window.SaysAsync("Nothing was refused so often that it was parked.");
+        await Window.SaysAsync("No parked events");
         await OpenDialogAsync();
         await Window.Page.GoBackAsync();
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
@@ -101,7 +101,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
 
     private async Task OpenDialogAsync()
     {
-        await Window.OpenDialogAsync("Send a time range again …");
+        await Window.OpenDialogAsync("Replay time range …");
         await Window.Labelled("From").WaitForAsync();
     }
 
@@ -111,7 +111,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     private async Task OpenAsync(string id)
     {
         await Window.Page.GotoAsync(await Customers.LinkAsync(id));
-        await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
         await Window.Page.Locator("#events").WaitForAsync();
     }
 

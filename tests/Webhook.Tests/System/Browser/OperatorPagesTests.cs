@@ -25,7 +25,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
         await Window.GoAsync("/subscriptions");
         await Window.By(AriaRole.Link, "besides-1").WaitForAsync();
-        await Window.Labelled("Search by id or host").FillAsync("bulk-");
+        await Window.Labelled("Search by ID or host").FillAsync("bulk-");
         await Expect(Window.By(AriaRole.Link, "besides-1")).ToHaveCountAsync(0);
         await BothAreListedAsync("Idle");
         await ChangeAllAsync("Pause");
@@ -66,27 +66,27 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
         await Window.SaysAsync("id: It is missing or empty");
-        await Window.Labelled("Id").FillAsync("made-1");
+        await Window.Labelled("ID").FillAsync("made-1");
         await Window.AssertAccessibleAsync();
         await Window.By(AriaRole.Button, "Create").ClickAsync();
         await Window.SaysAsync("Ready for the first event");
         await Customers.SendAsync("made-1", "lesson-1");
 
-        await ChooseAsync("Link for the customer …");
-        await Window.By(AriaRole.Button, "Make a link").ClickAsync();
+        await ChooseAsync("Customer portal link …");
+        await Window.By(AriaRole.Button, "Create link").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New link")).ToContainTextAsync("/link#");
         await Window.AssertAccessibleAsync();
         await Window.LeaveDialogAsync("Close");
 
-        await ChooseAsync("Cancel the subscription …");
-        await Window.LeaveDialogAsync("Cancel the subscription");
+        await ChooseAsync("Cancel subscription …");
+        await Window.LeaveDialogAsync("Cancel subscription");
         await Customers.WaitForPhaseAsync(Window, "made-1", "Cancelled");
-        await Window.OpenDialogAsync("Create it again");
+        await Window.OpenDialogAsync("Reactivate");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
-        await Window.By(AriaRole.Button, "Create").ClickAsync();
-        await Window.By(AriaRole.Button, "Delete them").ClickAsync();
+        await Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate", Exact = true }).ClickAsync();
+        await Window.By(AriaRole.Button, "Delete events").ClickAsync();
         await Window.By(AriaRole.Button, "Keep events").ClickAsync();
-        await Window.LeaveDialogAsync("Send them to this URL");
+        await Window.LeaveDialogAsync("Deliver to new URL");
         await Customers.UntilAsync("made-1", v => v.GetProperty("delivered").GetInt64() == 1, "what it held is delivered");
         Window.AssertQuiet();
 
@@ -104,7 +104,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.GoAsync("/cluster");
         foreach (var verb in new[] { "Leave", "Down" })
         {
-            await Window.By(AriaRole.Button, $"Change {Cluster.Nodes[2].ContactPoint}").ClickAsync();
+            await Window.By(AriaRole.Button, $"Actions for {Cluster.Nodes[2].ContactPoint}").ClickAsync();
             await Window.Page.GetByText($"{verb} …").ClickAsync();
             await Window.AssertAccessibleAsync();
             await Window.LeaveDialogAsync("Cancel");
@@ -137,10 +137,10 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
     private async Task ChangeAllAsync(string verb)
     {
-        await Window.By(AriaRole.Button, "Change all of these").ClickAsync();
+        await Window.By(AriaRole.Button, "Bulk actions").ClickAsync();
         await Window.Page.GetByText($"{verb} all …").ClickAsync();
         await Window.By(AriaRole.Button, $"{verb} 2 subscriptions").ClickAsync();
-        await Window.SaysAsync("Ended. 2 of 2 changed.");
+        await Window.SaysAsync("Finished. 2 of 2");
         await Window.AssertAccessibleAsync();
         await Window.LeaveDialogAsync("Close");
     }

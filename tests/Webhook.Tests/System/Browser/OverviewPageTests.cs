@@ -36,7 +36,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         var rows = window.Page.GetByRole(AriaRole.Table).Locator("tbody tr");
         await Expect(rows).ToHaveCountAsync(3);
         await Expect(rows.Filter(new LocatorFilterOptions { HasText = "oldest" })).ToHaveCountAsync(1);
-        await window.By(AriaRole.Button, $"Change {cluster.Nodes[0].ContactPoint}").ClickAsync();
+        await window.By(AriaRole.Button, $"Actions for {cluster.Nodes[0].ContactPoint}").ClickAsync();
         await window.Page.GetByText("Down …").ClickAsync();
         await window.By(AriaRole.Button, "Down").ClickAsync();
         await window.SaysAsync("This is the node that answers, so it is not dead");

@@ -17,24 +17,24 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Customers.SendAsync("strict-1", "known-4");
         await Customers.UntilAsync("strict-1", v => v.GetProperty("delivered").GetInt64() == 4, "the known learners' events are delivered");
         await Window.Page.GotoAsync(await Customers.LinkAsync("strict-1"));
-        await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "What refused events have in common")).ToContainTextAsync("Both refused events have no user.ext_uid.");
         await Customers.UntilAsync("strict-1", v => v.GetProperty("parked").GetInt32() == 2, "the others are parked");
         await Window.AssertAccessibleAsync();
 
-        await Window.OpenDialogAsync("Change what is sent …");
+        await Window.OpenDialogAsync("Edit transformation …");
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"ext_uid\": \"8\"");
-        await Window.SaysAsync("It works for all 2 events");
+        await Window.SaysAsync("Succeeds for all 2 events");
         await Window.Labelled("Transformation").FillAsync("{ext_uid: user.ext_uid || user.id, who: user.name, all: not_a_function(@)}");
-        await Window.SaysAsync("It fails for 2 of 2 events");
+        await Window.SaysAsync("Fails for 2 of 2 events");
         await Window.Labelled("Transformation").FillAsync("{ext_uid: user.ext_uid || user.id, who: user.name}");
-        await Window.SaysAsync("It works for all 2 events");
+        await Window.SaysAsync("Succeeds for all 2 events");
         await Window.AssertAccessibleAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("2 events are parked");
         await Window.LeaveDialogAsync("Replay parked");
         await Customers.UntilAsync("strict-1", v => v.GetProperty("delivered").GetInt64() == 6, "all are delivered");
-        await Window.SaysAsync("Everything is delivered");
+        await Window.SaysAsync("All events delivered");
         await Expect(Window.By(AriaRole.Region, "What refused events have in common")).ToHaveCountAsync(0);
         Window.AssertQuiet();
     }

@@ -79,7 +79,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         Assert.Equal(UrlOf(opened), Window.Page.Url);
 
         await ClickAtAsync(await OtherSite.PostingToAsync(UrlOf("/sign-out")));
-        await Window.SaysAsync("This came from another site");
+        await Window.SaysAsync("came from another site");
         await Window.Page.GotoAsync("/cluster");
         await Window.By(AriaRole.Button, "Sign out").WaitForAsync();
     }
@@ -102,15 +102,15 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
             revoked.EnsureSuccessStatusCode();
         }
 
-        await Window.SaysAsync("Your session has ended.");
+        await Window.SaysAsync("Your session has expired");
         await Window.AssertAccessibleAsync();
         await Window.Page.GotoAsync(link);
-        await Window.By(AriaRole.Button, "Open my webhook").ClickAsync();
-        await Window.SaysAsync("This link has ended");
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.SaysAsync("This link has expired");
 
         // The expired tab continues once a new link has been opened in another tab.
         await Window.Page.GotoAsync("/subscriptions/moved-1");
-        await Window.SaysAsync("Your session has ended.");
+        await Window.SaysAsync("Your session has expired");
         var tab = await NewTabAsync();
         await tab.GotoAsync(await Customers.LinkAsync("moved-1"));
         await OpenAsync(tab, "moved-1");
@@ -124,7 +124,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Customers.CreateAsync("ends-1", Endpoint.UrlOf("well"));
         await Window.Page.GotoAsync(await Customers.LinkAsync("ends-1", "00:04:00"));
         await OpenAsync(Window.Page, "ends-1");
-        await Window.SaysAsync("Your link ends in 4 minutes.");
+        await Window.SaysAsync("Your link expires in 4 minutes.");
         await Window.AssertAccessibleAsync();
 
         await Window.OpenDialogAsync("Settings");
@@ -221,7 +221,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
 
     private static async Task OpenAsync(IPage tab, string id)
     {
-        await tab.GetByRole(AriaRole.Button, new() { Name = "Open my webhook" }).ClickAsync();
+        await tab.GetByRole(AriaRole.Button, new() { Name = "Open portal" }).ClickAsync();
         await ShowsAsync(tab, id);
     }
 

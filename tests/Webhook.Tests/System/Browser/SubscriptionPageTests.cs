@@ -19,31 +19,31 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.CreateAsync("page-1", Endpoint.UrlOf("well"));
         await Window.GoAsync("/subscriptions/page-1");
         await Window.SaysAsync("Ready for the first event");
-        await Window.SaysAsync("None was made yet.");
+        await Window.SaysAsync("No attempts yet");
         await ChangeUrlAsync("ftp://example.com");
         await Window.SaysAsync("Callback URL: The scheme ftp");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.SaysAsync("Done.");
+        await Window.SaysAsync("Changes saved");
 
         await Customers.SendAsync("page-1", "lesson-1");
         await Customers.WaitForPhaseAsync(Window, "page-1", "Waiting");
-        await Window.SaysAsync("The endpoint answered 500.");
+        await Window.SaysAsync("HTTP 500");
         await Window.SaysAsync("out of order");
         await Expect(Window.Page.GetByRole(AriaRole.Timer)).ToHaveTextAsync(new System.Text.RegularExpressions.Regex("^0:0[0-2]$"));
         await Customers.WaitForPhaseAsync(Window, "page-1", "Suspended");
         await Window.SaysAsync("All 4 attempts failed");
 
-        await Window.By(AriaRole.Button, "Send a test").ClickAsync();
-        await Window.SaysAsync("The test was not delivered");
+        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.SaysAsync("Test failed");
         await Window.LeaveDialogAsync("Close");
         await ChangeUrlAsync(Endpoint.UrlOf("well"));
         await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");
         await Expect(Window.Page.Locator(".outcome-delivered")).ToHaveCountAsync(1);
-        await Window.By(AriaRole.Button, "Send a test").ClickAsync();
-        await Window.SaysAsync("The test was delivered: 200");
-        await Expect(Window.By(AriaRole.Region, "Sent")).ToContainTextAsync("webhook-test: true");
-        await Expect(Window.By(AriaRole.Region, "Answered")).ToContainTextAsync("thank you");
+        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.SaysAsync("Test delivered: HTTP 200");
+        await Expect(Window.By(AriaRole.Region, "Request")).ToContainTextAsync("webhook-test: true");
+        await Expect(Window.By(AriaRole.Region, "Response")).ToContainTextAsync("thank you");
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();
     }
@@ -53,7 +53,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
     {
         await Customers.CreateAsync("page-2", Endpoint.UrlOf("hangs"), events: 1);
         await Window.GoAsync("/subscriptions/page-2");
-        await Window.SaysAsync("Events are being delivered");
+        await Window.SaysAsync("Delivering events");
         await Window.By(AriaRole.Button, "Pause").ClickAsync();
         await Window.LeaveDialogAsync("Cancel");
         Assert.Equal("Delivering", (await Customers.ViewAsync("page-2")).GetProperty("phase").GetString());
@@ -71,14 +71,14 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.CreateAsync("page-4", Endpoint.UrlOf("locked"), events: 1);
         await Window.GoAsync("/subscriptions/page-4");
         await Window.OpenDialogAsync("Settings");
-        await Window.Labelled("Authorization value").FillAsync("Bearer of-this-test");
-        await Window.Labelled("POSTs at once").FillAsync("4");
+        await Window.Labelled("Authorization header").FillAsync("Bearer of-this-test");
+        await Window.Labelled("Max concurrent requests").FillAsync("4");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.SaysAsync("set; it is never shown");
-        await Window.SaysAsync("up to 4 POSTs");
+        await Window.SaysAsync("Set (hidden)");
+        await Window.SaysAsync("Up to 4");
         Assert.DoesNotContain("of-this-test", await Window.Page.ContentAsync(), StringComparison.Ordinal);
-        await Window.By(AriaRole.Button, "Change the Authorization value").ClickAsync();
-        await Expect(Window.Labelled("Authorization value")).ToBeFocusedAsync();
+        await Window.By(AriaRole.Button, "Edit credentials").ClickAsync();
+        await Expect(Window.Labelled("Authorization header")).ToBeFocusedAsync();
         await Window.By(AriaRole.Button, "Remove Authorization").ClickAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Customers.UntilAsync("page-4", v => !v.GetProperty("authorization_set").GetBoolean(), "the header value is removed");

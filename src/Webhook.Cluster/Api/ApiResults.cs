@@ -5,21 +5,23 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary>What a subscription answered, as an HTTP result.</summary>
+/// <summary>Converts a subscription's reply to an HTTP result.</summary>
 internal static class ApiResults
 {
-    public static IResult Of(object answer) => answer switch
+    public static IResult From(object reply) => reply switch
     {
-        CommandRejected rejected => Problem.Of(rejected),
-        Rejected rejected => Of(rejected),
+        CommandRejected rejected => Problem.From(rejected),
+        Rejected rejected => From(rejected),
         Receipt receipt => Results.Json(
             new ReceiptBody(receipt.EventId, receipt is Accepted ? "accepted" : "duplicate"),
             statusCode: StatusCodes.Status202Accepted),
-        _ => Results.Ok(answer),
+        _ => Results.Ok(reply),
     };
 
-    /// <summary>Over HTTP the event's id is a header and the subscription's a part of the path.</summary>
-    private static IResult Of(Rejected rejected)
+    /// <summary>
+    /// Names fields as HTTP clients see them: the event id is a header, and the subscription id is in the path.
+    /// </summary>
+    private static IResult From(Rejected rejected)
     {
         var (status, field) = rejected.Reason switch
         {
@@ -30,11 +32,11 @@ internal static class ApiResults
             RejectReason.OutboxFull => (StatusCodes.Status429TooManyRequests, rejected.Field),
             _ => (StatusCodes.Status503ServiceUnavailable, rejected.Field),
         };
-        return Problem.Of(status, field, rejected.Detail, retryAfter: rejected.RetryAfter);
+        return Problem.Create(status, field, rejected.Detail, retryAfter: rejected.RetryAfter);
     }
 }
 
-/// <summary>The answer to an event that was taken.</summary>
-/// <param name="EventId">Its id.</param>
-/// <param name="Receipt"><c>accepted</c> or <c>duplicate</c>.</param>
+/// <summary>The response to an accepted event.</summary>
+/// <param name="EventId">The event id.</param>
+/// <param name="Receipt"><c>accepted</c>, or <c>duplicate</c> if the event was already accepted.</param>
 internal sealed record ReceiptBody(string EventId, string Receipt);

@@ -11,39 +11,37 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary>The HTTP API: services and routes.</summary>
+/// <summary>Registers the services and routes of the HTTP API.</summary>
 public static class ApiSetup
 {
-    /// <summary>Adds what the API needs beside the actors.</summary>
     public static IServiceCollection AddWebhookApi(this IServiceCollection services)
     {
         services.AddProblemDetails(problems => problems.CustomizeProblemDetails = ProblemType.Complete);
-        services.AddExceptionHandler<DatabaseFaultHandler>();
-        // For RequestFaults: without an exception the answer does not name the value that could not be read.
+        services.AddExceptionHandler<DatabaseErrorHandler>();
+        // RequestErrors needs the exception to name the query parameter that could not be parsed.
         services.Configure<RouteHandlerOptions>(routes => routes.ThrowOnBadRequest = true);
         services.AddOpenApi("v1", ApiDescription.Describe);
         services.ConfigureHttpJsonOptions(json =>
         {
             json.SerializerOptions.PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower;
-            // Else every number is described as "integer or text".
+            // Otherwise the OpenAPI document describes every number as "integer or string".
             json.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
             json.SerializerOptions.Converters.Add(new JsonStringEnumConverter());
             json.SerializerOptions.Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping;
-            // The last one is for all types that no other knows.
+            // The last resolver is the fallback for all types that the other resolvers don't handle.
             var resolvers = json.SerializerOptions.TypeInfoResolverChain;
             resolvers[resolvers.Count - 1] = resolvers[resolvers.Count - 1].WithAddedModifier(AddOperatorHints);
         });
         return services;
     }
 
-    /// <summary>Maps every call.</summary>
     public static void MapWebhookApi(this WebApplication app)
     {
         app.MapOpenApi("/openapi/v1.json");
         var all = app.MapGroup("/v1").AddEndpointFilter<AuditLog>();
         EventEndpoints.MapSending(all.MapGroup("/subscriptions"));
-        var calls = all.MapGroup("").RequireAuthorization(Policies.Calling);
-        var subscriptions = calls.MapGroup("/subscriptions");
+        var api = all.MapGroup("").RequireAuthorization(Policies.Calling);
+        var subscriptions = api.MapGroup("/subscriptions");
         SubscriptionEndpoints.Map(subscriptions);
         SubscriptionActionEndpoints.Map(subscriptions);
         ReplayEndpoint.Map(subscriptions);
@@ -52,16 +50,19 @@ public static class ApiSetup
         ContactEndpoints.Map(subscriptions);
         EventEndpoints.Map(subscriptions);
         StatementEndpoint.Map(subscriptions);
-        ErasureEndpoint.Map(calls.MapGroup("/erasures"));
-        AuditEndpoint.Map(calls.MapGroup("/audit"));
-        MailEndpoints.Map(calls.MapGroup("/mail"));
-        ClusterEndpoints.Map(calls.MapGroup("/cluster"));
+        ErasureEndpoint.Map(api.MapGroup("/erasures"));
+        AuditEndpoint.Map(api.MapGroup("/audit"));
+        MailEndpoints.Map(api.MapGroup("/mail"));
+        ClusterEndpoints.Map(api.MapGroup("/cluster"));
     }
 
-    /// <summary>Only operators may make the calls that tell why deliveries fail.</summary>
+    /// <summary>
+    /// Replaces the error kind in a response with a hint appended to the error text. The hint can name a setting, which is safe
+    /// because customers cannot call the API.
+    /// </summary>
     private static void AddOperatorHints(JsonTypeInfo type)
     {
-        if (type.Properties.FirstOrDefault(p => p.PropertyType == typeof(ErrorKind)) is not { Get: { } kindOf } kind)
+        if (type.Properties.FirstOrDefault(p => p.PropertyType == typeof(ErrorKind)) is not { Get: { } getKind } kind)
         {
             return;
         }
@@ -69,6 +70,6 @@ public static class ApiSetup
         type.Properties.Remove(kind);
         var text = type.Properties.First(p => p.Name is "error" or "last_error" or "warning");
         var read = text.Get!;
-        text.Get = answer => OperatorHint.AddTo((string?)read(answer), (ErrorKind)kindOf(answer)!);
+        text.Get = reply => OperatorHint.AddTo((string?)read(reply), (ErrorKind)getKind(reply)!);
     }
 }

@@ -18,14 +18,14 @@ internal static class AuditEndpoint
         AuditTable audit, CancellationToken cancellation, string? subscription = null, string? since = null, string? until = null,
         string? before = null, int limit = 100)
     {
-        if (Problem.OfLimit(limit) is { } tooMany)
+        if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
-            return tooMany;
+            return invalidLimit;
         }
 
-        if (subscription is not null && Ids.CheckAnySubscriptionId(subscription) is { } wrong)
+        if (subscription is not null && Ids.CheckAnySubscriptionId(subscription) is { } error)
         {
-            return Problem.Invalid("subscription", wrong);
+            return Problem.Invalid("subscription", error);
         }
 
         if (TimeField.ReadRange(since, until, out var from, out var to) is { } invalid)

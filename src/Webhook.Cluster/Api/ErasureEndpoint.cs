@@ -7,7 +7,7 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary><c>POST /v1/erasures</c>: erases all that is held about a learner.</summary>
+/// <summary><c>POST /v1/erasures</c>: erases all data about a learner (GDPR erasure request).</summary>
 internal static class ErasureEndpoint
 {
     private const string Email = "email";
@@ -17,7 +17,7 @@ internal static class ErasureEndpoint
 
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("", EraseAsync)
-            .WithName("EraseLearner").Changes("erase a learner")
+            .WithName("EraseLearner").Audited("erase a learner")
             .WithSummary(
                 "Erase all events of a learner, undelivered ones too, by e-mail address or id; with \"dry_run\":true they are "
                     + "only listed. Repeat the call with next as after until next is null")
@@ -32,7 +32,7 @@ internal static class ErasureEndpoint
             return problem;
         }
 
-        var (email, id) = (TextOf(body, Email), TextOf(body, Id));
+        var (email, id) = (ReadText(body, Email), ReadText(body, Id));
         if ((email is null) == (id is null))
         {
             return Problem.Invalid(Email, "Give either the learner's email or the id (user.id of the events) as text, not both.");
@@ -43,7 +43,7 @@ internal static class ErasureEndpoint
             return Problem.Invalid(DryRun, "It is neither true nor false; write one of them.");
         }
 
-        var (after, position) = (TextOf(body, After), (ErasurePosition?)null);
+        var (after, position) = (ReadText(body, After), (ErasurePosition?)null);
         if (after is not null && (position = ErasurePosition.Parse(after)) is null)
         {
             return Problem.Invalid(After, "It is not what a call gave as next; leave it out to begin.");
@@ -65,17 +65,19 @@ internal static class ErasureEndpoint
         return Results.Ok(erased);
     }
 
-    /// <summary>Text, or a number as text; null for nothing, and for what is neither.</summary>
-    private static string? TextOf(JsonElement body, string field) =>
+    /// <summary>
+    /// Reads a string or number field as trimmed text. Returns null if the field is missing, blank or of another type.
+    /// </summary>
+    private static string? ReadText(JsonElement body, string field) =>
         !body.TryGetProperty(field, out var value) ? null
         : value.ValueKind == JsonValueKind.Number ? value.GetRawText()
         : JsonBody.TryReadText(value, out var text) && InvisibleCharacters.Trim(text) is { Length: > 0 } trimmed ? trimmed
         : null;
 
-    /// <summary>The body.</summary>
-    /// <param name="Email">The learner's e-mail address, in upper or lower case.</param>
-    /// <param name="Id">Or the learner's id: <c>user.id</c> of the events.</param>
-    /// <param name="DryRun">Whether events are only listed.</param>
-    /// <param name="After">Where the call before ended: its <c>next</c>.</param>
+    /// <summary>Identifies the learner whose data is erased.</summary>
+    /// <param name="Email">The learner's email address (case-insensitive). Give either <c>email</c> or <c>id</c>.</param>
+    /// <param name="Id">The learner's id, as in the events' <c>user.id</c>.</param>
+    /// <param name="DryRun">Lists the matching events without erasing them.</param>
+    /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
     private sealed record ErasureBody(string? Email = null, string? Id = null, bool? DryRun = null, string? After = null);
 }

@@ -11,7 +11,7 @@ internal static class MailEndpoints
     private const string Field = "to";
 
     public static void Map(IEndpointRouteBuilder routes) =>
-        routes.MapPost("/test", TestAsync).WithName("TestMail").Changes("test mail")
+        routes.MapPost("/test", TestAsync).WithName("TestMail").Audited("test mail")
             .WithSummary("Send a test message by the mail server of the settings, and report what it answered")
             .Accepts<TestMailBody>("application/json").Produces<MailOutcome>()
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
@@ -26,7 +26,7 @@ internal static class MailEndpoints
 
         if (!mail.IsPossible)
         {
-            return Problem.Of(StatusCodes.Status409Conflict, null, "No mails are sent, since Webhook:Mail:Host is not set.");
+            return Problem.Create(StatusCodes.Status409Conflict, null, "No mails are sent, since Webhook:Mail:Host is not set.");
         }
 
         return
@@ -37,7 +37,7 @@ internal static class MailEndpoints
             : Problem.Invalid(Field, "It is missing or not one e-mail address; write it as name@example.com.");
     }
 
-    /// <summary>The body.</summary>
-    /// <param name="To">The address that gets the message.</param>
+    /// <summary>A request to send a test email.</summary>
+    /// <param name="To">The recipient's email address.</param>
     private sealed record TestMailBody(string To);
 }

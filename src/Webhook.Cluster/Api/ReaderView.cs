@@ -7,15 +7,15 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Api;
 
 /// <summary>
-/// Answers as the role <c>reader</c> gets them: without what endpoints said, since that may repeat learners' data.
+/// Filters responses for the <c>reader</c> role. Removes endpoints' response bodies, which may echo learners' data.
 /// </summary>
 internal static class ReaderView
 {
-    /// <summary>What <paramref name="user"/> may see of <paramref name="answer"/>.</summary>
-    public static object Of(object answer, ClaimsPrincipal user) =>
+    /// <summary>Returns the part of <paramref name="reply"/> that <paramref name="user"/> may see.</summary>
+    public static object Filter(object reply, ClaimsPrincipal user) =>
         Policies.SeesAll(user)
-            ? answer
-            : answer switch
+            ? reply
+            : reply switch
             {
                 SubscriptionView { Retry: { } retry } view => view with
                 {
@@ -27,6 +27,6 @@ internal static class ReaderView
                         .. latest.Attempts.Select(attempt =>
                             attempt with { Excerpt = null, Error = AnswerReader.WithoutAnswer(attempt.Error) }),
                     ]),
-                _ => answer,
+                _ => reply,
             };
 }

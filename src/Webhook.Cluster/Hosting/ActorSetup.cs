@@ -16,22 +16,21 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>The actors of a node: the shard region of subscriptions, the gateway, and who reports to other nodes.</summary>
+/// <summary>Starts a node's actors: the subscription shard region, the event gateway and the node reporter.</summary>
 internal static class ActorSetup
 {
-    /// <summary>
-    /// As long as a retry waits unless it is configured otherwise; a database that failed for longer is noticed by then.
-    /// </summary>
-    private static readonly TimeSpan LongestWriteFailureBackoff = TimeSpan.FromMinutes(5);
+    /// <summary>Matches the default retry interval. A database outage that lasts longer will have been noticed by then.</summary>
+    private static readonly TimeSpan MaxWriteBackoff = TimeSpan.FromMinutes(5);
 
     /// <summary>
-    /// How many events of a node may wait for the journal; half of its <c>buffer-size</c>, the rest is for other records.
+    /// The maximum number of events per node that may await a journal write. Half of the journal's <c>buffer-size</c>; the other
+    /// half is reserved for other records.
     /// </summary>
-    private const int AdmittedEvents = 4000;
+    private const int MaxPendingEvents = 4000;
 
     public static AkkaConfigurationBuilder WithWebhookActors(this AkkaConfigurationBuilder builder, IServiceProvider services) =>
         builder.AddHocon(MessagesSerializer.Config, HoconAddMode.Prepend)
-            .WithSubscriptionRegion((system, registry) => SubscriptionServicesOf(system, registry, services))
+            .WithSubscriptionRegion((system, registry) => CreateSubscriptionServices(system, registry, services))
             .WithActors(
                 (system, registry) =>
                 {
@@ -55,7 +54,7 @@ internal static class ActorSetup
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
                 });
 
-    private static SubscriptionServices SubscriptionServicesOf(
+    private static SubscriptionServices CreateSubscriptionServices(
         ActorSystem system, IActorRegistry registry, IServiceProvider services)
     {
         var options = services.GetRequiredService<WebhookOptions>();
@@ -67,11 +66,11 @@ internal static class ActorSetup
             $"{self.Host}:{self.Port}",
             services.GetRequiredService<IPostQueue>(),
             services.GetRequiredService<SecretVault>(),
-            new SemaphoreSlim(AdmittedEvents),
+            new SemaphoreSlim(MaxPendingEvents),
             services.GetRequiredService<WebhookMeter>(),
             services.GetRequiredService<DeliveryLog>(),
             new WriteFailures(
-                delivery.Interval < LongestWriteFailureBackoff ? delivery.Interval : LongestWriteFailureBackoff),
+                delivery.Interval < MaxWriteBackoff ? delivery.Interval : MaxWriteBackoff),
             registry.Get<SubscriptionActor>,
             notification => services.GetRequiredService<SubscriptionClient>().HandOverAsync(notification, CancellationToken.None),
             services.GetRequiredService<JournalPruner>().RunAsync,

@@ -3,22 +3,22 @@ using Webhook.Cluster.Hosting.Options;
 namespace Webhook.Cluster.Hosting;
 
 /// <summary>
-/// The SQLite file as a start finds it. A node that is started in another folder than before has another file, which is worth a
-/// line in the log.
+/// Describes the SQLite file at startup. The path is logged because a node started from a different directory uses a different
+/// file.
 /// </summary>
-/// <param name="path">Its full path.</param>
-/// <param name="isNew">Whether the start creates it.</param>
-/// <param name="drive">What the file lies on.</param>
+/// <param name="path">The file's full path.</param>
+/// <param name="isNew">Whether this startup creates the file.</param>
+/// <param name="drive">The type of drive that holds the file.</param>
 internal sealed partial class DatabaseFile(string path, bool isNew, DriveType drive)
 {
-    /// <summary>Looks at the file before it is opened; null where the database is a server.</summary>
-    public static DatabaseFile? Of(PersistenceOptions options) =>
-        ConnectionText.FileOf(options) is { } file
-            ? new DatabaseFile(file, !File.Exists(file), DriveOf(Path.GetDirectoryName(file)))
+    /// <summary>Inspects the file before it is opened. Returns null for a database server.</summary>
+    public static DatabaseFile? Inspect(PersistenceOptions options) =>
+        ConnectionStrings.FilePath(options) is { } file
+            ? new DatabaseFile(file, !File.Exists(file), GetDriveType(Path.GetDirectoryName(file)))
             : null;
 
-    /// <summary>Names the file, and what may be wrong with it.</summary>
-    public void Say(ILogger log)
+    /// <summary>Logs the file's path, and warns if the file is on a network share.</summary>
+    public void Log(ILogger log)
     {
         if (isNew)
         {
@@ -35,8 +35,8 @@ internal sealed partial class DatabaseFile(string path, bool isNew, DriveType dr
         }
     }
 
-    /// <summary>The drive of the nearest folder that exists.</summary>
-    private static DriveType DriveOf(string? folder)
+    /// <summary>Returns the drive type of the nearest existing ancestor folder.</summary>
+    private static DriveType GetDriveType(string? folder)
     {
         while (folder is not null && !Directory.Exists(folder))
         {

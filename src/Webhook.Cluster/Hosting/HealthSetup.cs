@@ -9,16 +9,17 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Hosting;
 
 /// <summary>
-/// Liveness: the actor system runs. Readiness: the node is an <c>Up</c> member, its journal works, and it has memory for events.
+/// The health checks. A node is live while its actor system runs. It is ready when it is an <c>Up</c> cluster member, its journal
+/// works, and it has memory for new events.
 /// </summary>
 public static class HealthSetup
 {
-    /// <summary>Marks the checks of readiness.</summary>
+    /// <summary>The tag of readiness checks.</summary>
     internal const string Ready = "ready";
 
     private const string Live = "live";
 
-    /// <summary>Adds the checks. The host needs <c>services.AddHealthChecks()</c> beside it.</summary>
+    /// <summary>Adds the checks. The host must also call <c>services.AddHealthChecks()</c>.</summary>
     public static AkkaConfigurationBuilder WithWebhookHealth(
         this AkkaConfigurationBuilder builder, JournalHealthCheck journal, JoinStatus join, NodeShutdown shutdown,
         MemoryBudget memory) =>
@@ -36,8 +37,8 @@ public static class HealthSetup
             .WithHealthCheck("memory", (_, _, _) => Task.FromResult(Memory(memory)), HealthStatus.Unhealthy, [Ready]);
 
     /// <summary>
-    /// Maps <c>/healthz/live</c> and <c>/healthz/ready</c>: 200 or 503, with a word for the state and what is wrong. Needs no
-    /// key, so no check may tell a detail that only operators should know.
+    /// Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, which return 200 or 503 with the status and any problems. These
+    /// routes are unauthenticated, so check descriptions must not contain sensitive details.
     /// </summary>
     public static IEndpointRouteBuilder MapWebhookHealth(this IEndpointRouteBuilder routes)
     {
@@ -46,9 +47,9 @@ public static class HealthSetup
         return routes;
     }
 
-    // Akka.Hosting's own cluster check stays healthy once the node has joined, even when it leaves or is downed. The member is
-    // Up until its subscriptions are handed off, so the shutdown is asked, too: who reads "not ready" is turned away from then
-    // on.
+    // Akka.Hosting's cluster check stays healthy after the first join, even if the node leaves or is downed. A member also stays
+    // Up until its subscriptions are handed off, so check for shutdown too: the node must report "not ready" from the moment it
+    // starts rejecting requests.
     private static HealthCheckResult Member(Akka.Cluster.Cluster cluster, JoinStatus join, NodeShutdown shutdown) =>
         cluster.IsTerminated ? HealthCheckResult.Unhealthy("The node left the cluster.")
         : shutdown.Begun.IsCancellationRequested ? HealthCheckResult.Unhealthy("The node is leaving the cluster.")

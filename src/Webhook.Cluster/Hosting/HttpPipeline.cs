@@ -5,26 +5,25 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>What every HTTP request passes before the API or a page answers it.</summary>
+/// <summary>The middleware that every HTTP request passes through before it reaches the API or a page.</summary>
 internal static class HttpPipeline
 {
-    /// <summary>Adds all of it, in this order.</summary>
     public static void UseWebhookPipeline(this WebApplication app)
     {
         app.UseReverseProxies();
         app.UseDraining();
-        app.UseHeadLikeGet();
-        app.UseQueryWithoutBlanks();
+        app.UseHeadAsGet();
+        app.UseEmptyParameterRemoval();
         app.UseRouting();
         app.UseSecurityHeaders();
         app.UseExceptionHandler();
         app.UseStatusCodePages(StatusPages.WriteAsync);
-        app.UseRequestFaults();
-        app.UseOwnHostOnly();
+        app.UseRequestErrors();
+        app.UseLoopbackGuard();
         app.UsePageSecurity();
         app.UsePageClosing();
         app.UseAuthentication();
-        // After the key is known and before anything is done for it.
+        // Rate limiting needs the authenticated key, and must run before any work is done for the request.
         app.UseRateLimiter();
         app.UseCopiedAddresses();
         app.UseAuthorization();
@@ -32,9 +31,9 @@ internal static class HttpPipeline
     }
 
     /// <summary>
-    /// Has a parameter without a value count as left out: a script that reads page by page has none for the first page.
+    /// Treats empty query parameters as missing, because a script that paginates has no cursor for the first page.
     /// </summary>
-    private static void UseQueryWithoutBlanks(this IApplicationBuilder app) => app.Use((context, next) =>
+    private static void UseEmptyParameterRemoval(this IApplicationBuilder app) => app.Use((context, next) =>
     {
         if (context.Request.Query.Any(parameter => StringValues.IsNullOrEmpty(parameter.Value)))
         {
@@ -46,8 +45,8 @@ internal static class HttpPipeline
         return next(context);
     });
 
-    /// <summary>Answers HEAD wherever GET is answered; the server itself leaves the body out.</summary>
-    private static void UseHeadLikeGet(this IApplicationBuilder app) => app.Use((context, next) =>
+    /// <summary>Handles HEAD requests as GET. Kestrel omits the response body.</summary>
+    private static void UseHeadAsGet(this IApplicationBuilder app) => app.Use((context, next) =>
     {
         if (HttpMethods.IsHead(context.Request.Method))
         {

@@ -4,8 +4,8 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Hosting;
 
 /// <summary>
-/// The proxy that <c>http_proxy</c> and its like name, but for addresses of this machine: no proxy reaches them, and it would see
-/// the key of each call.
+/// Wraps the proxy configured by <c>http_proxy</c> and related variables, and bypasses it for loopback addresses. A proxy could
+/// not reach them, and would see each request's API key.
 /// </summary>
 internal sealed class LoopbackBypass(IWebProxy proxy) : IWebProxy
 {
@@ -15,7 +15,7 @@ internal sealed class LoopbackBypass(IWebProxy proxy) : IWebProxy
         set => proxy.Credentials = value;
     }
 
-    /// <summary>Has all HTTP clients of this process use it that name no proxy themselves.</summary>
+    /// <summary>Installs the bypass for all HTTP clients in this process that don't set their own proxy.</summary>
     public static void Install() => HttpClient.DefaultProxy = new LoopbackBypass(HttpClient.DefaultProxy);
 
     public Uri? GetProxy(Uri destination) => IsBypassed(destination) ? null : proxy.GetProxy(destination);

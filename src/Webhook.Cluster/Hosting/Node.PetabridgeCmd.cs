@@ -5,10 +5,10 @@ using Petabridge.Cmd.Host;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>The optional host of Petabridge.Cmd. Compiled only with <c>-p:PetabridgeCmd=true</c>.</summary>
+/// <summary>The optional Petabridge.Cmd host. Compiled only with <c>-p:PetabridgeCmd=true</c>.</summary>
 public static partial class Node
 {
-    // Its port asks for no key, so it listens on loopback only.
+    // The Petabridge.Cmd port has no authentication, so it listens on loopback only.
     static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka) => akka
         .AddHocon("petabridge.cmd { host = \"127.0.0.1\", port = 9110 }", HoconAddMode.Prepend)
         .AddPetabridgeCmd(cmd =>

@@ -18,10 +18,10 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>One node: its services, actors and HTTP port.</summary>
+/// <summary>Builds and runs a node: its services, actors and HTTP server.</summary>
 public static partial class Node
 {
-    /// <summary>Runs a node until it is told to stop, leaves or is downed; gives the exit code.</summary>
+    /// <summary>Runs a node until it is stopped, leaves the cluster or is downed. Returns the process exit code.</summary>
     /// <param name="args">Settings as <c>--Webhook:Section:Key=value</c>.</param>
     public static async Task<int> RunAsync(string[] args)
     {
@@ -30,7 +30,7 @@ public static partial class Node
         {
             await using var node = Create(args, services => services.AddSingleton(console), isOwnProcess: true);
             console.OnRecovered(lines => LogDropped(node.Logger, lines));
-            // The terminal was closed. Under nohup the signal is ignored, and the runtime leaves it so.
+            // Shut down gracefully when the terminal closes. Under nohup, SIGHUP is ignored and the runtime keeps it ignored.
             using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
             {
                 signal.Cancel = true;
@@ -42,13 +42,13 @@ public static partial class Node
             }
             catch (OperationCanceledException) when (node.Lifetime.ApplicationStopping.IsCancellationRequested)
             {
-                // A signal came during the start.
+                // A shutdown signal arrived during startup.
                 await node.StopAsync();
                 return 0;
             }
 
             var system = node.Services.GetRequiredService<ActorSystem>();
-            Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => SayWhereTheDashboardIs(node));
+            Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => LogReady(node));
             var shutdown = CoordinatedShutdown.Get(system);
             PeerFailure.EndWhenDowned(shutdown);
             await node.WaitForShutdownAsync();
@@ -58,72 +58,76 @@ public static partial class Node
                 Console.Error.WriteLine(reason);
             }
 
-            // Akka's own code for each way to go: not 0 where the others gave this node up, so that its supervisor starts it
-            // again.
+            // Use Akka's exit code for the shutdown reason. It is nonzero if the node was downed, so that the process supervisor
+            // restarts the node.
             return shutdown.ShutdownReason?.ExitCode ?? 0;
         }
-        catch (Exception e) when (StartupError.Of(e) is { } fault)
+        catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
-            Console.Error.WriteLine(fault);
+            Console.Error.WriteLine(error);
             return 1;
         }
     }
 
-    /// <summary>A node that is ready to be started.</summary>
-    /// <param name="args">Settings.</param>
-    /// <param name="areAll">Whether those in files and environment variables, which are for this machine's own nodes, do not
-    /// count.</param>
-    /// <exception cref="WrongSettingsException">A setting is wrong, or a file of settings cannot be read.</exception>
-    public static WebApplication Create(string[] args, bool areAll = false)
+    /// <summary>Builds a node without starting it.</summary>
+    /// <param name="args">Settings as command-line arguments.</param>
+    /// <param name="argumentsOnly">
+    /// Whether to ignore settings files and environment variables, which are meant for this machine's regular nodes.
+    /// </param>
+    /// <exception cref="WrongSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
+    public static WebApplication Create(string[] args, bool argumentsOnly = false)
     {
         try
         {
-            return Create(args, static _ => { }, areAll: areAll);
+            return Create(args, static _ => { }, argumentsOnly: argumentsOnly);
         }
-        catch (Exception e) when (StartupError.Of(e) is { } fault)
+        catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
-            throw new WrongSettingsException(fault);
+            throw new WrongSettingsException(error);
         }
     }
 
     /// <summary>
-    /// The same with services of the caller's in the place of the node's own; for fuzzing, which must reach no endpoint.
+    /// Builds a node with some services replaced. Fuzz tests use this overload to make sure that no endpoint is contacted.
     /// </summary>
-    /// <param name="args">Settings.</param>
-    /// <param name="replace">Adds those services.</param>
-    /// <param name="isOwnProcess">Whether the process is this node's alone, so that it may be killed after a long pause.</param>
-    /// <param name="areAll">Whether no other settings count.</param>
+    /// <param name="args">Settings as command-line arguments.</param>
+    /// <param name="replace">Registers the replacement services.</param>
+    /// <param name="isOwnProcess">
+    /// Whether the node is alone in its process, which may then be killed after a long process pause.
+    /// </param>
+    /// <param name="argumentsOnly">Whether to ignore settings files and environment variables.</param>
     internal static WebApplication Create(
-        string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool areAll = false)
+        string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool argumentsOnly = false)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {
             Args = args,
             ContentRootPath = AppContext.BaseDirectory,
-            // Not the program that was started, which in a test is the test's: the list of the dashboard's files bears this name.
+            // The static asset manifest is named after this assembly. The default is the entry assembly, which differs in tests.
             ApplicationName = typeof(Node).Assembly.GetName().Name,
         });
-        var (options, notes) = ReadOptions(args, builder.Configuration, areAll);
+        var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly);
 
-        // No other node could take over from one that works alone.
+        // A standalone node needs no pause guard, because no other node could take over its shards.
         var pauseGuard =
             !isOwnProcess || options.Cluster.SeedNodes.Length == 0
                 ? null
                 : ProcessPauseGuard.KillingThisProcess(PeerFailure.StableAfter);
-        var file = DatabaseFile.Of(options.Persistence);
+        var file = DatabaseFile.Inspect(options.Persistence);
         var database = Database.Open(
-            options.Persistence.Provider, ConnectionText.Of(options.Persistence),
+            options.Persistence.Provider, ConnectionStrings.Resolve(options.Persistence),
             pauseGuard is null ? null : pauseGuard.ThrowIfStoodStill);
         builder.AddWebhookLogging();
         builder.FindWebhookAssets();
-        builder.WebHost.UseUrls(options.Http.Url).ConfigureKestrel(ApiLimits.Limit)
+        builder.WebHost.UseUrls(options.Http.Url).ConfigureKestrel(ApiLimits.Configure)
             .ConfigureKestrel((context, kestrel) =>
             {
-                // Instead of the default, which reads changed files for nothing and logs an error if the key comes late.
+                // Disable Kestrel's own reloading, which rereads changed files to no effect and logs an error if the key file is
+                // written after the certificate. HttpsCertificate handles renewals.
                 kestrel.Configure(context.Configuration.GetSection("Kestrel"), reloadOnChange: false);
                 kestrel.ConfigureHttpsDefaults(https =>
                     https.OnAuthenticate = (_, connection) =>
-                        kestrel.ApplicationServices.GetRequiredService<HttpsCertificate>().Show(connection));
+                        kestrel.ApplicationServices.GetRequiredService<HttpsCertificate>().Apply(connection));
             });
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = NetworkSetup.ShutdownTimeout);
         builder.Services.AddSingleton(options).AddSingleton(options.Http).AddSingleton(options.Delivery).AddSingleton(database)
@@ -159,8 +163,8 @@ public static partial class Node
         replace(builder.Services);
 
         var node = builder.Build();
-        SayWhatWasRead(node.Logger, builder.Configuration, notes);
-        file?.Say(node.Logger);
+        LogSettings(node.Logger, builder.Configuration, warnings);
+        file?.Log(node.Logger);
         node.UseWebhookPipeline();
         node.MapWebhookApi();
         node.MapWebhookDashboard();
@@ -170,7 +174,9 @@ public static partial class Node
         return node;
     }
 
-    /// <summary>Routing and authorization would each compile all handlers. A composite source keeps what it has built.</summary>
+    /// <summary>
+    /// Caches the endpoints in a composite data source. Otherwise routing and authorization would each compile all handlers.
+    /// </summary>
     private static void BuildEndpointsOnce(IEndpointRouteBuilder routes)
     {
         var all = new CompositeEndpointDataSource([.. routes.DataSources]);
@@ -179,12 +185,13 @@ public static partial class Node
     }
 
     private static (WebhookOptions Options, IReadOnlyList<string> Notes) ReadOptions(
-        string[] args, ConfigurationManager configuration, bool areAll)
+        string[] args, ConfigurationManager configuration, bool argumentsOnly)
     {
         // compat: 0.3
-        var before = ConnectionText.FileOfVersion030(configuration);
+        // Version 0.3.0 resolved the SQLite path differently. Fail below rather than silently start with another database.
+        var before = ConnectionStrings.FindVersion030File(configuration);
         IEnumerable<KeyValuePair<string, string?>> variables = [];
-        if (areAll)
+        if (argumentsOnly)
         {
             SettingsFiles.KeepArguments(configuration);
         }
@@ -197,14 +204,14 @@ public static partial class Node
         }
 
         SettingsFiles.FindCertificate(configuration);
-        var (options, faults, notes) = OptionsReader.Read(configuration);
-        List<string> all = [.. SettingArguments.FaultsOf(args), .. SettingArguments.FaultsOf(variables), .. faults];
+        var (options, errors, warnings) = OptionsReader.Read(configuration);
+        List<string> all = [.. SettingArguments.Validate(args), .. SettingArguments.Validate(variables), .. errors];
         if (options is null || all.Count > 0)
         {
             throw new WrongSettingsException(all);
         }
 
-        if (before is not null && ConnectionText.FileOf(options.Persistence) is var now && now != before)
+        if (before is not null && ConnectionStrings.FilePath(options.Persistence) is var now && now != before)
         {
             throw new WrongSettingsException(
                 $"Webhook:Persistence:ConnectionString leads to {now ?? $"a database of {options.Persistence.Provider}"}, but "
@@ -213,10 +220,10 @@ public static partial class Node
                     + "keys, or write its full path.");
         }
 
-        return (options, notes);
+        return (options, warnings);
     }
 
-    private static void SayWhereTheDashboardIs(WebApplication node)
+    private static void LogReady(WebApplication node)
     {
         var options = node.Services.GetRequiredService<WebhookOptions>();
         var url = new UriBuilder(options.Http.PublicUrl is { Length: > 0 } own ? own : node.Urls.First());
@@ -228,16 +235,16 @@ public static partial class Node
         node.Logger.LogInformation("This node delivers. Dashboard: {Url}", url.Uri);
     }
 
-    private static void SayWhatWasRead(ILogger log, ConfigurationManager configuration, IReadOnlyList<string> notes)
+    private static void LogSettings(ILogger log, ConfigurationManager configuration, IReadOnlyList<string> warnings)
     {
-        foreach (var file in SettingsFiles.Of(configuration))
+        foreach (var file in SettingsFiles.LoadedPaths(configuration))
         {
             log.LogInformation("Settings of {File} count", file);
         }
 
-        foreach (var note in notes)
+        foreach (var warning in warnings)
         {
-            log.LogWarning("{Note}", note);
+            log.LogWarning("{Note}", warning);
         }
     }
 
@@ -247,8 +254,6 @@ public static partial class Node
     )]
     private static partial void LogDropped(ILogger log, long lines);
 
-    /// <summary>
-    /// Does something only in a build with <c>-p:PetabridgeCmd=true</c>, which adds the other half of this method.
-    /// </summary>
+    /// <summary>Implemented only in builds with <c>-p:PetabridgeCmd=true</c>; otherwise the compiler removes the call.</summary>
     static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka);
 }

@@ -6,19 +6,17 @@ using Webhook.Delivery;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>
-/// Takes a caller's address, scheme, host and path from the headers of reverse proxies that the settings name.
-/// </summary>
+/// <summary>Takes the client address, scheme, host and path prefix from the headers of trusted reverse proxies.</summary>
 internal static partial class ReverseProxies
 {
-    private const int NamedAtMost = 16;
+    private const int MaxLoggedProxies = 16;
 
-    /// <summary>Does so for all that follows in the pipeline. Once for each other proxy, the log says what to set.</summary>
+    /// <summary>Applies forwarded headers for the rest of the pipeline. Logs one warning for each untrusted proxy.</summary>
     public static void UseReverseProxies(this WebApplication app)
     {
         var settings = app.Services.GetRequiredService<HttpOptions>();
         var options = new ForwardedHeadersOptions { ForwardedHeaders = ForwardedHeaders.All, ForwardLimit = null };
-        // The framework would believe everybody on this machine.
+        // By default, ASP.NET Core trusts every client on loopback.
         options.KnownProxies.Clear();
         options.KnownIPNetworks.Clear();
         foreach (var network in settings.TrustedProxies)
@@ -30,11 +28,11 @@ internal static partial class ReverseProxies
         app.UseForwardedHeaders(options);
         app.Use((context, next) =>
         {
-            // The middleware removes what it has used.
+            // The middleware removes the headers that it applies, so a remaining header came from an untrusted proxy.
             if (context.Request.Headers.ContainsKey("X-Forwarded-Proto") && context.Connection.RemoteIpAddress is { } address
-                && unknown.Count < NamedAtMost && unknown.TryAdd(address, true))
+                && unknown.Count < MaxLoggedProxies && unknown.TryAdd(address, true))
             {
-                UnknownProxy(app.Logger, address);
+                LogUntrustedProxy(app.Logger, address);
             }
 
             return next(context);
@@ -43,14 +41,14 @@ internal static partial class ReverseProxies
     }
 
     /// <summary>
-    /// Has the node work below a path, whether the proxy removes it from requests or not. Without one that a proxy names,
-    /// <paramref name="path"/> counts.
+    /// Serves the node under a path prefix, whether or not the proxy strips the prefix from requests. A prefix forwarded by the
+    /// proxy overrides <paramref name="path"/>.
     /// </summary>
     public static void UsePublicPath(this IApplicationBuilder app, PathString path) => app.Use((context, next) =>
     {
         var request = context.Request;
         var prefix = (request.PathBase.HasValue ? request.PathBase : path).Value?.Trim('/');
-        // Two slashes would begin with another host.
+        // Use exactly one leading slash. In a URL, two slashes would introduce a host name.
         request.PathBase = string.IsNullOrEmpty(prefix) ? default : new PathString($"/{prefix}");
         if (request.PathBase.HasValue && request.Path.StartsWithSegments(request.PathBase, out var rest))
         {
@@ -65,5 +63,5 @@ internal static partial class ReverseProxies
         "Calls come by way of {Proxy}, whose headers are not trusted: links may begin with http, and its callers share one "
             + "limit. If it is your reverse proxy, name it in Webhook:Http:TrustedProxies"
     )]
-    private static partial void UnknownProxy(ILogger log, IPAddress proxy);
+    private static partial void LogUntrustedProxy(ILogger log, IPAddress proxy);
 }

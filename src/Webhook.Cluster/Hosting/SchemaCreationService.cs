@@ -10,13 +10,15 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Hosting;
 
 /// <summary>
-/// Creates the tables before the actors start. A database that is away at the start is tried until it is there.
+/// Creates the database tables before the actors start. If the database is unavailable, keeps retrying in the background.
 /// </summary>
 internal sealed partial class SchemaCreationService(Database database, ILogger<SchemaCreationService> log)
     : BackgroundService,
         ITableCreation
 {
-    /// <summary>The tables of features. The key ring creates its own, since most nodes on SQLite need none.</summary>
+    /// <summary>
+    /// The tables besides the journal's. The key ring creates its own table, which SQLite nodes normally don't need.
+    /// </summary>
     private static readonly TableDefinition[] Tables =
     [
         SubscriptionListTable.Definition,
@@ -31,14 +33,14 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long the start waits for the tables.</summary>
-    private static readonly TimeSpan StartDelay = TimeSpan.FromSeconds(10);
+    /// <summary>How long startup waits for the tables before continuing without them.</summary>
+    private static readonly TimeSpan StartupTimeout = TimeSpan.FromSeconds(10);
 
     /// <inheritdoc />
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
         await base.StartAsync(cancellationToken);
-        await Task.WhenAny(ExecuteTask!, Task.Delay(StartDelay, cancellationToken));
+        await Task.WhenAny(ExecuteTask!, Task.Delay(StartupTimeout, cancellationToken));
     }
 
     /// <inheritdoc />
@@ -51,8 +53,8 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         }
     }
 
-    /// <summary>Creates the tables that are missing.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer or does not permit it.</exception>
+    /// <summary>Creates any missing tables.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable, or the user lacks permission.</exception>
     internal static async Task CreateAsync(Database database, CancellationToken cancellationToken)
     {
         await RetentionSearch.RewriteFileOfVersion030Async(database, cancellationToken);

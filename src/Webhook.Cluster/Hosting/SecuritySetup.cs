@@ -6,14 +6,14 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>Encryption of secrets, and who may do what.</summary>
+/// <summary>Registers secret encryption, authentication, authorization, rate limiting and auditing.</summary>
 internal static class SecuritySetup
 {
-    /// <summary>Adds both. The first key is made before the node serves anybody.</summary>
+    /// <summary>Adds the security services. The first encryption key is created before the node serves requests.</summary>
     public static IServiceCollection AddWebhookSecurity(
         this IServiceCollection services, WebhookOptions options, Database database)
     {
-        var keys = new KeyRing(options.Secrets, ConnectionText.FolderOf(options.Persistence), database);
+        var keys = new KeyRing(options.Secrets, ConnectionStrings.FolderPath(options.Persistence), database);
         keys.AddTo(services);
         services.AddSingleton(keys).AddHostedService<KeyRingStart>();
         services.AddSingleton(s => new SecretVault(
@@ -24,9 +24,9 @@ internal static class SecuritySetup
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>())
             .AddHostedService(s => ActivatorUtilities.CreateInstance<AuditSweep>(s, options.Persistence.Audit));
-        services.AddRateLimiter(ApiLimits.Limit);
+        services.AddRateLimiter(ApiLimits.Configure);
         services.AddWebhookAuthentication();
         services.AddWebhookPolicies();
-        return services.AddSingleton<IAuthorizationHandler, CustomerRights>();
+        return services.AddSingleton<IAuthorizationHandler, CustomerAccessHandler>();
     }
 }

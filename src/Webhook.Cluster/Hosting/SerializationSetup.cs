@@ -12,10 +12,9 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>Binds the types of records and messages to their serializers.</summary>
+/// <summary>Binds journal records and cluster messages to their serializers.</summary>
 public static class SerializationSetup
 {
-    /// <summary>Adds the serializers of the journal and of the messages between nodes.</summary>
     public static AkkaConfigurationBuilder WithWebhookSerializers(this AkkaConfigurationBuilder builder, WebhookMeter meter) =>
         builder
             .WithCustomSerializer(
@@ -35,9 +34,7 @@ public static class SerializationSetup
                 system => new ClusterSerializer(system, meter));
 }
 
-/// <summary>For what nodes of the cluster send each other.</summary>
-/// <param name="system">The actor system.</param>
-/// <param name="meter">Counts the events that go to another node.</param>
+/// <summary>Serializes messages between cluster nodes, and counts the events that are relayed to another node.</summary>
 public sealed class ClusterSerializer(ExtendedActorSystem system, WebhookMeter meter)
     : RecordTableSerializer(system, 8403, ClusterRecords.Table)
 {
@@ -53,10 +50,9 @@ public sealed class ClusterSerializer(ExtendedActorSystem system, WebhookMeter m
     }
 }
 
-/// <summary>Every message that nodes send each other. Each feature names its own.</summary>
+/// <summary>The wire formats of all messages between nodes, collected from each feature.</summary>
 public static class ClusterRecords
 {
-    /// <summary>The table.</summary>
     public static readonly RecordTable Table = new([
         .. SubscriptionMessages.Formats, .. PeerGatewayMessages.Formats, .. NodeReportMessages.Formats,
     ]);

@@ -19,10 +19,10 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>What is not an actor.</summary>
+/// <summary>Registers a node's services other than its actors.</summary>
 internal static class ServiceSetup
 {
-    /// <summary>Adds what makes POSTs.</summary>
+    /// <summary>Adds the HTTP client and the queue that deliver events to endpoints.</summary>
     public static IServiceCollection AddWebhookDelivery(this IServiceCollection services)
     {
         services.AddHealthChecks().Add(
@@ -40,7 +40,8 @@ internal static class ServiceSetup
     }
 
     /// <summary>
-    /// Adds what nodes know of each other. The services that join and leave are added last, since they need the actor system.
+    /// Adds cluster membership and reporting. The hosted services that join and leave the cluster are registered later, because
+    /// they need the actor system.
     /// </summary>
     public static IServiceCollection AddWebhookClustering(this IServiceCollection services, WebhookOptions options) => services
         .AddSingleton(options.Cluster)
@@ -63,7 +64,8 @@ internal static class ServiceSetup
         });
 
     /// <summary>
-    /// Adds what the API and the pages share: events are handed over, subscriptions read and changed by these services.
+    /// Adds the services that both the API and the dashboard use to send events and manage subscriptions. Pages have no business
+    /// rules of their own, so both interfaces behave alike.
     /// </summary>
     public static IServiceCollection AddWebhookSubscriptions(this IServiceCollection services, WebhookOptions options) =>
         services
@@ -85,7 +87,8 @@ internal static class ServiceSetup
             .AddHostedService<SubscriptionListCompletion>().AddHostedService<SubscriptionListGauges>();
 
     /// <summary>
-    /// Adds what tells customers by mail. The service that does so is added last, and only where there is a mail server.
+    /// Adds email notifications for customers. The hosted service that sends them is registered later, and only if an SMTP server
+    /// is configured.
     /// </summary>
     public static IServiceCollection AddWebhookMail(this IServiceCollection services, WebhookOptions options) =>
         services.AddSingleton(options.Mail).AddSingleton<CustomerOutageTable>().AddSingleton<ContactTable>()
@@ -96,7 +99,7 @@ internal static class ServiceSetup
                     options.Mail, options.Http.PublicUrl ?? "", options.Dashboard.Name, options.Dashboard.SupportAddress))
             .AddSingleton<MailSweep>().AddSingleton<TestMail>();
 
-    /// <summary>Adds what reads and writes the database beside the journal.</summary>
+    /// <summary>Adds the services that access the database directly rather than through Akka.Persistence.</summary>
     public static IServiceCollection AddWebhookStorage(this IServiceCollection services) => services
         .AddSingleton<JournalReader>()
         .AddSingleton<JournalPruner>()
@@ -109,7 +112,7 @@ internal static class ServiceSetup
         .AddSingleton(s => new SubscriptionListWriter(
             s.GetRequiredService<SubscriptionListTable>().UpsertAsync, s.GetRequiredService<TimeProvider>(),
             s.GetRequiredService<ILogger<SubscriptionListWriter>>()))
-        // Before the actors, so that it ends after them and writes their last rows.
+        // Registered before the actor system, so that the writer stops after the actors and flushes their last updates.
         .AddHostedService(s => s.GetRequiredService<SubscriptionListWriter>());
 
     private static bool HasJoined(IServiceProvider services) =>

@@ -12,8 +12,8 @@ namespace Webhook.Cluster.Hosting;
 /// <summary>Explains why a node cannot start when settings are wrong, or a port, a file or the database cannot be used.</summary>
 internal static class StartupError
 {
-    /// <summary>A sentence that names the setting to look at; null for an unexpected error.</summary>
-    public static string? Of(Exception failure)
+    /// <summary>Returns a message that names the setting to check, or null if the exception is unexpected.</summary>
+    public static string? Describe(Exception failure)
     {
         Exception? transport = null;
         for (Exception? e = failure; e is not null; e = DatabaseFault.InnerOf(e))
@@ -23,7 +23,7 @@ internal static class StartupError
                 case WrongSettingsException settings:
                     return settings.Message;
                 case InvalidDataException file:
-                    return SettingsFiles.FaultOf(file);
+                    return SettingsFiles.DescribeError(file);
                 case RemoteTransportException:
                     transport = e;
                     break;

@@ -9,10 +9,12 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>Answers without a body get one: people a page, programs problem JSON.</summary>
+/// <summary>
+/// Adds a body to error responses that lack one: an HTML page for browsers, and problem details for other clients.
+/// </summary>
 internal static class StatusPages
 {
-    private static readonly PathString[] ForPrograms =
+    private static readonly PathString[] NonPagePrefixes =
     [
         "/v1",
         "/openapi",
@@ -26,32 +28,32 @@ internal static class StatusPages
     public static async Task WriteAsync(StatusCodeContext status)
     {
         var context = status.HttpContext;
-        if (!IsForPeople(context))
+        if (!WantsHtml(context))
         {
-            await ProblemOf(context).ExecuteAsync(context);
+            await CreateProblem(context).ExecuteAsync(context);
             return;
         }
 
         PageSecurity.Protect(context.Response);
-        // Nothing that is no page asked for the session, and the page says where its reader can go on.
+        // Only pages authenticate the session cookie. The error page needs the user to offer the right navigation links.
         context.User = (await context.AuthenticateAsync(Session.SchemeName)).Principal
             ?? new ClaimsPrincipal(new ClaimsIdentity());
         var parameters = new Dictionary<string, object?> { [nameof(StatusPage.Status)] = context.Response.StatusCode };
         await new RazorComponentResult<StatusPage>(parameters) { StatusCode = context.Response.StatusCode }.ExecuteAsync(context);
     }
 
-    /// <summary>What an answer that has only a status says in full.</summary>
-    private static IResult ProblemOf(HttpContext answered)
+    /// <summary>Creates problem details for a response that has only a status code.</summary>
+    private static IResult CreateProblem(HttpContext context)
     {
-        var status = answered.Response.StatusCode;
+        var status = context.Response.StatusCode;
         switch (status)
         {
             case StatusCodes.Status415UnsupportedMediaType:
                 return Problem.NotJson;
             case StatusCodes.Status413PayloadTooLarge:
-                return Problem.TooLarge(ApiLimits.BodyBytes);
+                return Problem.TooLarge(ApiLimits.MaxBodyBytes);
             default:
-                return Problem.Of(
+                return Problem.Create(
                     status,
                     null,
                     status switch
@@ -60,15 +62,15 @@ internal static class StatusPages
                             "The request is not valid HTTP or was cut off; build it with an HTTP library, and send it again.",
                         StatusCodes.Status404NotFound => "No call has this path; GET /openapi/v1.json lists them all.",
                         StatusCodes.Status405MethodNotAllowed =>
-                            $"This path does not take {answered.Request.Method}; use one of {answered.Response.Headers.Allow}.",
+                            $"This path does not take {context.Request.Method}; use one of {context.Response.Headers.Allow}.",
                         StatusCodes.Status408RequestTimeout => "The request did not arrive in time; send it again.",
                         _ => null,
                     });
         }
     }
 
-    /// <summary>A browser says that it takes HTML, whatever it asks for.</summary>
-    private static bool IsForPeople(HttpContext context) =>
+    /// <summary>Browsers accept HTML for every URL, so API and asset paths are excluded by prefix.</summary>
+    private static bool WantsHtml(HttpContext context) =>
         context.Request.Headers.Accept.ToString().Contains("text/html", StringComparison.OrdinalIgnoreCase)
-        && !Array.Exists(ForPrograms, prefix => context.Request.Path.StartsWithSegments(prefix));
+        && !Array.Exists(NonPagePrefixes, prefix => context.Request.Path.StartsWithSegments(prefix));
 }

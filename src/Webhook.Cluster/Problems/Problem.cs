@@ -5,31 +5,31 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Problems;
 
-/// <summary>Errors as RFC 9457 problem details, with the field at fault as the member <c>field</c>.</summary>
+/// <summary>Creates RFC 9457 problem details. The extension member <c>field</c> names the invalid field.</summary>
 internal static class Problem
 {
-    private const int LongestPage = 1_000;
+    private const int MaxPageSize = 1_000;
 
-    /// <summary>How long a caller should wait before repeating what could not be taken just now.</summary>
-    private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(1);
+    /// <summary>The <c>Retry-After</c> of a 503 that doesn't specify its own.</summary>
+    private static readonly TimeSpan DefaultRetryAfter = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// A problem; its type follows from status and field unless <paramref name="type"/> names one. With
-    /// <paramref name="retryAfter"/>, and always with 503, it says when to repeat the call.
+    /// Creates a problem. Its type is derived from the status and field unless <paramref name="type"/> is given. The response has
+    /// a <c>Retry-After</c> header if <paramref name="retryAfter"/> is given or the status is 503.
     /// </summary>
-    public static IResult Of(int status, string? field, string? detail, string? type = null, TimeSpan? retryAfter = null)
+    public static IResult Create(int status, string? field, string? detail, string? type = null, TimeSpan? retryAfter = null)
     {
-        retryAfter ??= status == StatusCodes.Status503ServiceUnavailable ? RepeatAfter : null;
-        var problem = new ProblemDetails { Status = status, Detail = detail, Type = type ?? ProblemType.Of(status, field) };
+        retryAfter ??= status == StatusCodes.Status503ServiceUnavailable ? DefaultRetryAfter : null;
+        var problem = new ProblemDetails { Status = status, Detail = detail, Type = type ?? ProblemType.For(status, field) };
         if (field is not null)
         {
             problem.Extensions["field"] = field;
         }
 
-        return retryAfter is { } wait ? new Repeatable(Results.Problem(problem), status, wait) : Results.Problem(problem);
+        return retryAfter is { } wait ? new RetryableResult(Results.Problem(problem), status, wait) : Results.Problem(problem);
     }
 
-    public static IResult Of(CommandRejected rejected) => Of(
+    public static IResult From(CommandRejected rejected) => Create(
         rejected.Reason switch
         {
             CommandFault.NotFound => StatusCodes.Status404NotFound,
@@ -42,23 +42,23 @@ internal static class Problem
         rejected.Field,
         OperatorHint.AddTo(rejected.Detail, rejected.ErrorKind));
 
-    /// <summary>The body is of another type than JSON.</summary>
+    /// <summary>The 415 response for a content type other than JSON.</summary>
     public static IResult NotJson =>
-        Of(
+        Create(
             StatusCodes.Status415UnsupportedMediaType, "Content-Type",
             "The body must be JSON; send it with the header Content-Type: application/json.");
 
-    /// <summary>The body is larger than <paramref name="limit"/> bytes.</summary>
+    /// <summary>The 413 response for a body larger than <paramref name="limit"/> bytes.</summary>
     public static IResult TooLarge(int limit) =>
-        Of(StatusCodes.Status413PayloadTooLarge, null, $"The body is larger than {limit} bytes; send less.");
+        Create(StatusCodes.Status413PayloadTooLarge, null, $"The body is larger than {limit} bytes; send less.");
 
-    /// <summary>The answer to a page of no or too many rows; null when <paramref name="limit"/> is well.</summary>
-    public static IResult? OfLimit(int limit) =>
-        limit is >= 1 and <= LongestPage ? null : Invalid("limit", $"{limit} is out of range; give 1 to {LongestPage}.");
+    /// <summary>Validates a page size. Returns an error response, or null if <paramref name="limit"/> is in range.</summary>
+    public static IResult? CheckLimit(int limit) =>
+        limit is >= 1 and <= MaxPageSize ? null : Invalid("limit", $"{limit} is out of range; give 1 to {MaxPageSize}.");
 
-    public static IResult Invalid(string field, string detail) => Of(StatusCodes.Status422UnprocessableEntity, field, detail);
+    public static IResult Invalid(string field, string detail) => Create(StatusCodes.Status422UnprocessableEntity, field, detail);
 
-    private sealed class Repeatable(IResult inner, int status, TimeSpan wait) : IResult, IStatusCodeHttpResult
+    private sealed class RetryableResult(IResult inner, int status, TimeSpan wait) : IResult, IStatusCodeHttpResult
     {
         public int? StatusCode => status;
 

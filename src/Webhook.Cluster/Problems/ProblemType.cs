@@ -1,7 +1,7 @@
 namespace Webhook.Cluster.Problems;
 
 /// <summary>
-/// What programs tell problems apart by: the member <c>type</c>. Once released, a type keeps its name and meaning.
+/// The values of a problem's <c>type</c>, which clients use to tell errors apart. A released type keeps its name and meaning.
 /// </summary>
 internal static class ProblemType
 {
@@ -9,8 +9,8 @@ internal static class ProblemType
 
     private const string Prefix = "urn:webhook-actors:problem:";
 
-    /// <summary>Every type with its meaning, as the API's description lists them.</summary>
-    public static readonly IReadOnlyDictionary<string, string> Meanings = new Dictionary<string, string>
+    /// <summary>Every type with its description for the OpenAPI document.</summary>
+    public static readonly IReadOnlyDictionary<string, string> Descriptions = new Dictionary<string, string>
     {
         [Prefix + "malformed-request"] = "400: the request, its query or its JSON cannot be read",
         [Prefix + "foreign-call"] = "400: a node without keys takes calls by this machine's own names only",
@@ -36,18 +36,18 @@ internal static class ProblemType
         [Prefix + "internal-error"] = "500: a fault of the node; its log says more",
     };
 
-    /// <summary>Gives a problem that the framework made, such as that of a fault of the node, its type.</summary>
-    public static void Complete(ProblemDetailsContext made)
+    /// <summary>Sets the type of a problem that ASP.NET Core created, such as the 500 for an unhandled exception.</summary>
+    public static void Complete(ProblemDetailsContext context)
     {
-        var problem = made.ProblemDetails;
+        var problem = context.ProblemDetails;
         if (problem.Type?.StartsWith(Prefix, StringComparison.Ordinal) != true)
         {
-            problem.Type = Of(problem.Status ?? made.HttpContext.Response.StatusCode, null);
+            problem.Type = For(problem.Status ?? context.HttpContext.Response.StatusCode, null);
         }
     }
 
-    /// <summary>The type of a problem with this status that concerns <paramref name="field"/>.</summary>
-    public static string Of(int status, string? field) => Prefix + (status switch
+    /// <summary>Derives the problem type from the status code and the field.</summary>
+    public static string For(int status, string? field) => Prefix + (status switch
     {
         StatusCodes.Status400BadRequest => field == "Host" ? "foreign-call" : "malformed-request",
         StatusCodes.Status401Unauthorized => "key-needed",

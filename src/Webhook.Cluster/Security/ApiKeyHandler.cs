@@ -7,7 +7,7 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary><c>Authorization: Bearer &lt;key&gt;</c>.</summary>
+/// <summary>Authenticates API requests by <c>Authorization: Bearer &lt;key&gt;</c>.</summary>
 internal sealed class ApiKeyHandler(
     IOptionsMonitor<AuthenticationSchemeOptions> options,
     ILoggerFactory loggers,
@@ -16,7 +16,7 @@ internal sealed class ApiKeyHandler(
 {
     public const string SchemeName = "Bearer";
 
-    /// <summary>Who acts when no key is configured.</summary>
+    /// <summary>The caller's name when no API keys are configured.</summary>
     private const string Loopback = "loopback";
 
     protected override Task<AuthenticateResult> HandleAuthenticateAsync()
@@ -40,22 +40,24 @@ internal sealed class ApiKeyHandler(
     protected override Task HandleChallengeAsync(AuthenticationProperties properties)
     {
         Response.Headers.WWWAuthenticate = SchemeName;
-        var fault = Request.Headers.Authorization.ToString() is ['B' or 'b', _, _, _, _, _, ' ', .. var key]
+        var hint = Request.Headers.Authorization.ToString() is ['B' or 'b', _, _, _, _, _, ' ', .. var key]
             ? PastedKey.FaultOf(key)
             : null;
         return Problem
-            .Of(
+            .Create(
                 StatusCodes.Status401Unauthorized, "Authorization",
-                $"The key is missing or not known; send Authorization: Bearer <key>.{(fault is null ? "" : " " + fault)}")
+                $"The key is missing or not known; send Authorization: Bearer <key>.{(hint is null ? "" : " " + hint)}")
             .ExecuteAsync(Context);
     }
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties) =>
         Problem
-            .Of(StatusCodes.Status403Forbidden, "Authorization", $"This key {LimitOf(Context.User)}; use one of role operator.")
+            .Create(
+                StatusCodes.Status403Forbidden, "Authorization",
+                $"This key {DescribeRole(Context.User)}; use one of role operator.")
             .ExecuteAsync(Context);
 
-    private static string LimitOf(ClaimsPrincipal user) =>
+    private static string DescribeRole(ClaimsPrincipal user) =>
         user.IsInRole(nameof(ApiRole.Sender)) ? "may only hand over events"
         : user.IsInRole(nameof(ApiRole.Reader)) ? "sees no learners' data, and changes nothing"
         : "changes nothing";

@@ -1,51 +1,51 @@
 namespace Webhook.Cluster.Security;
 
-/// <summary>What a key allows.</summary>
+/// <summary>The permissions of an API key.</summary>
 public enum ApiRole
 {
-    /// <summary>Handing over events, nothing else.</summary>
+    /// <summary>Can only send events.</summary>
     Sender,
 
-    /// <summary>Seeing states, attempts and metrics, but no learners' data.</summary>
+    /// <summary>Can read status, attempts and metrics, but not learners' data.</summary>
     Reader,
 
-    /// <summary>Seeing everything, and changing nothing.</summary>
+    /// <summary>Can read everything, but change nothing.</summary>
     Support,
 
-    /// <summary>Everything.</summary>
+    /// <summary>Has full access.</summary>
     Operator,
 }
 
-/// <summary>One of <c>Webhook:ApiKeys</c>.</summary>
+/// <summary>An entry of <c>Webhook:ApiKeys</c>.</summary>
 public sealed class ApiKeyOptions
 {
-    /// <summary>The key's name in the log.</summary>
+    /// <summary>Identifies the key in logs and in the audit log.</summary>
     public string Name { get; set; } = "";
 
-    /// <summary>The key itself.</summary>
+    /// <summary>The key in plaintext.</summary>
     public string? Key { get; set; }
 
-    /// <summary>Instead of the key, the 64 hexadecimal digits of its SHA-256.</summary>
+    /// <summary>The key's SHA-256 hash as 64 hexadecimal digits; an alternative to <see cref="Key"/>.</summary>
     public string? KeyHash { get; set; }
 
-    /// <summary>What it allows; must be given.</summary>
+    /// <summary>The key's role. Required.</summary>
     public ApiRole? Role { get; set; }
 }
 
-/// <summary>The rules for API keys. No sentence repeats a key, not even a part of it.</summary>
+/// <summary>Validates API key settings. Messages never include any part of a key.</summary>
 internal static class ApiKeyRules
 {
-    private const int LeastLength = 16;
+    private const int MinKeyLength = 16;
 
-    public static IEnumerable<string> FaultsOf(ApiKeyOptions[] keys)
+    public static IEnumerable<string> Validate(ApiKeyOptions[] keys)
     {
         var names = new HashSet<string>(StringComparer.OrdinalIgnoreCase);
         for (var i = 0; i < keys.Length; i++)
         {
             var path = $"Webhook:ApiKeys:{i}";
-            foreach (var fault in FaultsOf(path, keys[i]))
+            foreach (var error in Validate(path, keys[i]))
             {
-                yield return fault;
+                yield return error;
             }
 
             if (!string.IsNullOrWhiteSpace(keys[i].Name) && !names.Add(keys[i].Name))
@@ -68,15 +68,15 @@ internal static class ApiKeyRules
     /// <summary>Compares hashes, since one entry may have the key and another its hash. Skips invalid entries.</summary>
     private static IEnumerable<(string Description, bool RolesDiffer)> FindDuplicates(ApiKeyOptions[] keys) =>
         from entry in keys.Select((key, index) => (Path: $"Webhook:ApiKeys:{index}", Key: key))
-        where !FaultsOf(entry.Path, entry.Key).Any()
-        group entry by Convert.ToHexString(ApiKeyRing.HashOf(entry.Key)) into same
+        where !Validate(entry.Path, entry.Key).Any()
+        group entry by Convert.ToHexString(ApiKeyRing.ComputeHash(entry.Key)) into same
         let first = same.First()
         from other in same.Skip(1)
         select (
             $"{other.Path} ({other.Key.Name}) has the same key as {first.Path} ({first.Key.Name})",
             other.Key.Role != first.Key.Role);
 
-    private static IEnumerable<string> FaultsOf(string path, ApiKeyOptions key)
+    private static IEnumerable<string> Validate(string path, ApiKeyOptions key)
     {
         if (string.IsNullOrWhiteSpace(key.Name) || key.Name.Length > 64 || key.Name.Any(char.IsControl))
         {
@@ -96,8 +96,8 @@ internal static class ApiKeyRules
             case (false, false):
                 yield return $"{path}:KeyHash stands beside Key; keep one of the two.";
                 break;
-            case (false, true) when key.Key!.Length < LeastLength || key.Key.Any(c => c is <= ' ' or > '~'):
-                yield return $"{path}:Key is unusable; write at least {LeastLength} printable ASCII characters without spaces.";
+            case (false, true) when key.Key!.Length < MinKeyLength || key.Key.Any(c => c is <= ' ' or > '~'):
+                yield return $"{path}:Key is unusable; write at least {MinKeyLength} printable ASCII characters without spaces.";
                 break;
             case (true, false) when key.KeyHash!.Length != 64 || !key.KeyHash.All(char.IsAsciiHexDigit):
                 yield return $"{path}:KeyHash is not a SHA-256; write its 64 hexadecimal digits.";

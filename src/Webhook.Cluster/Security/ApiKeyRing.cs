@@ -3,21 +3,21 @@ using System.Text;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>The configured keys, held as SHA-256 hashes.</summary>
+/// <summary>The configured API keys, stored as SHA-256 hashes.</summary>
 public sealed class ApiKeyRing
 {
     private readonly (byte[] Hash, KnownKey Key)[] _keys;
 
-    /// <summary>Takes <paramref name="keys"/>, which were checked.</summary>
+    /// <summary>Creates the ring from <paramref name="keys"/>, which must already be validated.</summary>
     public ApiKeyRing(IEnumerable<ApiKeyOptions> keys) =>
-        _keys = [.. keys.Select(k => (HashOf(k), new KnownKey(k.Name, k.Role!.Value, MarkOf(HashOf(k)))))];
+        _keys = [.. keys.Select(k => (ComputeHash(k), new KnownKey(k.Name, k.Role!.Value, ComputeFingerprint(ComputeHash(k)))))];
 
     /// <summary>
-    /// Whether no key is configured: then the port listens on loopback only, and whoever reaches it is an operator.
+    /// Whether no API keys are configured. The node then listens on loopback only and treats every caller as an operator.
     /// </summary>
     public bool IsEmpty => _keys.Length == 0;
 
-    /// <summary>What is known of <paramref name="key"/>, or null. Takes the same time for every key.</summary>
+    /// <summary>Looks up <paramref name="key"/> in constant time. Returns null if the key is unknown.</summary>
     public KnownKey? Find(string key)
     {
         var hash = SHA256.HashData(Encoding.UTF8.GetBytes(key));
@@ -34,19 +34,22 @@ public sealed class ApiKeyRing
     }
 
     /// <summary>
-    /// The key that bore <paramref name="mark"/> when it was found, as it is configured now; null when it no longer is.
+    /// Returns the current configuration of the key with <paramref name="fingerprint"/>, or null if the key has been removed.
     /// </summary>
-    public KnownKey? Recall(string mark) => _keys.Select(k => k.Key).FirstOrDefault(k => k.Mark == mark);
+    public KnownKey? FindByFingerprint(string fingerprint) =>
+        _keys.Select(k => k.Key).FirstOrDefault(k => k.Mark == fingerprint);
 
-    internal static byte[] HashOf(ApiKeyOptions key) =>
+    internal static byte[] ComputeHash(ApiKeyOptions key) =>
         key.KeyHash is { Length: > 0 } hash ? Convert.FromHexString(hash) : SHA256.HashData(Encoding.UTF8.GetBytes(key.Key!));
 
-    private static string MarkOf(byte[] hash) => Convert.ToHexStringLower(SHA256.HashData(hash));
+    private static string ComputeFingerprint(byte[] hash) => Convert.ToHexStringLower(SHA256.HashData(hash));
 }
 
-/// <summary>One of the configured keys, without the key.</summary>
-/// <param name="Name">Its name in the log.</param>
-/// <param name="Role">What it allows.</param>
-/// <param name="Mark">Tells it from every other key, its successor of the same name too; neither it nor its hash can be had from
-/// it.</param>
+/// <summary>Describes a configured API key without revealing it.</summary>
+/// <param name="Name">Identifies the key in logs.</param>
+/// <param name="Role">The key's permissions.</param>
+/// <param name="Mark">
+/// Identifies the key's value, so a rotated key with the same name has a different fingerprint. Neither the key nor its hash can
+/// be derived from the fingerprint.
+/// </param>
 public sealed record KnownKey(string Name, ApiRole Role, string Mark);

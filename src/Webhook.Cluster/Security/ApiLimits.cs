@@ -6,49 +6,51 @@ using Webhook.Cluster.Problems;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// How much one caller may ask of a node: one bucket for each key, and for callers without a valid key one for each address.
-/// Fixed, because they are there to stop floods and guessing, not to ration: no honest caller comes near them.
+/// A node's HTTP rate and size limits. Rate limits apply per API key, or per IP address for callers without a valid key. The
+/// limits are not configurable: they stop floods and key guessing, and legitimate clients stay far below them.
 /// </summary>
 internal static class ApiLimits
 {
-    /// <summary>The largest body taken, in bytes: an event written with white space and escapes, and a little more.</summary>
-    public const int BodyBytes = 1024 * 1024;
+    /// <summary>The maximum request body size. Fits the largest event even with whitespace and escapes.</summary>
+    public const int MaxBodyBytes = 1024 * 1024;
 
-    /// <summary>Calls at once with one key: more than a node can answer within a second.</summary>
-    public const int KeyConcurrency = 512;
+    /// <summary>The maximum number of concurrent requests per key; more than a node can serve in one second.</summary>
+    public const int MaxConcurrency = 512;
 
-    /// <summary>Calls in a burst with one key; as many come back each second.</summary>
-    public const int KeyCallsPerSecond = 10_000;
+    /// <summary>The burst size and the refill rate of each key's token bucket.</summary>
+    public const int KeyRequestsPerSecond = 10_000;
 
-    /// <summary>Calls in a burst without a valid key from one address.</summary>
-    public const int StrangerBurst = 100;
+    /// <summary>The burst size for unauthenticated requests from one IP address.</summary>
+    public const int AnonymousBurst = 100;
 
-    /// <summary>Such calls that come back each second: guessing a key of 128 bits at this rate has no end.</summary>
-    public const int StrangerCallsPerSecond = 10;
+    /// <summary>The sustained rate for unauthenticated requests. Guessing a 128-bit key at this rate is infeasible.</summary>
+    public const int AnonymousRequestsPerSecond = 10;
 
-    private const int HeaderBytes = 32 * 1024;
-    private const int Connections = 4_096;
+    private const int MaxHeaderBytes = 32 * 1024;
+    private const int MaxConnections = 4_096;
 
-    /// <summary>A reverse proxy that all calls come through needs no more.</summary>
-    private const int ConnectionsOfOneNetwork = Connections / 2;
+    /// <summary>Enough even for a reverse proxy that carries all traffic.</summary>
+    private const int MaxConnectionsPerNetwork = MaxConnections / 2;
 
-    /// <summary>Sets what Kestrel takes of one connection, and how many.</summary>
-    public static void Limit(Microsoft.AspNetCore.Server.Kestrel.Core.KestrelServerOptions kestrel)
+    /// <summary>Sets Kestrel's size, time and connection limits.</summary>
+    public static void Configure(Microsoft.AspNetCore.Server.Kestrel.Core.KestrelServerOptions kestrel)
     {
         kestrel.AddServerHeader = false;
-        kestrel.Limits.MaxRequestBodySize = BodyBytes;
-        kestrel.Limits.MaxRequestHeadersTotalSize = HeaderBytes;
+        kestrel.Limits.MaxRequestBodySize = MaxBodyBytes;
+        kestrel.Limits.MaxRequestHeadersTotalSize = MaxHeaderBytes;
         kestrel.Limits.RequestHeadersTimeout = TimeSpan.FromSeconds(10);
-        // Longer than load balancers keep a connection that they mean to use again, which is up to 600 s: it must not end under
-        // their next call.
+        // Load balancers reuse idle connections for up to 600 s. Keep ours open longer, so that a connection never closes just as
+        // a load balancer sends a request on it.
         kestrel.Limits.KeepAliveTimeout = TimeSpan.FromSeconds(620);
-        kestrel.Limits.MaxConcurrentConnections = Connections;
-        var shares = new ConnectionLimiter(ConnectionsOfOneNetwork);
-        kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => shares.ServeAsync(connection, next)));
+        kestrel.Limits.MaxConcurrentConnections = MaxConnections;
+        var limiter = new ConnectionLimiter(MaxConnectionsPerNetwork);
+        kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => limiter.ServeAsync(connection, next)));
     }
 
-    /// <summary>Sets the limiter and what it answers: 429 when too many calls come, 503 when too many are under way.</summary>
-    public static void Limit(RateLimiterOptions options)
+    /// <summary>
+    /// Configures the rate limiter. Exceeding the request rate returns 429; exceeding the concurrency limit returns 503.
+    /// </summary>
+    public static void Configure(RateLimiterOptions options)
     {
         options.GlobalLimiter = Create();
         options.OnRejected = async (rejected, _) =>
@@ -59,7 +61,7 @@ internal static class ApiLimits
                 context.Response.Headers.RetryAfter = Math.Max(1, (int)Math.Ceiling(wait.TotalSeconds))
                     .ToString(CultureInfo.InvariantCulture);
                 await Problem
-                    .Of(
+                    .Create(
                         StatusCodes.Status429TooManyRequests, null,
                         "Too many calls come with this key or from this address; wait as long as Retry-After says.",
                         ProblemType.TooManyCalls)
@@ -68,37 +70,37 @@ internal static class ApiLimits
             }
 
             await Problem
-                .Of(
+                .Create(
                     StatusCodes.Status503ServiceUnavailable, null,
-                    $"More than {KeyConcurrency} calls are under way with this key or from this address; send fewer at once.",
+                    $"More than {MaxConcurrency} calls are under way with this key or from this address; send fewer at once.",
                     ProblemType.TooManyCalls)
                 .ExecuteAsync(context);
         };
     }
 
-    /// <summary>A limiter for all calls but the probes, which must tell the truth under a flood too.</summary>
+    /// <summary>Creates the limiter. Health checks are exempt, because they must stay accurate during a flood.</summary>
     public static PartitionedRateLimiter<HttpContext> Create() =>
         PartitionedRateLimiter.CreateChained(
             PartitionedRateLimiter.Create<HttpContext, Caller>(context =>
-                CallerOf(context) is not { } caller
+                GetCaller(context) is not { } caller
                     ? RateLimitPartition.GetNoLimiter(default(Caller))
                     : RateLimitPartition.GetTokenBucketLimiter(caller, Bucket)),
             PartitionedRateLimiter.Create<HttpContext, Caller>(context =>
-                CallerOf(context) is not { } caller
+                GetCaller(context) is not { } caller
                     ? RateLimitPartition.GetNoLimiter(default(Caller))
                     : RateLimitPartition.GetConcurrencyLimiter(caller, _ => new ConcurrencyLimiterOptions
                     {
-                        PermitLimit = KeyConcurrency,
+                        PermitLimit = MaxConcurrency,
                     })));
 
     private static TokenBucketRateLimiterOptions Bucket(Caller caller) => new()
     {
-        TokenLimit = caller.HasKey ? KeyCallsPerSecond : StrangerBurst,
-        TokensPerPeriod = caller.HasKey ? KeyCallsPerSecond : StrangerCallsPerSecond,
+        TokenLimit = caller.HasKey ? KeyRequestsPerSecond : AnonymousBurst,
+        TokensPerPeriod = caller.HasKey ? KeyRequestsPerSecond : AnonymousRequestsPerSecond,
         ReplenishmentPeriod = TimeSpan.FromSeconds(1),
     };
 
-    private static Caller? CallerOf(HttpContext context)
+    private static Caller? GetCaller(HttpContext context)
     {
         if (context.Request.Path.StartsWithSegments("/healthz", StringComparison.Ordinal))
         {
@@ -107,9 +109,9 @@ internal static class ApiLimits
 
         return context.User.Identity is { IsAuthenticated: true, Name: { } name }
             ? new Caller(true, name)
-            : new Caller(false, ConnectionLimiter.NetworkOf(context.Connection.RemoteIpAddress));
+            : new Caller(false, ConnectionLimiter.GetNetwork(context.Connection.RemoteIpAddress));
     }
 
-    /// <summary>Whose calls are counted together: a key's name, or an address.</summary>
+    /// <summary>A rate limit partition: an API key's name, or an IP address.</summary>
     private readonly record struct Caller(bool HasKey, string Name);
 }

@@ -3,26 +3,28 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Says of each call that changes something who made it, what it was, and with what result: in a line of the log, and for
-/// operators to read.
+/// Logs every API request other than a GET with its key name and status, and records changes in the audit log. The events that
+/// services send are not recorded in the audit log.
 /// </summary>
 internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpointFilter
 {
-    /// <summary>The log's category. Operators filter by it, so it never changes.</summary>
+    /// <summary>The log category. Operators filter by it, so it must not change.</summary>
     public const string Category = "Webhook.Cluster.Api.Security.AuditLog";
 
-    /// <summary>Of a call whose caller hung up, or that threw: the change may have been made all the same.</summary>
-    private const string Unanswered = "not answered";
+    /// <summary>
+    /// The status logged when the client disconnected or the handler threw. The change may still have been made.
+    /// </summary>
+    private const string NoResponse = "not answered";
 
     private readonly ILogger _log = logs.CreateLogger(Category);
 
-    /// <summary>Says what a call is about where its path does not.</summary>
+    /// <summary>Adds a detail that the request path doesn't show to the request's audit entry.</summary>
     public static void Describe(HttpContext context, string detail) => context.Items[typeof(AuditLog)] = detail;
 
-    /// <summary>What an answer tells of the change; null for nothing.</summary>
-    public static string? DetailOf(object? answer) => answer is Replayed replayed ? $"events: {replayed.Queued}" : null;
+    /// <summary>Returns the audit detail for a reply, or null if the reply has none.</summary>
+    public static string? DetailOf(object? reply) => reply is Replayed replayed ? $"events: {replayed.Queued}" : null;
 
-    /// <summary>Says that a call changes nothing, though others of its kind do.</summary>
+    /// <summary>Omits this request from the audit log because it changes nothing (a dry run, for example).</summary>
     public static void Skip(HttpContext context) => context.Items[typeof(AuditLog)] = null;
 
     public async ValueTask<object?> InvokeAsync(EndpointFilterInvocationContext context, EndpointFilterDelegate next)
@@ -33,7 +35,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
             return await next(context);
         }
 
-        object status = Unanswered;
+        object status = NoResponse;
         try
         {
             var result = await next(context);
@@ -47,7 +49,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
         }
         finally
         {
-            // Escaped as it came: a line break in an id must not begin a line of its own in the log.
+            // Log the escaped path, so that a line break in an id cannot forge a log line.
             var path = http.Request.Path.ToUriComponent();
             _log.LogInformation(
                 "Key {Key} called {Method} {Path}: {Status}", http.User.Identity?.Name, http.Request.Method, path, status);
@@ -55,10 +57,12 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
         }
     }
 
-    /// <summary>What was refused changed nothing. After a 503 nobody knows.</summary>
+    /// <summary>
+    /// Records the change, unless a 4xx shows that nothing changed. After a 5xx, the result is recorded as unknown.
+    /// </summary>
     private void Write(HttpContext http, string path, int? status)
     {
-        // Only a new subscription is answered with 201.
+        // Only creating a subscription returns 201.
         var change = status == StatusCodes.Status201Created
             ? "create"
             : http.GetEndpoint()?.Metadata.GetMetadata<AuditedChange>()?.Name ?? $"{http.Request.Method} {path}";
@@ -75,13 +79,14 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
     }
 }
 
-/// <summary>Names the changes that routes make.</summary>
 internal static class AuditedRoutes
 {
-    /// <summary>Says what the audit log calls the change; empty for a call that changes nothing and is only logged.</summary>
-    public static RouteHandlerBuilder Changes(this RouteHandlerBuilder route, string name) =>
+    /// <summary>
+    /// Sets the route's action name in the audit log. An empty name means that requests are logged but get no audit entry.
+    /// </summary>
+    public static RouteHandlerBuilder Audited(this RouteHandlerBuilder route, string name) =>
         route.WithMetadata(new AuditedChange(name));
 }
 
-/// <summary>Metadata of a route.</summary>
+/// <summary>Endpoint metadata: the route's action name in the audit log.</summary>
 internal sealed record AuditedChange(string Name);

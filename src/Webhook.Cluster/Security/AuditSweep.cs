@@ -3,26 +3,21 @@ using Webhook.Cluster.Sweeps;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Deletes entries of the audit log that have had their time. The nodes take turns, by way of <see cref="SweepTable"/>.
+/// Deletes audit entries older than <paramref name="retention"/>. Nodes take turns through <see cref="SweepTable"/>.
 /// </summary>
-/// <param name="sweeps">Says when one is due.</param>
-/// <param name="audit">The audit log.</param>
-/// <param name="keptFor">How long an entry is kept.</param>
-/// <param name="clock">Says how old entries are.</param>
-/// <param name="log">Tells of failures.</param>
 public sealed partial class AuditSweep(
     SweepTable sweeps,
     AuditTable audit,
-    TimeSpan keptFor,
+    TimeSpan retention,
     TimeProvider clock,
     ILogger<AuditSweep> log
-) : SweepService(Pause, clock)
+) : SweepService(PollInterval, clock)
 {
-    /// <summary>From one to the next.</summary>
+    /// <summary>The time between sweeps, across the cluster.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromHours(6);
 
-    /// <summary>How often a node looks whether one is due.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(10);
+    /// <summary>How often each node checks whether a sweep is due.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(10);
 
     /// <inheritdoc />
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
@@ -30,7 +25,7 @@ public sealed partial class AuditSweep(
         var now = Clock.GetUtcNow();
         if (await sweeps.TryTakeTurnAsync(Sweep.Audit, now, now + Interval, cancellationToken) is not null)
         {
-            await audit.DeleteBeforeAsync(now - keptFor, cancellationToken);
+            await audit.DeleteBeforeAsync(now - retention, cancellationToken);
         }
     }
 

@@ -6,16 +6,15 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>The audit log as operators read it: a row for each change.</summary>
-/// <param name="database">The journal's database.</param>
+/// <summary>The audit log's database table, with one row per change.</summary>
 public sealed class AuditTable(Database database)
 {
-    /// <summary>The most characters of each text.</summary>
+    /// <summary>The maximum length of each text column.</summary>
     internal const int TextLength = 300;
 
     /// <summary>
-    /// Creates the table. Its second key finds the changes of one subscription; an index of its own would take the owner's rights
-    /// at each start.
+    /// The table's definition. The unique constraint serves as the index for queries by subscription; creating a separate index
+    /// would require table owner privileges at every startup.
     /// </summary>
     public static readonly TableDefinition Definition = new(
         Name,
@@ -26,11 +25,11 @@ public sealed class AuditTable(Database database)
 
     private static readonly string Text = $"varchar({TextLength})";
 
-    /// <summary>Rows that one statement deletes at most.</summary>
-    private const int DeletedAtOnce = 10_000;
+    /// <summary>The maximum number of rows per DELETE statement.</summary>
+    private const int DeleteBatchSize = 10_000;
 
-    /// <summary>Writes entries. Those that are there already are written once more, which changes nothing.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Upserts entries, so a failed write can safely be retried.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task WriteAsync(IReadOnlyCollection<AuditEntry> entries, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -45,14 +44,11 @@ public sealed class AuditTable(Database database)
             cancellationToken);
     }
 
-    /// <summary>The newest entries first.</summary>
-    /// <param name="subscription">Only changes of this subscription; null for all.</param>
-    /// <param name="since">Only from this time on.</param>
-    /// <param name="until">Only before this time.</param>
-    /// <param name="before">Only entries before this one; null for the newest.</param>
-    /// <param name="limit">The most entries.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>
+    /// Reads a page of entries, newest first. Null filters are ignored. <paramref name="since"/> is inclusive,
+    /// <paramref name="until"/> is exclusive, and <paramref name="before"/> is the pagination cursor (an entry id).
+    /// </summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<AuditList> PageAsync(
         string? subscription, DateTimeOffset? since, DateTimeOffset? until, long? before, int limit,
         CancellationToken cancellationToken)
@@ -76,8 +72,8 @@ public sealed class AuditTable(Database database)
         return new AuditList(changes, found.Count > limit ? $"{changes[^1].Id}" : null);
     }
 
-    /// <summary>Deletes the entries from before <paramref name="time"/>.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Deletes entries older than <paramref name="time"/>, in batches.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task DeleteBeforeAsync(DateTimeOffset time, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -88,7 +84,7 @@ public sealed class AuditTable(Database database)
             last = await database
                 .ReadAsync(
                     connection =>
-                        connection.GetTable<AuditEntry>().Where(r => r.Id < end).OrderBy(r => r.Id).Skip(DeletedAtOnce - 1)
+                        connection.GetTable<AuditEntry>().Where(r => r.Id < end).OrderBy(r => r.Id).Skip(DeleteBatchSize - 1)
                             .Select(r => (long?)r.Id).FirstOrDefaultAsync(cancellationToken),
                     cancellationToken);
             var upTo = last ?? end - 1;
@@ -101,12 +97,12 @@ public sealed class AuditTable(Database database)
     }
 }
 
-/// <summary>A change, and who made it.</summary>
-/// <param name="By">Name of the key, or <see cref="CustomersLink"/>.</param>
-/// <param name="Change">What was done, in words.</param>
-/// <param name="Subscription">The subscription that it was done to; null for none, or several.</param>
-/// <param name="Detail">What else it was done to or with; null for nothing.</param>
-/// <param name="Result"><see cref="Done"/> or <see cref="Unknown"/>.</param>
+/// <summary>An audit log entry: a change and who made it.</summary>
+/// <param name="By">The name of the API key or user, or <c>customer's link</c> for a change made in the customer portal.</param>
+/// <param name="Change">The action, such as <c>pause</c>.</param>
+/// <param name="Subscription">The affected subscription; null if the change affected none or several.</param>
+/// <param name="Detail">More about the change, such as an event id or the changed fields; null if there is none.</param>
+/// <param name="Result"><c>done</c>, or <c>unknown</c> if the change may or may not have been made.</param>
 [Table(AuditTable.Name)]
 public sealed record AuditEntry(
     [property: Column("key_name")] string By,
@@ -115,39 +111,40 @@ public sealed record AuditEntry(
     [property: Column("detail")] string? Detail,
     [property: Column("result")] string Result)
 {
-    /// <summary>Who made a change with a customer's link.</summary>
+    /// <summary>The value of <see cref="By"/> for changes made through a customer portal link.</summary>
     public const string CustomersLink = "customer's link";
 
     /// <summary>The change was made.</summary>
     public const string Done = "done";
 
-    /// <summary>The change may have been made: the call got no answer.</summary>
+    /// <summary>The request failed or was aborted, but the change may have been made.</summary>
     public const string Unknown = "unknown";
 
-    /// <summary>Bits of an id that tell entries of one millisecond apart.</summary>
+    /// <summary>The number of low bits in an id that distinguish entries with the same millisecond timestamp.</summary>
     private const int OrderBits = 20;
 
-    /// <summary>Orders entries by time; no two have the same.</summary>
+    /// <summary>A unique id that sorts entries by time.</summary>
     [Column("id"), PrimaryKey, JsonIgnore]
     public long Id { get; init; }
 
-    /// <summary>When it was made, UTC.</summary>
+    /// <summary>When the change was made, in UTC.</summary>
     [JsonPropertyOrder(-1)]
     public DateTimeOffset At => DateTimeOffset.FromUnixTimeMilliseconds(Id >> OrderBits);
 
-    /// <summary>The lowest id that an entry of <paramref name="time"/> can have.</summary>
+    /// <summary>The lowest possible id of an entry created at <paramref name="time"/>.</summary>
     internal static long FirstIdAt(DateTimeOffset time) =>
         Math.Clamp(time.ToUnixTimeMilliseconds(), 0, long.MaxValue >> OrderBits) << OrderBits;
 
     /// <summary>
-    /// An id for an entry of <paramref name="time"/>, behind <paramref name="last"/>. Nodes do not ask each other, so it is drawn
-    /// by lot.
+    /// Creates an id for <paramref name="time"/> that is greater than <paramref name="last"/>. The low bits are random, so that
+    /// nodes avoid collisions without coordinating.
     /// </summary>
     internal static long NewId(DateTimeOffset time, long last) =>
         Math.Max(last + 1, FirstIdAt(time) + Random.Shared.Next(1 << OrderBits));
 }
 
 /// <summary>
-/// Entries of the audit log, the newest first; <paramref name="Next"/> is the next page's <c>before</c>, null on the last.
+/// A page of audit entries, newest first. Pass <paramref name="Next"/> as <c>before</c> to get the next page; it is null on the
+/// last page.
 /// </summary>
 public sealed record AuditList(IReadOnlyList<AuditEntry> Changes, string? Next);

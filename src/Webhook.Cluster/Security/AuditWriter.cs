@@ -6,51 +6,51 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Writes changes to <see cref="AuditTable"/>, behind those who make them: no change waits for it or fails with it. While the
-/// database does not answer, entries wait in memory.
+/// Writes entries to <see cref="AuditTable"/> in the background, so auditing never delays or fails a change. Entries are queued
+/// in memory while the database is unavailable.
 /// </summary>
 public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, ILogger<AuditWriter> log) : BackgroundService
 {
-    /// <summary>Entries that wait at most; beyond it a change is only in the node's log.</summary>
-    private const int WaitingAtMost = 10_000;
+    /// <summary>When the queue is full, further changes appear only in the node's log.</summary>
+    private const int MaxQueued = 10_000;
 
-    private const int AtOnce = 200;
+    private const int BatchSize = 200;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a node that stops goes on writing.</summary>
+    /// <summary>How long queued entries are flushed during shutdown.</summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
 
-    private readonly Channel<AuditEntry> _waiting = Channel.CreateBounded<AuditEntry>(
-        new BoundedChannelOptions(WaitingAtMost) { SingleReader = true });
+    private readonly Channel<AuditEntry> _queue = Channel.CreateBounded<AuditEntry>(
+        new BoundedChannelOptions(MaxQueued) { SingleReader = true });
     private readonly Lock _lock = new();
     private long _last;
 
-    /// <summary>Notes a change that was made just now.</summary>
-    /// <param name="by">Name of the key, or <see cref="AuditEntry.CustomersLink"/>.</param>
-    /// <param name="change">What was done, in words.</param>
-    /// <param name="target">What it was done to: a subscription's id, a node's address; null for nothing in particular.</param>
-    /// <param name="detail">What else there is to say; null for nothing.</param>
-    /// <param name="isSure">Whether it is known that the change was made.</param>
+    /// <summary>Queues an audit entry with the current time.</summary>
+    /// <param name="by">The name of the API key or user, or <see cref="AuditEntry.CustomersLink"/>.</param>
+    /// <param name="change">The action name.</param>
+    /// <param name="target">A subscription id or a node address; null if the change has no single target.</param>
+    /// <param name="detail">More about the change; null if there is none.</param>
+    /// <param name="isSure">False if the change may or may not have been made.</param>
     public void Add(string by, string change, string? target, string? detail, bool isSure)
     {
         var isSubscription = Ids.CheckAnySubscriptionId(target) is null;
         var details = string.Join(
             ", ", new[] { isSubscription ? null : target, detail }.Where(text => !string.IsNullOrEmpty(text)));
-        bool isTaken;
+        bool isQueued;
         lock (_lock)
         {
             _last = AuditEntry.NewId(clock.GetUtcNow(), _last);
             var entry = new AuditEntry(
-                Fit(by), Fit(change), isSubscription ? target : null, details.Length == 0 ? null : Fit(details),
+                Sanitize(by), Sanitize(change), isSubscription ? target : null, details.Length == 0 ? null : Sanitize(details),
                 isSure ? AuditEntry.Done : AuditEntry.Unknown)
             {
                 Id = _last,
             };
-            isTaken = _waiting.Writer.TryWrite(entry);
+            isQueued = _queue.Writer.TryWrite(entry);
         }
 
-        if (!isTaken)
+        if (!isQueued)
         {
             LogLost(change, isSubscription ? target : null);
         }
@@ -59,7 +59,7 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
     /// <inheritdoc />
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        _waiting.Writer.TryComplete();
+        _queue.Writer.TryComplete();
         await Task.WhenAny(ExecuteTask ?? Task.CompletedTask, Task.Delay(StopTimeout, cancellationToken));
         await base.StopAsync(cancellationToken);
     }
@@ -67,11 +67,11 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
     /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var entries = new List<AuditEntry>(AtOnce);
-        while (await _waiting.Reader.WaitToReadAsync(stoppingToken))
+        var entries = new List<AuditEntry>(BatchSize);
+        while (await _queue.Reader.WaitToReadAsync(stoppingToken))
         {
             entries.Clear();
-            while (entries.Count < AtOnce && _waiting.Reader.TryRead(out var entry))
+            while (entries.Count < BatchSize && _queue.Reader.TryRead(out var entry))
             {
                 entries.Add(entry);
             }
@@ -97,8 +97,8 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
         }
     }
 
-    /// <summary>Text that every database takes: short enough, without control characters and halves of surrogate pairs.</summary>
-    private static string Fit(string text)
+    /// <summary>Makes text safe for every database: truncates it and replaces control characters and lone surrogates.</summary>
+    private static string Sanitize(string text)
     {
         var plain = new string(text.Take(AuditTable.TextLength).Select(c => char.IsControl(c) ? ' ' : c).ToArray());
         return Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(plain));

@@ -5,14 +5,14 @@ using Microsoft.AspNetCore.DataProtection;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// How a caller says who it is: pages by the session's cookie, everything else by a key. An endpoint is a page only where it
-/// says so, and a cookie never opens the API: no site that an operator visits can call it in the operator's name.
+/// Selects the authentication scheme: the session cookie for endpoints with <see cref="PageMetadata"/>, and an API key for all
+/// others. The cookie never authenticates <c>/v1</c> or <c>/metrics</c>, which rules out cross-site request forgery there, and a
+/// bearer key never authenticates a page.
 /// </summary>
 internal static class AuthenticationSchemes
 {
     private const string ByEndpoint = nameof(ByEndpoint);
 
-    /// <summary>Adds both, and the choice between them.</summary>
     public static void AddWebhookAuthentication(this IServiceCollection services)
     {
         services.AddAuthentication(ByEndpoint)
@@ -25,11 +25,14 @@ internal static class AuthenticationSchemes
     }
 }
 
-/// <summary>Marks the endpoints of the dashboard.</summary>
+/// <summary>
+/// Marks an endpoint as a dashboard page, which accepts the session cookie. Marking is opt-in, so that a new route is never
+/// exposed to cross-site form posts by accident.
+/// </summary>
 internal sealed class PageMetadata
 {
     public static readonly PageMetadata Instance = new();
 
-    /// <summary>Whether a request leads to a page.</summary>
+    /// <summary>Whether the request is for a dashboard page.</summary>
     public static bool IsOn(HttpContext context) => context.GetEndpoint()?.Metadata.GetMetadata<PageMetadata>() is not null;
 }

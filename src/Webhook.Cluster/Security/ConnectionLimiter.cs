@@ -5,24 +5,25 @@ using Microsoft.AspNetCore.Connections;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Limits the connections of each network, so that one caller cannot take them all. Health probes would fail then, and the node
+/// Limits connections per client network, so that one client cannot exhaust them. Otherwise health checks would fail and the node
 /// would be restarted.
 /// </summary>
-/// <param name="perNetwork">Most connections from one network.</param>
-internal sealed class ConnectionLimiter(int perNetwork)
+internal sealed class ConnectionLimiter(int maxPerNetwork)
 {
     private readonly ConcurrentDictionary<string, int> _open = new(StringComparer.Ordinal);
 
-    /// <summary>How many networks hold a connection.</summary>
+    /// <summary>The number of networks with an open connection.</summary>
     public int Networks => _open.Count;
 
-    /// <summary>Serves <paramref name="connection"/> by <paramref name="serve"/>, or ends it at once.</summary>
+    /// <summary>
+    /// Passes <paramref name="connection"/> to <paramref name="serve"/>, or aborts it if its network is at the limit.
+    /// </summary>
     public async Task ServeAsync(ConnectionContext connection, ConnectionDelegate serve)
     {
-        var network = NetworkOf((connection.RemoteEndPoint as IPEndPoint)?.Address);
+        var network = GetNetwork((connection.RemoteEndPoint as IPEndPoint)?.Address);
         try
         {
-            if (_open.AddOrUpdate(network, 1, static (_, open) => open + 1) > perNetwork)
+            if (_open.AddOrUpdate(network, 1, static (_, open) => open + 1) > maxPerNetwork)
             {
                 connection.Abort(new ConnectionAbortedException("One network holds as many connections as it may."));
                 return;
@@ -40,10 +41,10 @@ internal sealed class ConnectionLimiter(int perNetwork)
     }
 
     /// <summary>
-    /// Whose calls and connections are counted together: one customer's line has 2^64 IPv6 addresses, so what counts of those is
-    /// the first half.
+    /// Returns the key under which a client's requests and connections are counted: its IPv4 address, or its IPv6 /64 prefix,
+    /// since a single client usually controls a whole /64.
     /// </summary>
-    public static string NetworkOf(IPAddress? address)
+    public static string GetNetwork(IPAddress? address)
     {
         if (address is null or { IsIPv4MappedToIPv6: true } or { AddressFamily: System.Net.Sockets.AddressFamily.InterNetwork })
         {

@@ -10,25 +10,31 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Makes links' tokens and reads them. A token is encrypted and signed by the cluster's key ring and ends by itself.
+/// Creates and reads the tokens in customer portal links. A token is a <see cref="CustomerLink"/> and an expiry time, encrypted
+/// and signed with the cluster's key ring.
 /// </summary>
-/// <param name="keys">The key ring that all nodes share.</param>
 public sealed partial class CustomerLinks(IDataProtectionProvider keys)
 {
-    /// <summary>The page that links lead to. The token follows behind <c>#</c>, which browsers send to nobody.</summary>
+    /// <summary>
+    /// The path that links point to. The token is in the URL fragment, which browsers never send to a server, so it appears in no
+    /// access log or <c>Referer</c> header.
+    /// </summary>
     public const string Page = "/link";
 
-    /// <summary>How long a link is valid unless the call says otherwise.</summary>
     public static readonly TimeSpan Usual = TimeSpan.FromDays(7);
 
-    /// <summary>The shortest and the longest time that a link may be valid.</summary>
+    /// <summary>The allowed range for a link's lifetime.</summary>
     public static readonly (TimeSpan Least, TimeSpan Most) Range = (TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
 
-    /// <summary>Part of what is sealed: no other token of this ring opens here, and a link's opens nowhere else.</summary>
+    /// <summary>
+    /// The Data Protection purpose, which isolates link tokens from everything else that the key ring encrypts. Changing it would
+    /// invalidate existing links.
+    /// </summary>
     private const string Purpose = "Webhook.Subscriptions.CustomerLink";
 
     /// <summary>
-    /// Apart from the others, since a node of an earlier version would give all rights to anyone who has one.
+    /// A separate purpose for emailed links. Older nodes don't check <see cref="CustomerLink.Contact"/> and would grant full
+    /// portal access, so they must not be able to decrypt these tokens.
     /// </summary>
     private const string ContactPurpose = "Webhook.Subscriptions.ContactLink";
 
@@ -40,13 +46,17 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     [GeneratedRegex("[A-Za-z0-9_-]+")]
     private static partial Regex Token { get; }
 
-    /// <summary>A token for <paramref name="link"/> of letters, digits, <c>-</c> and <c>_</c>.</summary>
+    /// <summary>Creates a token for <paramref name="link"/> that contains only letters, digits, <c>-</c> and <c>_</c>.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
     public string Seal(CustomerLink link, DateTimeOffset until) =>
         (link.Contact is null ? _protector : _contactProtector).Protect(JsonSerializer.Serialize(link), until);
 
-    /// <summary>What a token opens and until when; null when it has ended, was tampered with, or is none.</summary>
-    /// <param name="pasted">The token, with what chats and mail programs add: a full stop, a bracket, a line break.</param>
+    /// <summary>
+    /// Decrypts a token and returns its link and expiry time. Returns null if the token is expired, tampered with or malformed.
+    /// </summary>
+    /// <param name="pasted">
+    /// The token, possibly with characters that chat and email clients add, such as a period, a bracket or a line break.
+    /// </param>
     public (CustomerLink Link, DateTimeOffset Until)? Open(string pasted)
     {
         ArgumentNullException.ThrowIfNull(pasted);
@@ -55,7 +65,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     }
 
     /// <summary>
-    /// Stands for the address of the subscription's present contact, without telling it; null when there is no contact.
+    /// Returns a hash that identifies the subscription's contact address without revealing it; null if there is no contact.
     /// </summary>
     public static string? ContactOf(SubscriptionView view)
     {
@@ -83,12 +93,13 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
 }
 
 /// <summary>
-/// What a link opens: one generation of one subscription, for its customer. The JSON names are in links that customers have.
+/// The contents of a portal link, which grants access to one generation of one subscription. The JSON names must not change,
+/// because links that customers already have contain them.
 /// </summary>
-/// <param name="SubscriptionId">The subscription.</param>
-/// <param name="Generation">Its generation. One that is created again under the same id is not opened.</param>
-/// <param name="IssuedBy">Name of the key that made the link, for the log.</param>
-/// <param name="Revocations">How often the subscription's links had been revoked when this one was made.</param>
+/// <param name="SubscriptionId">The subscription id.</param>
+/// <param name="Generation">The subscription's generation. The link stops working if the subscription is recreated.</param>
+/// <param name="IssuedBy">The name of the API key that created the link, for logging.</param>
+/// <param name="Revocations">The subscription's revocation count when the link was created.</param>
 public sealed record CustomerLink(
     [property: JsonPropertyName("SubscriptionId")] string SubscriptionId,
     [property: JsonPropertyName("Generation")] int Generation,
@@ -97,8 +108,8 @@ public sealed record CustomerLink(
         int Revocations = 0)
 {
     /// <summary>
-    /// The contact that the link was mailed to, as <see cref="CustomerLinks.ContactOf"/> gives it; null for a link that somebody
-    /// made. It opens more than the state only while this is the contact, and once its owner has confirmed the address.
+    /// For an emailed link, the recipient's hash (<see cref="CustomerLinks.ContactOf"/>); otherwise null. An emailed link stops
+    /// working when the contact changes, and opens only a status page until the address is verified.
     /// </summary>
     [JsonPropertyName("Contact"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Contact { get; init; }

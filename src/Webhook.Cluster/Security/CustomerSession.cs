@@ -4,22 +4,21 @@ using System.Security.Claims;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// What a customer's link is exchanged for: a session that knows one generation of one subscription and nothing else.
+/// The session that a portal link is exchanged for. The session has no role and is limited to one generation of one subscription.
 /// </summary>
 internal static class CustomerSession
 {
-    /// <summary>From the opening of the link on, unless the link ends before.</summary>
-    public static readonly TimeSpan Life = TimeSpan.FromHours(1);
+    /// <summary>Measured from when the link is opened. A session never outlives its link.</summary>
+    public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     private const string SubscriptionClaim = "subscription";
     private const string GenerationClaim = "generation";
     private const string IssuerClaim = "issued_by";
     private const string RevocationsClaim = "revocations";
-    private const string LinkEndClaim = "link_end";
+    private const string LinkExpiryClaim = "link_end";
     private const string ContactClaim = "contact";
 
-    /// <summary>A new session for the holder of <paramref name="link"/>. It has no role.</summary>
-    public static ClaimsIdentity Begin(CustomerLink link, DateTimeOffset linkEnds, DateTimeOffset now) => new(
+    public static ClaimsIdentity Begin(CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now) => new(
         [
             new Claim(ClaimTypes.NameIdentifier, Session.NewId()),
             new Claim(ClaimTypes.Name, $"customer of {link.SubscriptionId}"),
@@ -27,54 +26,59 @@ internal static class CustomerSession
             new Claim(GenerationClaim, link.Generation.ToString(CultureInfo.InvariantCulture)),
             new Claim(IssuerClaim, link.IssuedBy),
             new Claim(RevocationsClaim, link.Revocations.ToString(CultureInfo.InvariantCulture)),
-            Session.TimeClaim(LinkEndClaim, linkEnds),
-            Session.EndClaim(now + Life < linkEnds ? now + Life : linkEnds),
+            Session.TimeClaim(LinkExpiryClaim, linkExpiry),
+            Session.ExpiryClaim(now + Lifetime < linkExpiry ? now + Lifetime : linkExpiry),
             .. link.Contact is { } contact ? [new Claim(ContactClaim, contact)] : Array.Empty<Claim>(),
         ],
         Session.SchemeName);
 
-    /// <summary>The link that <paramref name="session"/> was opened with; null for an operator's.</summary>
+    /// <summary>Returns the link that <paramref name="session"/> was opened with; null for a staff session.</summary>
     public static CustomerLink? LinkOf(ClaimsIdentity session) =>
         session.FindFirst(SubscriptionClaim) is { } subscription
             ? new CustomerLink(
-                subscription.Value, NumberOf(session, GenerationClaim), session.FindFirst(IssuerClaim)!.Value,
-                NumberOf(session, RevocationsClaim))
+                subscription.Value, GetNumber(session, GenerationClaim), session.FindFirst(IssuerClaim)!.Value,
+                GetNumber(session, RevocationsClaim))
             {
                 Contact = session.FindFirst(ContactClaim)?.Value,
             }
             : null;
 
-    /// <summary>The session of <paramref name="user"/> for the customer of <paramref name="subscription"/>, or null.</summary>
+    /// <summary>
+    /// Returns the customer session that <paramref name="user"/> has for <paramref name="subscription"/>, or null.
+    /// </summary>
     public static ClaimsIdentity? Of(ClaimsPrincipal user, string? subscription) =>
-        user.Identities.FirstOrDefault(one => LinkOf(one) is { } link && link.SubscriptionId == subscription);
+        user.Identities.FirstOrDefault(identity => LinkOf(identity) is { } link && link.SubscriptionId == subscription);
 
-    /// <summary>The subscriptions that <paramref name="user"/> may see by links.</summary>
+    /// <summary>Returns the subscriptions that <paramref name="user"/> can access through portal links.</summary>
     public static IEnumerable<string> SubscriptionsOf(ClaimsPrincipal user) =>
         user.Identities.Select(LinkOf).OfType<CustomerLink>().Select(link => link.SubscriptionId);
 
     /// <summary>
-    /// The session that follows <paramref name="session"/> for whoever says before its end that somebody is still there; null
-    /// when the link ends with it.
+    /// Creates the replacement for <paramref name="session"/> when the customer chooses to stay signed in. Returns null if the
+    /// link expires together with the session.
     /// </summary>
     public static ClaimsIdentity? Continue(ClaimsIdentity session, DateTimeOffset now) =>
-        CanContinue(session) ? Begin(LinkOf(session)!, Session.TimeOf(session, LinkEndClaim)!.Value, now) : null;
+        CanContinue(session) ? Begin(LinkOf(session)!, Session.GetTime(session, LinkExpiryClaim)!.Value, now) : null;
 
-    /// <summary>Whether the link is valid for longer than <paramref name="session"/>.</summary>
-    public static bool CanContinue(ClaimsIdentity session) => Session.TimeOf(session, LinkEndClaim) > Session.EndOf(session);
+    /// <summary>Whether the link expires later than <paramref name="session"/>.</summary>
+    public static bool CanContinue(ClaimsIdentity session) =>
+        Session.GetTime(session, LinkExpiryClaim) > Session.EndOf(session);
 
     /// <summary>
-    /// The key that answers for what <paramref name="user"/> does to <paramref name="target"/>: operators' own, else the one that
-    /// made the customer's link.
+    /// Returns the name of the key that is accountable for an action of <paramref name="user"/> on <paramref name="target"/>: an
+    /// operator's own key, or the key that created the customer's link.
     /// </summary>
     public static string? KeyOf(ClaimsPrincipal user, string target) =>
         IsCustomer(user, target) ? LinkOf(Of(user, target)!)!.IssuedBy : user.Identity?.Name;
 
-    /// <summary>Whether <paramref name="user"/> reaches <paramref name="subscription"/> by a link only.</summary>
+    /// <summary>
+    /// Whether <paramref name="user"/> has a portal session for <paramref name="subscription"/> and is not an operator.
+    /// </summary>
     public static bool IsCustomer(ClaimsPrincipal user, string subscription) =>
         !user.IsInRole(nameof(ApiRole.Operator)) && Of(user, subscription) is not null;
 
     // compat: 0.3
-    /// <summary>Zero where the claim is missing, as in sessions that version 0.3.0 began.</summary>
-    private static int NumberOf(ClaimsIdentity session, string type) =>
+    /// <summary>Returns 0 if the claim is missing. Sessions created by version 0.3.0 have no revocation count.</summary>
+    private static int GetNumber(ClaimsIdentity session, string type) =>
         session.FindFirst(type) is { } claim ? int.Parse(claim.Value, CultureInfo.InvariantCulture) : 0;
 }

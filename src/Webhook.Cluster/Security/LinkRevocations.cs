@@ -7,51 +7,53 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// How often the links of each subscription were revoked. A link names the number that was valid when it was made, and opens
-/// nothing once there is a higher one. Numbers need no clocks that agree.
+/// Counts how many times each subscription's portal links have been revoked. A link contains the count at its creation and stops
+/// working when the count increases, so all of a subscription's links are revoked together. Unlike timestamps, counts don't need
+/// synchronized clocks.
 /// </summary>
-/// <param name="database">The journal's database, where all nodes see it.</param>
-/// <param name="clock">Says when a number is read again.</param>
+/// <param name="database">The journal's database, which all nodes share.</param>
+/// <param name="clock">Determines when a cached count is refreshed.</param>
 public sealed class LinkRevocations(Database database, TimeProvider clock) : IDisposable
 {
-    /// <summary>Creates the table. It has rows only for subscriptions whose links were revoked.</summary>
+    /// <summary>The table has rows only for subscriptions whose links have been revoked.</summary>
     public static readonly TableDefinition Definition = new(Name, provider =>
         $"subscription {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, revoked int NOT NULL");
 
     private const string Name = "webhook_links";
 
-    /// <summary>After this time every node knows of a revocation.</summary>
-    private static readonly TimeSpan ReadAgainAfter = TimeSpan.FromSeconds(2);
+    /// <summary>The longest time until a revocation takes effect on every node.</summary>
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan ForgottenAfter = TimeSpan.FromMinutes(10);
+    /// <summary>How long a cached count, and so an open portal page, survives a database outage.</summary>
+    private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(10);
 
-    private readonly MemoryCache _known = new(new MemoryCacheOptions());
+    private readonly MemoryCache _cache = new(new MemoryCacheOptions());
 
     /// <summary>
-    /// How often the links of <paramref name="subscription"/> were revoked, as it was a moment ago. While the database does not
-    /// answer, the last number counts.
+    /// Returns the revocation count of <paramref name="subscription"/>, cached briefly. Falls back to the cached count while the
+    /// database is unavailable.
     /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer, and did not before.</exception>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable and no count is cached.</exception>
     public async Task<int> CountAsync(string subscription)
     {
-        var known = _known.Get<Reading>(subscription);
-        if (known is not null && clock.GetElapsedTime(known.At) < ReadAgainAfter)
+        var cached = _cache.Get<CachedCount>(subscription);
+        if (cached is not null && clock.GetElapsedTime(cached.At) < RefreshInterval)
         {
-            return known.Count;
+            return cached.Count;
         }
 
         try
         {
             return await ReadAsync(subscription);
         }
-        catch (Exception e) when (known is not null && Database.IsFault(e))
+        catch (Exception e) when (cached is not null && Database.IsFault(e))
         {
-            return known.Count;
+            return cached.Count;
         }
     }
 
-    /// <summary>The same as it is now.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Reads the current revocation count from the database.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<int> ReadAsync(string subscription)
     {
         await database.EnsureAsync(Definition);
@@ -60,12 +62,12 @@ public sealed class LinkRevocations(Database database, TimeProvider clock) : IDi
             .ReadAsync(connection =>
                 connection.GetTable<LinkRow>().Where(r => r.Subscription == subscription).Select(r => r.Revoked)
                     .FirstOrDefaultAsync());
-        _known.Set(subscription, new Reading(count, at), ForgottenAfter);
+        _cache.Set(subscription, new CachedCount(count, at), CacheLifetime);
         return count;
     }
 
-    /// <summary>Revokes all links of <paramref name="subscription"/> that were made until now.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Revokes all existing links of <paramref name="subscription"/>.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task RevokeAsync(string subscription, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -78,13 +80,13 @@ public sealed class LinkRevocations(Database database, TimeProvider clock) : IDi
                             row => new LinkRow { Revoked = row.Revoked + 1 },
                             cancellationToken),
                 cancellationToken);
-        _known.Remove(subscription);
+        _cache.Remove(subscription);
     }
 
     /// <inheritdoc />
-    public void Dispose() => _known.Dispose();
+    public void Dispose() => _cache.Dispose();
 
-    private sealed record Reading(int Count, long At);
+    private sealed record CachedCount(int Count, long At);
 
     [Table(Name)]
     private sealed class LinkRow

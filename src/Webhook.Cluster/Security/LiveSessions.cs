@@ -7,20 +7,19 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Which sessions still hold. A cookie that was copied before its owner signed out opens nothing on this node. The others do not
-/// hear of it and take it until its end.
+/// Checks on every request that sessions are still valid. Sign-outs are tracked per node: a cookie copied before the sign-out is
+/// rejected by this node, but other nodes accept it until it expires or its API key is rotated.
 /// </summary>
 internal sealed class LiveSessions(
-    ApiKeyRing keys, SignInOptions people, LinkRevocations revocations, TimeProvider clock)
+    ApiKeyRing keys, SignInOptions signIn, LinkRevocations revocations, TimeProvider clock)
 {
     private readonly ConcurrentDictionary<string, DateTimeOffset> _signedOut = new(StringComparer.Ordinal);
 
-    /// <summary>Ends all sessions of <paramref name="user"/>.</summary>
     public void SignOut(ClaimsPrincipal user)
     {
-        foreach (var over in _signedOut.Where(s => s.Value <= clock.GetUtcNow()))
+        foreach (var expired in _signedOut.Where(s => s.Value <= clock.GetUtcNow()))
         {
-            _signedOut.TryRemove(over);
+            _signedOut.TryRemove(expired);
         }
 
         foreach (var session in user.Identities)
@@ -33,24 +32,24 @@ internal sealed class LiveSessions(
     }
 
     /// <summary>
-    /// <paramref name="user"/> with the sessions that still hold, as their keys are configured now. Who needs no session keeps
-    /// all rights.
+    /// Returns <paramref name="user"/> with only its valid sessions, updated to the current configuration of their keys. An
+    /// identity without a session (on a node without API keys) is kept as is.
     /// </summary>
-    public async Task<ClaimsPrincipal> ReviewAsync(ClaimsPrincipal user)
+    public async Task<ClaimsPrincipal> RevalidateAsync(ClaimsPrincipal user)
     {
         var live = new List<ClaimsIdentity>();
         foreach (var session in user.Identities)
         {
-            if (await ReviewAsync(session) is { } still)
+            if (await RevalidateAsync(session) is { } valid)
             {
-                live.Add(still);
+                live.Add(valid);
             }
         }
 
         return new ClaimsPrincipal(live);
     }
 
-    private async Task<ClaimsIdentity?> ReviewAsync(ClaimsIdentity session)
+    private async Task<ClaimsIdentity?> RevalidateAsync(ClaimsIdentity session)
     {
         if (Session.IdOf(session) is not { } id)
         {
@@ -62,12 +61,12 @@ internal sealed class LiveSessions(
             return null;
         }
 
-        return CustomerSession.LinkOf(session) is not { } link ? Session.Renew(session, keys, people)
-            : await HoldsAsync(link) ? session
+        return CustomerSession.LinkOf(session) is not { } link ? Session.Renew(session, keys, signIn)
+            : await IsValidAsync(link) ? session
             : null;
     }
 
-    private async Task<bool> HoldsAsync(CustomerLink link)
+    private async Task<bool> IsValidAsync(CustomerLink link)
     {
         try
         {
@@ -75,12 +74,15 @@ internal sealed class LiveSessions(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
+            // Fail closed: the link may have been revoked.
             return false;
         }
     }
 }
 
-/// <summary>Ends what an open page may do when a session ends: no request comes that would tell.</summary>
+/// <summary>
+/// Revalidates the sessions of an open Blazor page, which makes no HTTP requests that would detect an expired session.
+/// </summary>
 internal sealed class SessionWatch(LiveSessions sessions, ILoggerFactory logs)
     : RevalidatingServerAuthenticationStateProvider(logs)
 {
@@ -89,10 +91,10 @@ internal sealed class SessionWatch(LiveSessions sessions, ILoggerFactory logs)
     protected override async Task<bool> ValidateAuthenticationStateAsync(
         AuthenticationState authenticationState, CancellationToken cancellationToken)
     {
-        var user = await sessions.ReviewAsync(authenticationState.User);
+        var user = await sessions.RevalidateAsync(authenticationState.User);
         if (user.Identities.Any() && user.Identities.Count() < authenticationState.User.Identities.Count())
         {
-            // One of several ended: the page goes on with the others.
+            // Some sessions have ended; the page continues with the rest.
             SetAuthenticationState(Task.FromResult(new AuthenticationState(user)));
             return true;
         }

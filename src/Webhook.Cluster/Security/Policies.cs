@@ -3,50 +3,51 @@ using Microsoft.AspNetCore.Authorization;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>Who may do what.</summary>
+/// <summary>The authorization policies of the API and the dashboard.</summary>
 internal static class Policies
 {
-    /// <summary>Roles <c>sender</c> and <c>operator</c>: events are handed over.</summary>
+    /// <summary>Sending events: the <c>sender</c> and <c>operator</c> roles.</summary>
     public const string Sending = nameof(Sending);
 
-    /// <summary>All roles but <c>sender</c> where a call only reads, else <c>operator</c>.</summary>
+    /// <summary>
+    /// Other API requests: GET requires any role except <c>sender</c>, and all other methods require <c>operator</c>.
+    /// </summary>
     public const string Calling = nameof(Calling);
 
-    /// <summary>Roles <c>support</c> and <c>operator</c>: learners' data is seen, and all pages.</summary>
+    /// <summary>Viewing learners' data and all dashboard pages: the <c>support</c> and <c>operator</c> roles.</summary>
     public const string Seeing = nameof(Seeing);
 
-    /// <summary>Role <c>operator</c> only.</summary>
+    /// <summary>The <c>operator</c> role only.</summary>
     public const string Operating = nameof(Operating);
 
     /// <summary>
-    /// Who may see all, and the customer of the subscription that it is about: a page, or a
+    /// Viewing one subscription: <c>support</c>, <c>operator</c> or the subscription's customer. The resource is a page or a
     /// <see cref="Webhook.Domain.Commands.SubscriptionView"/>.
     /// </summary>
     public const string Own = nameof(Own);
 
-    /// <summary>Operators, and the same customer: the subscription is changed.</summary>
+    /// <summary>Changing one subscription: <c>operator</c> or the subscription's customer.</summary>
     public const string ChangingOwn = nameof(ChangingOwn);
 
-    private static readonly string[] Seers = [nameof(ApiRole.Support), nameof(ApiRole.Operator)];
+    private static readonly string[] ViewerRoles = [nameof(ApiRole.Support), nameof(ApiRole.Operator)];
 
-    /// <summary>Adds all of them.</summary>
     public static void AddWebhookPolicies(this IServiceCollection services) => services.AddAuthorizationBuilder()
         .AddPolicy(Sending, p => p.RequireRole(nameof(ApiRole.Sender), nameof(ApiRole.Operator)))
-        .AddPolicy(Calling, p => p.RequireAssertion(MayCall))
-        .AddPolicy(Seeing, p => p.RequireRole(Seers))
+        .AddPolicy(Calling, p => p.RequireAssertion(CanCallApi))
+        .AddPolicy(Seeing, p => p.RequireRole(ViewerRoles))
         .AddPolicy(Operating, p => p.RequireRole(nameof(ApiRole.Operator)))
-        .AddPolicy(Own, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerRights.Requirement(Seers)))
+        .AddPolicy(Own, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(ViewerRoles)))
         .AddPolicy(
             ChangingOwn,
-            p => p.RequireAuthenticatedUser().AddRequirements(new CustomerRights.Requirement([nameof(ApiRole.Operator)])));
+            p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement([nameof(ApiRole.Operator)])));
 
-    /// <summary>Whether <paramref name="user"/> may see learners' data of all subscriptions.</summary>
-    public static bool SeesAll(ClaimsPrincipal user) => Array.Exists(Seers, user.IsInRole);
+    /// <summary>Whether <paramref name="user"/> may view learners' data in all subscriptions.</summary>
+    public static bool SeesAll(ClaimsPrincipal user) => Array.Exists(ViewerRoles, user.IsInRole);
 
-    private static bool MayCall(AuthorizationHandlerContext call) =>
-        call.User.IsInRole(nameof(ApiRole.Operator))
+    private static bool CanCallApi(AuthorizationHandlerContext context) =>
+        context.User.IsInRole(nameof(ApiRole.Operator))
         || (
-            call.Resource is HttpContext http
+            context.Resource is HttpContext http
             && HttpMethods.IsGet(http.Request.Method)
-            && (call.User.IsInRole(nameof(ApiRole.Reader)) || SeesAll(call.User)));
+            && (context.User.IsInRole(nameof(ApiRole.Reader)) || SeesAll(context.User)));
 }

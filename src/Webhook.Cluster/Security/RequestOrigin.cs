@@ -2,50 +2,52 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>Whether a browser made a call for somebody else's page.</summary>
+/// <summary>Detects cross-origin requests and DNS rebinding.</summary>
 internal static class RequestOrigin
 {
     /// <summary>
-    /// Browsers name the site that a form, a script's call or a socket comes from; other sites' sockets carry no cookie, but open
-    /// nodes ask for none.
+    /// Whether the <c>Origin</c> header, which browsers send with forms, script requests and WebSockets, names another site.
+    /// SameSite cookies are not enough protection, because a node without API keys requires no cookie.
     /// </summary>
     public static bool ComesFromElsewhere(HttpRequest request) =>
         request.Headers.Origin.ToString() is { Length: > 0 } origin
         && (
             !Uri.TryCreate(origin, UriKind.Absolute, out var site)
-            || !string.Equals(site.Authority, HostOf(request), StringComparison.OrdinalIgnoreCase));
+            || !string.Equals(site.Authority, GetAuthority(request), StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Whether a browser says that this node's own page sent the request.</summary>
+    /// <summary>Whether the request has an <c>Origin</c> header that matches this node.</summary>
     public static bool ComesFromHere(HttpRequest request) =>
         request.Headers.Origin.ToString().Length > 0 && !ComesFromElsewhere(request);
 
     /// <summary>
-    /// Whether a node without keys is called by a name that is not this machine's. This stops DNS rebinding: a foreign site whose
-    /// name resolves to 127.0.0.1 would act as operator. Browsers always give a name, and some health probes none.
+    /// Whether a node without API keys was addressed by a non-loopback host name. This prevents DNS rebinding, where another site
+    /// resolves its name to 127.0.0.1 to gain operator access. A missing <c>Host</c> is allowed: browsers always send the header,
+    /// but some health probes don't.
     /// </summary>
     public static bool IsMisnamed(HttpContext context) =>
         context.Request.Host.HasValue
-        && IsOpen(context)
+        && HasNoKeys(context)
         && !(Uri.TryCreate($"http://{context.Request.Host}", UriKind.Absolute, out var host) && LoopbackHost.Is(host.Host));
 
     /// <summary>
-    /// Turns such calls away from a node without keys, for which every caller is an operator. Pages have a rule of their own.
+    /// Rejects cross-origin and non-loopback requests on a node without API keys, where every caller is an operator. Dashboard
+    /// pages have their own check.
     /// </summary>
-    public static void UseOwnHostOnly(this IApplicationBuilder app) => app.Use((context, next) =>
-        PageMetadata.IsOn(context) || !IsOpen(context) || (!ComesFromElsewhere(context.Request) && !IsMisnamed(context))
+    public static void UseLoopbackGuard(this IApplicationBuilder app) => app.Use((context, next) =>
+        PageMetadata.IsOn(context) || !HasNoKeys(context) || (!ComesFromElsewhere(context.Request) && !IsMisnamed(context))
             ? next(context)
-            : Refusal.ExecuteAsync(context));
+            : Rejection.ExecuteAsync(context));
 
-    private static IResult Refusal =>
-        Problems.Problem.Of(
+    private static IResult Rejection =>
+        Problems.Problem.Create(
             StatusCodes.Status400BadRequest,
             "Host",
             "This node has no keys, so it takes calls by this machine's own names only, such as 127.0.0.1 or localhost, and none "
                 + "from another site's page; configure Webhook:ApiKeys to lift that.");
 
-    private static bool IsOpen(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeyRing>().IsEmpty;
+    private static bool HasNoKeys(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeyRing>().IsEmpty;
 
-    /// <summary>The request's host as a URI writes it, without the scheme's own port.</summary>
-    private static string HostOf(HttpRequest request) =>
+    /// <summary>Returns the request's host and port in normalized form, without the scheme's default port.</summary>
+    private static string GetAuthority(HttpRequest request) =>
         Uri.TryCreate($"{request.Scheme}://{request.Host}", UriKind.Absolute, out var self) ? self.Authority : "";
 }

@@ -1,9 +1,9 @@
 namespace Webhook.Cluster.Security;
 
-/// <summary>What browsers are told about every answer; a page that needs more says so itself.</summary>
+/// <summary>Restrictive default security headers. Pages that need a looser policy set their own headers.</summary>
 internal static class SecurityHeaders
 {
-    /// <summary>Adds the headers to every answer that does not bring its own, errors included.</summary>
+    /// <summary>Adds each header to every response that doesn't already have it, including errors.</summary>
     public static void UseSecurityHeaders(this IApplicationBuilder app) => app.Use((context, next) =>
     {
         context.Response.OnStarting(static state =>

@@ -5,7 +5,10 @@ using Microsoft.AspNetCore.DataProtection;
 
 namespace Webhook.Cluster.Security;
 
-/// <summary>The cookie that holds a browser's sessions, and where those are led who lack one.</summary>
+/// <summary>
+/// Configures the session cookie, and the redirects for users without a session. The cookie is encrypted with the key ring;
+/// <see cref="Session"/> describes its contents.
+/// </summary>
 internal static class SessionCookie
 {
     public static void Configure(
@@ -13,35 +16,38 @@ internal static class SessionCookie
     {
         options.Cookie.Name = "webhook-session";
         options.TicketDataFormat = new SecureDataFormat<AuthenticationTicket>(
-            new ShortTickets(),
-            // The framework's own purposes, so that every release reads the others' cookies.
+            new CompressedTickets(),
+            // Use ASP.NET Core's default purposes, so that all releases can read each other's cookies.
             protection.CreateProtector(
                 "Microsoft.AspNetCore.Authentication.Cookies.CookieAuthenticationMiddleware", Session.SchemeName, "v2"));
         options.Cookie.HttpOnly = true;
-        // Sent when somebody follows a link from a chat or mail on the web, but not with forms, scripts and sockets of other
-        // sites. No GET changes anything.
+        // Lax sends the cookie when a user follows a link from a chat or webmail, but not with cross-site forms, scripts or
+        // WebSockets. This is safe because no GET changes anything.
         options.Cookie.SameSite = SameSiteMode.Lax;
         options.Cookie.SecurePolicy = CookieSecurePolicy.SameAsRequest;
-        options.ExpireTimeSpan = Session.Life;
+        options.ExpireTimeSpan = Session.Lifetime;
         options.SlidingExpiration = false;
         options.LoginPath = Session.SignInPath;
         options.ReturnUrlParameter = Session.ReturnParameter;
         options.Events.OnValidatePrincipal = context => ValidateAsync(context, sessions);
         var toSignIn = options.Events.OnRedirectToLogin;
-        options.Events.OnRedirectToLogin = context => HadLink(context) ? ToLink(context) : toSignIn(context);
-        options.Events.OnRedirectToAccessDenied = context => HadLink(context) ? ToLink(context) : Refuse(context);
-        // Without any key the API is open to all who reach it, and so are the pages.
+        options.Events.OnRedirectToLogin = context => HadLink(context) ? RedirectToLink(context) : toSignIn(context);
+        options.Events.OnRedirectToAccessDenied = context => HadLink(context) ? RedirectToLink(context) : Forbid(context);
+        // Without API keys, the dashboard needs no authentication, just like the API.
         options.ForwardAuthenticate = keys.IsEmpty ? ApiKeyHandler.SchemeName : null;
     }
 
-    /// <summary>Tells signed-in users that they lack the right: another sign-in would not help.</summary>
-    private static Task Refuse(RedirectContext<CookieAuthenticationOptions> context)
+    /// <summary>Returns 403 instead of redirecting, since signing in again would not help.</summary>
+    private static Task Forbid(RedirectContext<CookieAuthenticationOptions> context)
     {
         context.Response.StatusCode = StatusCodes.Status403Forbidden;
         return Task.CompletedTask;
     }
 
-    /// <summary>Whether this page was open by a link until its session ended. A customer has no key to sign in with.</summary>
+    /// <summary>
+    /// Whether the cookie has an expired or revoked portal session for this page. Customers have no API key, so they are
+    /// redirected to the link page instead of the sign-in page.
+    /// </summary>
     private static bool HadLink(RedirectContext<CookieAuthenticationOptions> context)
     {
         var cookie = context.Options.CookieManager.GetRequestCookie(context.HttpContext, context.Options.Cookie.Name!);
@@ -51,7 +57,7 @@ internal static class SessionCookie
                 .SubscriptionsOf(before).Any(id => context.Request.Path.Value?.TrimEnd('.') == $"/subscriptions/{id}");
     }
 
-    private static Task ToLink(RedirectContext<CookieAuthenticationOptions> context)
+    private static Task RedirectToLink(RedirectContext<CookieAuthenticationOptions> context)
     {
         var request = context.Request;
         context.Response.Redirect(
@@ -61,12 +67,11 @@ internal static class SessionCookie
     }
 
     /// <summary>
-    /// Since the cookie was made, sessions may have ended, and a key may have gone from the configuration or been given another
-    /// role.
+    /// Revalidates the cookie on each request: sessions may have ended, and a key may have been removed or given another role.
     /// </summary>
     private static async Task ValidateAsync(CookieValidatePrincipalContext context, LiveSessions sessions)
     {
-        var user = await sessions.ReviewAsync(context.Principal!);
+        var user = await sessions.RevalidateAsync(context.Principal!);
         if (user.Identities.Any())
         {
             context.ReplacePrincipal(user);
@@ -78,20 +83,20 @@ internal static class SessionCookie
     }
 
     /// <summary>
-    /// Each session repeats the long names of its claims. Uncompressed, those of eight links are more than nginx takes of an
-    /// answer's headers. A short ticket stays in the framework's own format.
+    /// Compresses large tickets. Every session repeats the long claim type names, so eight uncompressed link sessions exceed
+    /// nginx's limit for response headers. Small tickets keep ASP.NET Core's default format.
     /// </summary>
-    private sealed class ShortTickets : IDataSerializer<AuthenticationTicket>
+    private sealed class CompressedTickets : IDataSerializer<AuthenticationTicket>
     {
-        private const int LongestPlain = 2000;
+        private const int MaxUncompressedBytes = 2000;
 
-        /// <summary>The first byte of zlib's format. A plain ticket begins with the version of its own, 5.</summary>
+        /// <summary>The first byte of a zlib stream. An uncompressed ticket starts with its format version, 5.</summary>
         private const byte Compressed = 0x78;
 
         public byte[] Serialize(AuthenticationTicket model)
         {
             var plain = TicketSerializer.Default.Serialize(model);
-            if (plain.Length <= LongestPlain)
+            if (plain.Length <= MaxUncompressedBytes)
             {
                 return plain;
             }

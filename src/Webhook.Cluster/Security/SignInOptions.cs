@@ -5,46 +5,48 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Section <c>Webhook:SignIn</c>: the OpenID Connect provider by which people sign in to the dashboard. Without one they need a
-/// key.
+/// The <c>Webhook:SignIn</c> configuration section: single sign-on (OpenID Connect) for the dashboard. Without it, users sign in
+/// with an API key.
 /// </summary>
 public sealed class SignInOptions
 {
-    /// <summary>The provider's address; null turns it off.</summary>
+    /// <summary>The identity provider's URL; null disables single sign-on.</summary>
     public string? Authority { get; set; }
 
-    /// <summary>The dashboard's id there.</summary>
+    /// <summary>The dashboard's client id at the identity provider.</summary>
     public string? ClientId { get; set; }
 
-    /// <summary>The dashboard's secret there.</summary>
+    /// <summary>The dashboard's client secret at the identity provider.</summary>
     public string? ClientSecret { get; set; }
 
-    /// <summary>What the dashboard asks the provider to tell of a person.</summary>
+    /// <summary>The space-separated scopes to request.</summary>
     public string Scope { get; set; } = "openid profile";
 
-    /// <summary>The claim that has a person's roles or groups.</summary>
+    /// <summary>The claim that contains the user's roles or groups.</summary>
     public string RoleClaim { get; set; } = "roles";
 
-    /// <summary>Its value for those who may do everything.</summary>
+    /// <summary>The claim value that grants full access.</summary>
     public string OperatorRole { get; set; } = "operator";
 
-    /// <summary>Its value for those who may see everything, and change nothing.</summary>
+    /// <summary>The claim value that grants read-only access to everything.</summary>
     public string SupportRole { get; set; } = "support";
 
-    /// <summary>Whether people can sign in by a provider.</summary>
+    /// <summary>Whether single sign-on is configured.</summary>
     internal bool IsOn => !string.IsNullOrEmpty(Authority);
 
-    /// <summary>Tells sessions that began with these settings from those of others, as a key's mark does.</summary>
+    /// <summary>
+    /// A hash of these settings, stored in sessions. Changing the provider, client id or role mapping ends existing sessions.
+    /// </summary>
     internal string Mark => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Authority, ClientId, RoleClaim, OperatorRole, SupportRole))));
 }
 
-/// <summary>The rules for signing in. No sentence repeats a value.</summary>
+/// <summary>Validates single sign-on settings. Messages never include a configured value.</summary>
 internal static class SignInRules
 {
     private const string Section = "Webhook:SignIn";
 
-    public static IEnumerable<string> FaultsOf(SignInOptions options, ApiKeyOptions[] keys)
+    public static IEnumerable<string> Validate(SignInOptions options, ApiKeyOptions[] keys)
     {
         if (!options.IsOn)
         {

@@ -15,7 +15,7 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     [InlineData("""{"address":""}""", HttpStatusCode.NotFound, "address")]
     [InlineData("""{"address":"127.0.0.1:1"}""", HttpStatusCode.NotFound, "address")]
     [InlineData("""{"address":"127.0.0.1:1","force":true}""", HttpStatusCode.UnprocessableEntity, "force")]
-    public async Task A_body_that_names_no_member_is_turned_away_by_leave_and_by_down(string body, HttpStatusCode expected, string? field)
+    public async Task Leave_and_down_reject_a_body_that_names_no_member(string body, HttpStatusCode expected, string? field)
     {
         foreach (var verb in new[] { "leave", "down" })
         {
@@ -25,7 +25,7 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     }
 
     [Fact]
-    public async Task The_last_member_is_not_made_to_leave_and_the_node_that_answers_is_not_dead()
+    public async Task Last_member_cannot_leave_and_the_responding_node_cannot_be_downed()
     {
         var body = BodyOf(shared.Node.Address);
         Assert.Equal(HttpStatusCode.Conflict, (await shared.Node.CallAsync(HttpMethod.Post, "/v1/cluster/leave", body)).Status);
@@ -35,13 +35,13 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     [Fact]
     public async Task A_member_is_found_by_its_address_whatever_the_case()
     {
-        // It is found, and may not leave as the last one.
+        // The member is found, but cannot leave because it is the last one.
         var (status, _) = await shared.Node.CallAsync(HttpMethod.Post, "/v1/cluster/leave", BodyOf(shared.Node.Address.ToUpperInvariant()));
         Assert.Equal(HttpStatusCode.Conflict, status);
     }
 
     [Fact]
-    public async Task Regions_are_left_out_on_demand_and_a_wrong_word_is_named()
+    public async Task Regions_can_be_omitted_and_an_invalid_flag_is_rejected()
     {
         var cluster = await shared.Node.GetAsync("/v1/cluster?regions=false");
         Assert.Equal(JsonValueKind.Null, cluster.GetProperty("regions").ValueKind);
@@ -51,7 +51,7 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     }
 
     [Fact]
-    public async Task A_killed_member_is_shown_unreachable_cannot_leave_and_goes_when_it_is_declared_dead()
+    public async Task Killed_member_is_unreachable_cannot_leave_and_is_removed_when_downed()
     {
         using var folder = new TempFolder();
         await using var first = await ApiNode.StartAsync(folder);
@@ -71,7 +71,7 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
 
     private static string BodyOf(string address) => JsonSerializer.Serialize(new { address });
 
-    /// <summary>How many nodes hold a region; null when one does not answer.</summary>
+    /// <summary>The number of nodes with a shard region; null if a node does not respond.</summary>
     private static async Task<int?> RegionsAsync(ApiNode node) =>
         (await node.GetAsync("/v1/cluster")).GetProperty("regions") is { ValueKind: JsonValueKind.Array } regions ? regions.GetArrayLength() : null;
 

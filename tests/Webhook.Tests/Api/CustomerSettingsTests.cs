@@ -6,7 +6,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>Further headers, a transformation, a signing secret of the server's making: from the call that sets them to the POST that shows them.</summary>
+/// <summary>Custom headers, payload transformations and generated signing secrets, from the API to the delivery.</summary>
 public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
@@ -37,7 +37,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         Assert.Equal("hush-1", post.Headers["X-Api-Key"]);
         Assert.Equal(WebhookSignature.Sign([new Secret(Secret)], "event-1", long.Parse(post.Headers["webhook-timestamp"], null), post.Body), post.Headers["webhook-signature"]);
 
-        // Each is changed or removed by its name, in either case; the others stay.
+        // Headers are changed or removed by case-insensitive name; other headers are kept.
         stored = await PutAsync("later-1", new { headers = new Dictionary<string, string?> { ["x-api-key"] = null, ["X-More"] = "1", ["X-Tenant"] = "" }, transformation = "", contact_email = (string?)null });
         Assert.Equal(["X-More"], Names(stored));
         Assert.False(stored.TryGetProperty("transformation", out _));
@@ -52,7 +52,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("{content: join(' ', [user.ext_uid, 'completed', lesson.title])}", "The transformation fails for events that have only the required fields")]
     [InlineData("{learner: user.ext_uid, course: lesson.title, score: score_percent}", "the transformation sends null as learner, score. Give another value")]
     [InlineData("{learner: user.id, score: score_percent || `0`}", null)]
-    public async Task A_transformation_that_does_not_suit_events_without_optional_fields_gets_a_warning(string transformation, string? warning)
+    public async Task Transformation_that_needs_optional_fields_gets_a_warning(string transformation, string? warning)
     {
         await _node.CreateAsync("sparse-1", "http://127.0.0.1:9/hook");
         var stored = await PutAsync("sparse-1", new { transformation });
@@ -79,7 +79,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("""{"contact_email":"Zoë <zoe@example.com>"}""", "contact_email", "one e-mail address")]
     [InlineData("""{"contact_email":"a@example.com, b@example.com"}""", "contact_email", "one e-mail address")]
     [InlineData("""{"contact_email":"a@example.com\nBcc: b@example.com"}""", "contact_email", "one e-mail address")]
-    public async Task What_cannot_work_is_refused_by_its_field_and_no_value_is_repeated(string change, string field, string text)
+    public async Task Invalid_setting_is_rejected_with_its_field_name_and_without_its_value(string change, string field, string text)
     {
         await PutAsync("later-2", new { callback_url = "https://example.com" });
         var (status, problem) = await _node.CallAsync(HttpMethod.Put, "/v1/subscriptions/later-2", change);
@@ -89,7 +89,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     }
 
     [Fact]
-    public async Task An_event_that_the_transformation_fails_on_is_parked_unsent_and_goes_out_once_it_is_corrected()
+    public async Task Event_whose_transformation_fails_is_parked_unsent_and_delivered_after_a_fix()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await PutAsync("later-3", new { callback_url = endpoint.Url, transformation = "user.custom_fields.\"Custom Field Name\"" });
@@ -111,7 +111,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     }
 
     [Fact]
-    public async Task The_server_makes_a_secret_shows_it_once_and_signs_with_the_old_one_too()
+    public async Task Rotated_secret_is_shown_once_and_the_old_secret_still_signs()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await PutAsync("later-4", new { callback_url = endpoint.Url });

@@ -10,7 +10,7 @@ namespace Webhook.Tests.Api;
 public sealed class DatabaseFaultTests
 {
     [Fact]
-    public async Task What_the_database_cannot_answer_just_now_is_503_to_be_repeated_and_never_500()
+    public async Task Database_outage_returns_a_retryable_503_instead_of_500()
     {
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("customer-1", "https://example.com/hook");
@@ -32,7 +32,7 @@ public sealed class DatabaseFaultTests
     }
 
     [Fact]
-    public void A_database_whose_host_is_not_found_or_does_not_answer_is_one_that_cannot_be_used_and_a_programming_error_is_not()
+    public void Unresolvable_or_unresponsive_host_is_a_database_error_but_a_programming_error_is_not()
     {
         Assert.True(Database.IsFault(new SocketException((int)SocketError.HostNotFound)));
         Assert.True(Database.IsFault(new TimeoutException()));

@@ -7,14 +7,14 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>Options do what they say by way of the production wiring, not only where they are read.</summary>
+/// <summary>Verifies that delivery options take effect through the production wiring.</summary>
 public sealed class DeliveryOptionTests
 {
     private const string Id = "customer-1";
     private const int Events = 5;
 
     [Fact]
-    public async Task Timeout_ends_an_exchange()
+    public async Task Timeout_aborts_a_slow_request()
     {
         using var released = new ManualResetEventSlim();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Held(released));
@@ -27,7 +27,7 @@ public sealed class DeliveryOptionTests
     }
 
     [Fact]
-    public async Task Retries_follow_a_failure_so_often_each_after_Interval()
+    public async Task Failed_delivery_is_retried_Retries_times_at_the_configured_Interval()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => StatusCodes.Status500InternalServerError);
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Retries=1", "--Webhook:Delivery:Interval=00:00:00.5");
@@ -43,7 +43,7 @@ public sealed class DeliveryOptionTests
     [Theory]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerHost))]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerNode))]
-    public async Task Caps_let_so_many_POSTs_begin_and_have_the_others_wait(string cap)
+    public async Task Concurrency_limits_cap_requests_in_flight_and_queue_the_rest(string cap)
     {
         using var released = new ManualResetEventSlim();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Held(released));
@@ -52,12 +52,12 @@ public sealed class DeliveryOptionTests
         await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/pause");
         for (var i = 0; i < Events; i++)
         {
-            // Each of another learner, since the events of one are sent one after the other.
+            // Use different learners, because one learner's events are delivered sequentially.
             var lesson = Lessons.Sample(Id, $"event-{i}") with { User = new User($"{i}", "Sample Sampleson", "") };
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/events", Encoding.UTF8.GetString(LessonPayload.Render(lesson)), lesson.EventId);
         }
 
-        // All at once, since others begin when these have become slow.
+        // Send all events together, because more requests start once these count as slow.
         var limiter = node.Services.GetRequiredService<DeliveryLimiter>();
         var resumed = node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/resume");
         await Eventually.TrueAsync(

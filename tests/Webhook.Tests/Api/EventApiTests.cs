@@ -10,7 +10,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     private readonly ApiNode _node = shared.Node;
 
     [Fact]
-    public async Task An_event_is_accepted_POSTed_in_its_one_form_and_known_as_a_duplicate()
+    public async Task Event_is_accepted_delivered_in_canonical_form_and_deduplicated()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await _node.CreateAsync("send-1", endpoint.Url);
@@ -27,7 +27,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task An_event_in_another_spelling_is_a_duplicate_and_its_id_may_stand_in_quotes()
+    public async Task Reformatted_event_is_a_duplicate_and_its_id_may_be_quoted()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await _node.CreateAsync("spelling-1", endpoint.Url);
@@ -53,7 +53,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("{}", "", HttpStatusCode.UnprocessableEntity, "Idempotency-Key")]
     [InlineData("{}", null, HttpStatusCode.UnprocessableEntity, "Idempotency-Key")]
     [InlineData("{}", "with space", HttpStatusCode.UnprocessableEntity, "Idempotency-Key")]
-    public async Task A_wrong_event_is_turned_away_with_the_field_named(string body, string? eventId, HttpStatusCode expected, string field)
+    public async Task Invalid_event_is_rejected_with_the_field_name(string body, string? eventId, HttpStatusCode expected, string field)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/events", body, eventId);
         Assert.Equal(expected, status);
@@ -61,7 +61,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task All_that_is_wrong_with_an_event_is_told_at_once_by_the_names_that_HTTP_has_for_it()
+    public async Task All_errors_in_an_event_are_reported_together_with_their_HTTP_field_names()
     {
         var (_, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/no id/events", """{"lesson":{"id":"1"}}""", "with space");
         var detail = problem.GetProperty("detail").GetString();
@@ -69,7 +69,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task An_event_for_nobody_is_404_and_too_large_a_one_413()
+    public async Task Event_for_an_unknown_subscription_is_404_and_an_oversized_event_is_413()
     {
         var payload = Encoding.UTF8.GetString(LessonPayload.Render(Lessons.Sample("nobody", "event-1")));
         var (unknown, _) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/events", payload, "event-1");
@@ -110,7 +110,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task A_full_outbox_of_a_suspended_subscription_turns_the_event_away_with_429_and_yet_starts_to_send_again()
+    public async Task Full_queue_of_a_suspended_subscription_returns_429_and_resumes_delivery()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await _node.CreateAsync("full-1", endpoint.Url);
@@ -141,7 +141,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
 
         var detail = await _node.GetAsync("/v1/subscriptions/park-1/events/event-1");
         Assert.Equal("Sample Sampleson", detail.GetProperty("payload").GetProperty("user").GetProperty("name").GetString());
-        // An endpoint that took an event within the last interval may only be busy: then its first refusal does not count.
+        // The first refusal doesn't count if the endpoint accepted an event within the last interval: it may only be busy.
         var refused = detail.GetProperty("attempts").GetArrayLength();
         Assert.InRange(refused, 4, 5);
         Assert.StartsWith("curl -X POST ", detail.GetProperty("curl").GetString(), StringComparison.Ordinal);
@@ -177,7 +177,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task Delivered_events_are_listed_and_sent_again_by_id_and_by_time_range()
+    public async Task Delivered_events_are_listed_and_replayed_by_id_and_by_time_range()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await _node.CreateAsync("again-1", endpoint.Url);
@@ -209,7 +209,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task Events_of_all_states_are_searched_by_learner_and_paged_and_a_replay_is_counted_before()
+    public async Task Events_in_all_states_are_searchable_and_paged_and_a_dry_run_counts_a_replay()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await _node.CreateAsync("find-1", endpoint.Url);
@@ -264,7 +264,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("since=2026-01-05%2010:00:00%2B02:00&until=2026-01-06%2010:00:00%20UTC", null)]
     [InlineData("state=all&after=-7", null)]
     [InlineData("state=delivered&after=9223372036854775807", null)]
-    public async Task A_search_that_makes_no_sense_is_answered_with_the_field_and_no_other_ends_in_an_error(string query, string? field)
+    public async Task Invalid_search_names_the_field_and_no_other_search_fails(string query, string? field)
     {
         await _node.CreateAsync("find-2", "http://127.0.0.1:9/hook");
         var (status, problem) = await _node.CallAsync(HttpMethod.Get, $"/v1/subscriptions/find-2/events?{query}");
@@ -277,7 +277,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("""{"since":"2026-01-05T10:00:00Z","until":7}""", "until")]
     [InlineData("""{"since":"2026-01-05T10:00:00Z","dry_run":"yes"}""", "dry_run")]
     [InlineData("""{"all":true,"dry_run":true}""", "dry_run")]
-    public async Task A_replay_that_makes_no_sense_is_answered_with_the_field(string body, string field)
+    public async Task Invalid_replay_names_the_field(string body, string field)
     {
         await _node.CreateAsync("find-3", "http://127.0.0.1:9/hook");
         var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/find-3/replay", body);
@@ -287,14 +287,14 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     [Theory]
     [InlineData("""{"events":null,"all":true,"since":null,"until":null,"dry_run":false}""")]
     [InlineData("""{"events":null,"all":null,"since":"2026-01-05T10:00:00Z","until":null,"dry_run":null}""")]
-    public async Task A_replay_may_name_what_is_not_set(string body)
+    public async Task Replay_treats_null_fields_as_missing(string body)
     {
         await _node.CreateAsync("find-4", "http://127.0.0.1:9/hook");
         Assert.Equal(0, (await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/find-4/replay", body)).GetProperty("queued").GetInt32());
     }
 
     [Fact]
-    public async Task The_command_has_the_further_headers_and_the_form_that_the_customer_chose()
+    public async Task Curl_command_includes_custom_headers_and_the_transformed_payload()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var settings = new { callback_url = endpoint.Url, headers = new Dictionary<string, string> { ["X-Api-Key"] = "of-the-customer" }, transformation = "user.{who: name}" };
@@ -311,7 +311,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task A_held_event_is_dropped_for_good()
+    public async Task Dropped_event_is_deleted_permanently()
     {
         await _node.CreateAsync("drop-1", "http://127.0.0.1:9/hook");
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/drop-1/pause");
@@ -323,7 +323,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task A_test_POST_reports_its_outcome_and_touches_neither_outbox_nor_retry_state()
+    public async Task Test_delivery_reports_its_outcome_and_leaves_queue_and_retry_state_unchanged()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         await _node.CreateAsync("test-1", endpoint.Url);

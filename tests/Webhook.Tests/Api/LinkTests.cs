@@ -14,7 +14,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     private readonly CustomerLinks _links = new(new EphemeralDataProtectionProvider());
 
     [Fact]
-    public async Task A_link_is_valid_for_seven_days_unless_told_otherwise_and_names_subscription_and_generation()
+    public async Task Link_is_valid_for_seven_days_by_default_and_contains_subscription_and_generation()
     {
         await _node.CreateAsync("link-1", "https://example.com/hook");
         var before = DateTimeOffset.UtcNow;
@@ -39,18 +39,18 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     [InlineData("""{"valid_for":"00:00:30"}""")]
     [InlineData("""{"valid_for":"-1.00:00:00"}""")]
     [InlineData("""{"valid_for":"31.00:00:00"}""")]
-    public async Task A_wrong_time_is_named(string body)
+    public async Task Invalid_lifetime_names_the_field(string body)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/link", body);
         Assert.Equal((HttpStatusCode.UnprocessableEntity, "valid_for"), (status, problem.GetProperty("field").GetString()));
     }
 
     [Fact]
-    public async Task Nobody_gets_a_link_to_a_subscription_that_does_not_exist() =>
+    public async Task Link_cannot_be_created_for_an_unknown_subscription() =>
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/link")).Status);
 
     [Fact]
-    public void A_token_that_ended_was_tampered_with_or_belongs_to_something_else_opens_nothing()
+    public void Expired_tampered_or_foreign_token_is_rejected()
     {
         var token = _links.Seal(Link, DateTimeOffset.UtcNow.AddMinutes(1));
         Assert.Equal(Link, _links.Open(token)!.Value.Link);
@@ -74,7 +74,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task Revoking_takes_the_links_made_before_and_none_that_follow()
+    public async Task Revocation_affects_only_existing_links()
     {
         await _node.CreateAsync("revoked-1", "https://example.com/hook");
         Assert.Equal(0, await RevocationsAsync());
@@ -91,7 +91,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
-    public async Task Only_operators_make_links_each_is_logged_with_the_keys_name_and_no_log_line_holds_it()
+    public async Task Only_operators_create_links_and_the_log_has_the_key_name_but_not_the_link()
     {
         await using var node = await ApiNode.StartAsync(
             "--Webhook:ApiKeys:0:Name=lessons", "--Webhook:ApiKeys:0:Key=sender-key-of-this-test", "--Webhook:ApiKeys:0:Role=sender",

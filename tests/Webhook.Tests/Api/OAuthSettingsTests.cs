@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>OAuth 2 from the call that sets it to the POST that carries a token.</summary>
+/// <summary>OAuth 2.0 end to end, from the PUT that configures it to the delivery that carries a token.</summary>
 public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -22,7 +22,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
             });
         Assert.Equal($$"""{"token_url":"{{provider.Url}}/token","client_id":"header client","scope":"events:write"}""", stored.GetProperty("oauth").GetRawText());
 
-        // A wrong secret is named by the test, and corrected alone.
+        // The test delivery reports a wrong client secret, which can be corrected on its own.
         var report = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-1/test");
         Assert.StartsWith("Not sent: the token server answered 401 invalid_client", report.GetProperty("error").GetString(), StringComparison.Ordinal);
         await PutAsync("oauth-1", new { oauth = new { client_secret = OpenIdProvider.ClientSecret } });
@@ -49,7 +49,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
     [InlineData("""{"oauth":{"audience":"x"}}""", "oauth", "audience is not known")]
     [InlineData("""{"oauth":["x"]}""", "oauth", "not an object")]
     [InlineData("""{"authorization":"Bearer hush","oauth":{"scope":"x"}}""", "oauth", "cannot stand beside authorization")]
-    public async Task What_cannot_be_used_is_refused_by_name(string body, string field, string detail)
+    public async Task Invalid_OAuth_settings_are_rejected_with_the_field_name(string body, string field, string detail)
     {
         await _node.CreateAsync("oauth-2", "http://127.0.0.1:9/hook");
         var (status, problem) = await _node.CallAsync(HttpMethod.Put, "/v1/subscriptions/oauth-2", body);

@@ -7,7 +7,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>What operators get POSTed to a URL of their own, on one real node and real sockets.</summary>
+/// <summary>Operator notifications, tested with a real node and real sockets.</summary>
 public sealed class OperationalEventTests : IAsyncLifetime
 {
     private const string Secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
@@ -32,7 +32,7 @@ public sealed class OperationalEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Operators_get_what_happens_from_then_on_signed_and_in_order_and_none_of_the_old_news()
+    public async Task Operators_get_new_notifications_signed_and_in_order_but_no_earlier_ones()
     {
         await SuspendAsync("early-1", "event-1");
         await _node.OkAsync(HttpMethod.Put, Operations, JsonSerializer.Serialize(new { callback_url = _operators.Url, secret = Secret }));
@@ -68,7 +68,7 @@ public sealed class OperationalEventTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_operators_subscription_is_steered_like_any_other_and_takes_no_lesson_events()
+    public async Task Operator_subscription_is_managed_like_any_other_but_rejects_lesson_events()
     {
         await _node.OkAsync(HttpMethod.Put, Operations, JsonSerializer.Serialize(new { callback_url = _operators.Url }));
         var (status, problem) = await _node.CallAsync(

@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>Where a node listens and what it calls itself.</summary>
+/// <summary>A node's bind address and advertised address.</summary>
 public sealed class RemotingOptionTests
 {
     [Fact]

@@ -8,7 +8,7 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>A sender repeats a 500 for ever, so a wrong request gets a 4xx, on each route and however it is wrong.</summary>
+/// <summary>Senders retry a 500 forever, so every invalid request must get a 4xx, on every route.</summary>
 public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Put = "PUT /v1/subscriptions/raw-1 HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n";
@@ -26,7 +26,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
     [InlineData("POST", "/sign-in")]
     public async Task A_body_over_the_limit_is_413_whatever_its_size(string method, string path)
     {
-        foreach (var size in new[] { ApiLimits.BodyBytes + 1, 10 * ApiLimits.BodyBytes })
+        foreach (var size in new[] { ApiLimits.MaxBodyBytes + 1, 10 * ApiLimits.MaxBodyBytes })
         {
             Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await StatusOfAsync(method, path, size, chunked: false));
         }
@@ -42,7 +42,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
     [InlineData("POST", "/nowhere")]
     public async Task A_body_of_unknown_length_is_413_once_it_is_too_large(string method, string path)
     {
-        foreach (var size in new[] { ApiLimits.BodyBytes + 1, 10 * ApiLimits.BodyBytes })
+        foreach (var size in new[] { ApiLimits.MaxBodyBytes + 1, 10 * ApiLimits.MaxBodyBytes })
         {
             Assert.Equal(HttpStatusCode.RequestEntityTooLarge, await StatusOfAsync(method, path, size, chunked: true));
         }
@@ -62,10 +62,10 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
     [InlineData("GET  HTTP/1.1\r\nHost: localhost\r\n\r\n", 400)]
     [InlineData("GET / HTTP/9.9\r\nHost: localhost\r\n\r\n", 505)]
     [InlineData("\u0016\u0003\u0001 nonsense\r\n\r\n", 400)]
-    public async Task A_request_that_breaks_the_rules_of_HTTP_is_never_answered_with_500(string request, int status) => Assert.Equal(status, await StatusOfRawAsync(request));
+    public async Task Malformed_HTTP_never_returns_500(string request, int status) => Assert.Equal(status, await StatusOfRawAsync(request));
 
     [Fact]
-    public async Task An_address_or_headers_that_are_too_long_are_named_as_such()
+    public async Task Oversized_URL_or_headers_get_their_specific_status()
     {
         var many = new string('x', 40_000);
         Assert.Equal(414, await StatusOfRawAsync($"GET /v1/subscriptions?after={many} HTTP/1.1\r\nHost: localhost\r\n\r\n"));
@@ -75,7 +75,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Fact]
-    public async Task A_body_of_another_type_is_told_what_to_send()
+    public async Task Wrong_content_type_error_names_the_expected_type()
     {
         foreach (var (method, path) in new[] { ("PUT", "/v1/subscriptions/x"), ("POST", "/v1/subscriptions/x/events"), ("POST", "/v1/subscriptions/x/replay"), ("POST", "/v1/cluster/leave") })
         {
@@ -90,7 +90,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Fact]
-    public async Task HEAD_is_answered_like_GET_without_the_body()
+    public async Task HEAD_works_like_GET_without_the_body()
     {
         await _node.CreateAsync("head-1", "https://example.com/hook");
         string[] paths =
@@ -120,8 +120,8 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
         Assert.True(description.TryGetProperty("field", out _));
         var published = description.GetProperty("type").GetProperty("description").GetString();
         var manual = Repository.Read("docs", "api.md");
-        Assert.All(ProblemType.Meanings.Keys, known => Assert.Contains($"`{known}`", published, StringComparison.Ordinal));
-        Assert.All(ProblemType.Meanings.Keys, known => Assert.Contains($"`{known[(known.LastIndexOf(':') + 1)..]}`", manual, StringComparison.Ordinal));
+        Assert.All(ProblemType.Descriptions.Keys, known => Assert.Contains($"`{known}`", published, StringComparison.Ordinal));
+        Assert.All(ProblemType.Descriptions.Keys, known => Assert.Contains($"`{known[(known.LastIndexOf(':') + 1)..]}`", manual, StringComparison.Ordinal));
         foreach (var (method, path, body, type) in new[]
         {
             ("GET", "/v1/subscriptions/nobody", null, "subscription-not-found"),
@@ -137,7 +137,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
         {
             var (_, problem) = await _node.CallAsync(new HttpMethod(method), path, body);
             Assert.Equal($"urn:webhook-actors:problem:{type}", problem.GetProperty("type").GetString());
-            Assert.Contains($"urn:webhook-actors:problem:{type}", ProblemType.Meanings.Keys);
+            Assert.Contains($"urn:webhook-actors:problem:{type}", ProblemType.Descriptions.Keys);
         }
     }
 

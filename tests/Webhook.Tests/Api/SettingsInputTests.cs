@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Api;
 
-/// <summary>Settings as people copy them: what comes along at their ends goes, and what is probably not meant is said.</summary>
+/// <summary>Pasted settings: surrounding characters are trimmed, and likely mistakes cause a warning.</summary>
 public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -16,7 +16,7 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
     [InlineData("\"Bearer abc\"", "\"Bearer abc\"", "stands in quotes")]
     [InlineData("'Bearer abc'\n", "'Bearer abc'", "stands in quotes")]
     [InlineData("Digest username=\"a\", uri=\"/\"", "Digest username=\"a\", uri=\"/\"", null)]
-    public async Task A_header_value_is_sent_without_what_surrounds_it_and_else_as_written(string given, string sent, string? warning)
+    public async Task Header_value_is_trimmed_and_otherwise_sent_verbatim(string given, string sent, string? warning)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var id = $"header-{Guid.NewGuid():N}";
@@ -33,7 +33,7 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
         await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/marked-1", "\uFEFF{\"callback_url\":\"https://example.com/hook\"}");
 
     [Fact]
-    public async Task A_pasted_URL_that_can_hardly_work_is_stored_as_it_is_with_a_warning()
+    public async Task Suspicious_URL_is_stored_unchanged_with_a_warning()
     {
         const string url = "https://example.com/invoke?api-version=1&amp;sig=abc";
         var stored = await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/pasted-1", JsonSerializer.Serialize(new { callback_url = url }));
@@ -42,7 +42,7 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task If_None_Match_creates_and_never_overwrites_whoever_comes_first()
+    public async Task If_None_Match_creates_and_never_overwrites_even_in_a_race()
     {
         const string path = "/v1/subscriptions/only-new";
         var answers = await Task.WhenAll(Enumerable.Range(0, 16).Select(i => CreateAsync(path, $"https://example.com/{i}")));

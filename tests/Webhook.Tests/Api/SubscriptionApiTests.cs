@@ -44,7 +44,7 @@ public sealed class SubscriptionApiTests(SharedNode shared) : IClassFixture<Shar
     [InlineData("""{"callback_url":"https://example.com","max_in_flight":"\ud800"}""", "max_in_flight")]
     [InlineData("""{"callback_url":"https://example.com","secret":"whsec_short"}""", "secret")]
     [InlineData("""{"callback_url":"https://example.com","calback":"x"}""", "calback")]
-    public async Task A_wrong_field_is_named_and_nothing_is_stored(string body, string field)
+    public async Task Invalid_field_is_named_and_nothing_is_stored(string body, string field)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Put, "/v1/subscriptions/wrong-1", body);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, status);
@@ -100,7 +100,7 @@ public sealed class SubscriptionApiTests(SharedNode shared) : IClassFixture<Shar
     [InlineData("/v1/subscriptions/nobody/events?after=x", "after")]
     [InlineData("/v1/subscriptions?after=%00", "after")]
     [InlineData("/v1/subscriptions?phase=Waiting,Suspended", "phase")]
-    public async Task A_wrong_value_in_a_query_is_named(string path, string field)
+    public async Task Invalid_query_parameter_is_named(string path, string field)
     {
         var (status, problem) = await _node.CallAsync(HttpMethod.Get, path);
         Assert.InRange((int)status, 400, 422);
@@ -116,7 +116,7 @@ public sealed class SubscriptionApiTests(SharedNode shared) : IClassFixture<Shar
         Assert.Equal(HttpStatusCode.OK, (await _node.CallAsync(HttpMethod.Get, $"/v1/subscriptions?phase={phase}&after=_operations")).Status);
 
     [Fact]
-    public async Task The_first_page_may_come_after_nothing()
+    public async Task Empty_cursor_returns_the_first_page()
     {
         await _node.CreateAsync("paged-1", "https://example.com/hook");
         await _node.OkAsync(HttpMethod.Get, "/v1/subscriptions?after=");
@@ -150,7 +150,7 @@ public sealed class SubscriptionApiTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_cancelled_subscription_stays_readable_and_goes_on_when_it_is_created_again()
+    public async Task Cancelled_subscription_stays_readable_and_continues_when_recreated()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await _node.CreateAsync("cancel-1", endpoint.Url);

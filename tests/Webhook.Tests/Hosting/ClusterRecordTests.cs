@@ -46,14 +46,14 @@ public sealed class ClusterRecordTests : TestKit
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void A_message_between_nodes_is_written_and_read_as_it_always_was(object message) => GoldenFile.Check(ClusterRecords.Table, "cluster", message);
+    public void Wire_format_of_cluster_messages_is_unchanged(object message) => GoldenFile.Check(ClusterRecords.Table, "cluster", message);
 
     [Fact]
-    public void When_it_happened_goes_with_a_notification() =>
+    public void Notification_carries_its_timestamp() =>
         GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptEvent("_operations", "customer-1:7:suspended", Payload) { HappenedAt = At }, "news");
 
     [Fact]
-    public void Whether_the_endpoint_was_reached_goes_with_the_outcome_of_a_test() => GoldenFile.Check(
+    public void Test_outcome_carries_whether_the_endpoint_was_reached() => GoldenFile.Check(
         ClusterRecords.Table, "cluster", new TestSent("test-1", new PostResult(Outcome.Failed, 503, null, "busy", null, false, At, TimeSpan.FromMilliseconds(12)) { Reached = true }), "reached");
 
     public static TheoryData<object> MessagesOfLaterSettings()
@@ -74,7 +74,7 @@ public sealed class ClusterRecordTests : TestKit
 
     [Theory]
     [MemberData(nameof(MessagesOfLaterSettings))]
-    public void Headers_transformation_and_contact_go_between_nodes_as_they_always_did(object message) => GoldenFile.Check(ClusterRecords.Table, "cluster", message, "later");
+    public void Wire_format_of_headers_transformation_and_contact_is_unchanged(object message) => GoldenFile.Check(ClusterRecords.Table, "cluster", message, "later");
 
     public static TheoryData<object> MessagesWithOAuth()
     {
@@ -92,7 +92,7 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", message);
 
     [Fact]
-    public void What_was_added_later_goes_along_when_it_is_set()
+    public void Newer_optional_fields_are_serialized_when_set()
     {
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");
         GoldenFile.Check(ClusterRecords.Table, "cluster", new EventList([Event with { Learner = new Learner("Ann", "ann@example.com") }], 7) { SearchedBackTo = At }, "learner");
@@ -121,7 +121,7 @@ public sealed class ClusterRecordTests : TestKit
         Assert.Equal(ClusterRecords.Table.Manifests.Order(StringComparer.Ordinal), GoldenFile.ManifestsOf("cluster"));
 
     [Fact]
-    public void A_field_left_out_is_told_from_one_that_removes()
+    public void Omitted_field_is_distinguished_from_a_removed_field()
     {
         var put = new PutSubscription(Id, SettingsChange.None with { Authorization = (Secret?)null }, false);
         var read = (PutSubscription)ClusterRecords.Table.Read(ClusterRecords.Table.Write(put), "cp2");
@@ -132,7 +132,7 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
-    public void A_secret_in_clear_is_never_sent()
+    public void Plaintext_secret_is_never_serialized()
     {
         var clear = new PutSubscription(Id, SettingsChange.None with { Authorization = new Secret("Bearer a") }, false);
         Assert.ThrowsAny<Exception>(() => ClusterRecords.Table.Write(clear));
@@ -140,7 +140,7 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
-    public void Serializers_keep_the_identifiers_that_persisted_data_and_the_wire_know()
+    public void Serializer_identifiers_are_unchanged()
     {
         var system = (ExtendedActorSystem)Sys;
         Assert.Equal([8401, 8402, 8403], new[]

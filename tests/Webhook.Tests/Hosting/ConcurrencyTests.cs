@@ -12,7 +12,7 @@ public sealed class ConcurrencyTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Journal_summaries_look_ups_and_readers_share_a_file_without_a_lock_surfacing()
+    public async Task Concurrent_database_users_share_an_SQLite_file_without_lock_errors()
     {
         await using var node = await TestNode.StartAsync(_folder.Path);
         await node.AddAsync("0", 1);

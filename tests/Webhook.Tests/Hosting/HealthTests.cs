@@ -24,7 +24,7 @@ public sealed class HealthTests : IDisposable
     }
 
     [Fact]
-    public async Task A_node_that_reads_what_was_true_before_its_last_write_is_not_ready()
+    public async Task Node_with_stale_reads_is_not_ready()
     {
         await using var node = await StartAsync();
         await AnswersAsync(node, "/healthz/ready", HttpStatusCode.OK);

@@ -10,7 +10,7 @@ public sealed class LoopbackBypassTests
     [InlineData("http://localhost:8080/", true)]
     [InlineData("https://[::1]/", true)]
     [InlineData("https://webhooks.example.com/", false)]
-    public void A_proxy_of_the_environment_gets_no_call_for_this_machine(string url, bool isDirect)
+    public void Loopback_requests_bypass_the_environment_proxy(string url, bool isDirect)
     {
         var proxy = new LoopbackBypass(new WebProxy("http://proxy.example.com:3128"));
         Assert.Equal((isDirect, isDirect ? null : "proxy.example.com"), (proxy.IsBypassed(new Uri(url)), proxy.GetProxy(new Uri(url))?.Host));

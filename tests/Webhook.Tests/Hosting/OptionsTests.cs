@@ -134,7 +134,7 @@ public sealed class OptionsTests
     [InlineData("Delivery:Intervall", "00:05:00")]
     [InlineData("Deliveries", "1")]
     [InlineData("Cluster:SeedNodes", "akka.tcp://webhook@node-1:4053")]
-    public void A_wrong_value_is_named_once_by_its_full_key_and_never_repeated(string key, string value)
+    public void Invalid_value_is_reported_once_by_setting_name_and_never_echoed(string key, string value)
     {
         var faults = Faults((key, value));
         Assert.StartsWith($"Webhook:{key} ", Assert.Single(faults), StringComparison.Ordinal);
@@ -153,7 +153,7 @@ public sealed class OptionsTests
     [InlineData("Mail:From", "a@example.com, b@example.com")]
     [InlineData("Mail:PerMinute", "0")]
     [InlineData("Http:PublicUrl", "")]
-    public void A_wrong_setting_of_the_mail_server_is_named_and_its_password_never_shown(string key, string value)
+    public void Invalid_SMTP_setting_is_reported_without_the_password(string key, string value)
     {
         (string, string)[] good =
         [
@@ -167,7 +167,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void A_setting_of_a_mail_server_that_has_no_name_is_not_ignored() =>
+    public void Mail_settings_without_a_host_are_an_error() =>
         Assert.StartsWith("Webhook:Mail:Host is missing", Assert.Single(Faults(("Mail:From", "webhooks@example.com"))), StringComparison.Ordinal);
 
     [Theory]
@@ -176,7 +176,7 @@ public sealed class OptionsTests
     [InlineData("postgres", "PostgreSQL.15")]
     [InlineData("postgresql.15", "PostgreSQL.15")]
     [InlineData("MariaDB", "MySql.8.0")]
-    public void A_database_is_known_by_what_people_call_it(string written, string provider) =>
+    public void Provider_accepts_common_aliases(string written, string provider) =>
         Assert.Equal(provider, Valid(("Persistence:Provider", written), ("Persistence:ConnectionString", provider == "SQLite.MS" ? "" : "Host=db;Database=webhook")).Persistence.Provider);
 
     [Theory]
@@ -185,7 +185,7 @@ public sealed class OptionsTests
     [InlineData("Delivery:AllowedNetworks:0", "10.1.0.5")]
     [InlineData("Delivery:AllowedNetworks:0", "fd00::5")]
     [InlineData("Delivery:AllowedNetworks:0", "FD00:0::5")]
-    public void A_single_address_is_taken_for_a_network(string key, string address) => Valid((key, address));
+    public void Single_IP_address_is_accepted_as_a_network(string key, string address) => Valid((key, address));
 
     [Theory]
     [InlineData("yes", true)]
@@ -193,10 +193,10 @@ public sealed class OptionsTests
     [InlineData("1", true)]
     [InlineData("no", false)]
     [InlineData("", false)]
-    public void A_yes_or_no_may_be_written_in_any_usual_way(string written, bool value) => Assert.Equal(value, Valid(("Delivery:AllowHttp", written)).Delivery.AllowHttp);
+    public void Booleans_accept_common_spellings(string written, bool value) => Assert.Equal(value, Valid(("Delivery:AllowHttp", written)).Delivery.AllowHttp);
 
     [Fact]
-    public void What_nobody_types_on_purpose_at_the_ends_of_a_value_is_dropped_and_a_blank_value_counts_as_none()
+    public void Values_are_trimmed_and_blank_values_are_unset()
     {
         var options = Valid(("Http:Url", "\ufeff http://127.0.0.1:9090\r\n"), ("Http:PublicUrl", " "), ("Delivery:Retries", ""), ("Delivery:Interval", "5m"));
         Assert.Equal(("http://127.0.0.1:9090", null, 3), (options.Http.Url, options.Http.PublicUrl, options.Delivery.Retries));
@@ -204,7 +204,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void How_a_value_is_read_that_has_two_meanings_is_told()
+    public void Ambiguous_duration_causes_a_warning()
     {
         var notes = OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection([new("Webhook:Delivery:Interval", "5:00")]).Build()).Notes;
         Assert.Equal("Webhook:Delivery:Interval is read as 5 hours and 0 minutes; write 05:00:00 if that is meant.", Assert.Single(notes));
@@ -212,7 +212,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void All_faults_are_told_at_once()
+    public void All_errors_are_reported_together()
     {
         var faults = Faults(("Delivery:Interval", "abc"), ("Delivery:Retries", "99"), ("Remoting:Prot", "1"));
         Assert.Equal(3, faults.Count);
@@ -223,7 +223,7 @@ public sealed class OptionsTests
     [InlineData("http://*:8080")]
     [InlineData("http://[::]:8080")]
     [InlineData("http://webhook.example:8080")]
-    public void Without_a_key_http_is_refused_to_other_machines(string url)
+    public void Non_loopback_URL_requires_an_API_key(string url)
     {
         Assert.Contains("no key is configured", Assert.Single(Faults(("Http:Url", url))), StringComparison.Ordinal);
         Valid(("Http:Url", url), ("ApiKeys:0:Name", "a"), ("ApiKeys:0:KeyHash", Hash), ("ApiKeys:0:Role", "operator"));
@@ -234,7 +234,7 @@ public sealed class OptionsTests
     [InlineData("PostgreSQL.15", "Database=webhook", "names no host")]
     [InlineData("MySql.8.0", "Server=db", "names no server or no database")]
     [InlineData("MySql.8.0", "Server=db;Database=webhook;Nonsense=1", "cannot be read")]
-    public void A_server_needs_a_connection_string_that_leads_to_it(string provider, string text, string fault) => Assert.StartsWith(
+    public void Database_server_requires_a_complete_connection_string(string provider, string text, string fault) => Assert.StartsWith(
         $"Webhook:Persistence:ConnectionString {fault}", Assert.Single(Faults(("Persistence:Provider", provider), ("Persistence:ConnectionString", text))), StringComparison.Ordinal);
 
     [Theory]
@@ -246,7 +246,7 @@ public sealed class OptionsTests
     [InlineData("PostgreSQL.15", "Host=/var/run/postgresql;Database=webhook", false)]
     [InlineData("MySql.8.0", "Server=db;Database=webhook", true)]
     [InlineData("MySql.8.0", "Server=db;Database=webhook;SSL Mode=VerifyCA", false)]
-    public void A_database_on_another_machine_whose_certificate_nobody_checks_is_warned_of(string provider, string text, bool isTold)
+    public void Remote_database_without_certificate_verification_causes_a_warning(string provider, string text, bool isTold)
     {
         var (_, faults, notes) = Read([("Persistence:Provider", provider), ("Persistence:ConnectionString", text)]);
         Assert.Empty(faults);
@@ -258,7 +258,7 @@ public sealed class OptionsTests
     [InlineData("Authority", "login.example.com")]
     [InlineData("Authority", "")]
     [InlineData("ClientId", "")]
-    public void A_wrong_setting_for_signing_in_is_named(string setting, string value)
+    public void Invalid_single_sign_on_setting_is_reported(string setting, string value)
     {
         (string, string)[] good =
         [
@@ -271,12 +271,12 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void Who_configured_SQL_Server_is_told_that_no_node_runs_on_it() => Assert.Equal(
+    public void SQL_Server_is_reported_as_unsupported() => Assert.Equal(
         "Webhook:Persistence:Provider is SQL Server, on which no node runs; write one of SQLite.MS, PostgreSQL.15, MySql.8.0.",
         Assert.Single(Faults(("Persistence:Provider", "SqlServer.2022"), ("Persistence:ConnectionString", "Server=db"))));
 
     [Fact]
-    public void A_cluster_over_several_machines_cannot_keep_its_events_in_files_of_each()
+    public void Cluster_across_machines_cannot_use_SQLite()
     {
         (string, string)[] settings = [("Remoting:PublicHostName", "node-1"), ("Cluster:SeedNodes:0", "akka.tcp://webhook@node-1:4053"), ("Cluster:SeedNodes:1", "akka.tcp://webhook@node-2:4053")];
         var fault = Assert.Single(Faults(settings));
@@ -288,7 +288,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void The_web_servers_own_endpoints_are_refused_since_no_rule_for_keys_sees_them()
+    public void Kestrel_endpoints_are_rejected_because_they_bypass_the_API_key_check()
     {
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Kestrel:Endpoints:Https:Url", "https://0.0.0.0:8443")]).Build();
         var (options, faults, _) = OptionsReader.Read(configuration);
@@ -297,7 +297,7 @@ public sealed class OptionsTests
     }
 
     [Fact]
-    public void An_https_address_needs_a_certificate_of_the_web_server()
+    public void HTTPS_URL_requires_a_certificate()
     {
         Assert.StartsWith("Webhook:Http:Url is https, but there is no certificate", Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))), StringComparison.Ordinal);
         var configuration = new ConfigurationBuilder()
@@ -313,7 +313,7 @@ public sealed class OptionsTests
     [InlineData("Role", "1")]
     [InlineData("KeyHash", "abc")]
     [InlineData("Colour", "red")]
-    public void A_wrong_key_is_named_without_repeating_it(string setting, string value)
+    public void Invalid_API_key_is_reported_without_its_value(string setting, string value)
     {
         var faults = Faults(("ApiKeys:0:Name", "a"), ("ApiKeys:0:Key", LongKey), ("ApiKeys:0:Role", "sender"), ($"ApiKeys:0:{setting}", value));
         Assert.Contains(faults, f => f.StartsWith($"Webhook:ApiKeys:0:{setting} ", StringComparison.Ordinal));

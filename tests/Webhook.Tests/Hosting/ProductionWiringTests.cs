@@ -104,7 +104,7 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
     }
 
     [Fact]
-    public async Task The_journal_refuses_a_second_row_with_the_same_number()
+    public async Task Journal_rejects_a_duplicate_sequence_number()
     {
         await using var node = await TestNode.StartAsync(_folder.Path);
         await node.AddAsync("a", 2);
@@ -116,7 +116,7 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
     }
 
     [Fact]
-    public async Task A_record_of_a_writer_that_another_had_taken_over_from_is_recovered_too()
+    public async Task Record_from_a_superseded_writer_is_also_recovered()
     {
         await using (var first = await TestNode.StartAsync(_folder.Path))
         {
@@ -130,7 +130,7 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
     }
 
     [Fact]
-    public void The_settings_of_hocon_do_not_hold_the_connection_string()
+    public void HOCON_does_not_contain_the_connection_string()
     {
         Assert.DoesNotContain("Data Source", NetworkSetup.Hocon.ToString(), StringComparison.Ordinal);
     }

@@ -14,7 +14,7 @@ public sealed partial class ReverseProxyTests
     private static readonly string Location = Manual.Pages.SelectMany(page => page.CodeIn("nginx")).Single();
 
     [Fact]
-    public async Task Behind_a_proxy_that_ends_TLS_redirects_links_and_cookies_are_those_of_https()
+    public async Task Redirects_links_and_cookies_use_HTTPS_behind_a_TLS_terminating_proxy()
     {
         await using var node = await StartAsync("127.0.0.0/8");
         await using var proxy = await ProxyAsync(node);
@@ -32,7 +32,7 @@ public sealed partial class ReverseProxyTests
     }
 
     [Fact]
-    public async Task Below_a_path_pages_find_their_parts_and_ten_customers_links_open_in_one_browser()
+    public async Task Pages_and_ten_portal_links_work_under_a_path_prefix()
     {
         await using var node = await StartAsync("127.0.0.0/8");
         await using var proxy = await ProxyAsync(node, location => location
@@ -74,7 +74,7 @@ public sealed partial class ReverseProxyTests
     [InlineData("", "/webhooks", "/webhooks", "/")]
     [InlineData("/tools/", "/sign-in", "/tools", "/sign-in")]
     [InlineData("//elsewhere.example", "/sign-in", "/elsewhere.example", "/sign-in")]
-    public async Task A_path_in_the_public_address_counts_whether_a_proxy_removes_it_or_not(string named, string asked, string below, string path)
+    public async Task Path_prefix_applies_whether_or_not_the_proxy_strips_it(string named, string asked, string below, string path)
     {
         using var services = new ServiceCollection().BuildServiceProvider();
         var app = new ApplicationBuilder(services);
@@ -86,7 +86,7 @@ public sealed partial class ReverseProxyTests
     }
 
     [Fact]
-    public async Task A_caller_who_guesses_keys_locks_out_nobody_else_behind_the_same_proxy()
+    public async Task Key_guessing_does_not_lock_out_other_clients_behind_the_same_proxy()
     {
         await using var node = await StartAsync("127.0.0.0/8");
         await using var proxy = await ProxyAsync(node);
@@ -97,7 +97,7 @@ public sealed partial class ReverseProxyTests
     }
 
     [Fact]
-    public async Task A_caller_who_is_no_trusted_proxy_cannot_choose_an_address()
+    public async Task Untrusted_client_cannot_spoof_its_IP_address()
     {
         await using var node = await StartAsync("10.0.0.0/8");
         var caller = 0;
@@ -105,7 +105,7 @@ public sealed partial class ReverseProxyTests
         await LockedOutAsync(() => GuessAsync(node.Http, $"203.0.113.{++caller % 250}"));
     }
 
-    /// <summary>Guesses without a pause, since old guesses are forgotten.</summary>
+    /// <summary>Guesses keys continuously, because the rate limit recovers over time.</summary>
     private static async Task LockedOutAsync(Func<Task<HttpStatusCode>> guess)
     {
         for (var guesses = 0; await guess() != HttpStatusCode.TooManyRequests; guesses++)

@@ -12,28 +12,28 @@ public sealed class SettingsFileTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task It_counts()
+    public async Task Settings_file_in_the_working_directory_is_loaded()
     {
         var error = await FailsAsync("""{ "Webhook": { "Delivery": { "Retries": 99 } } }""");
         Assert.StartsWith("Webhook:Delivery:Retries is out of range", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task Arguments_count_more()
+    public async Task Arguments_override_the_settings_file()
     {
         var error = await FailsAsync("""{ "Webhook": { "Delivery": { "Retries": 99 } } }""", "--Webhook:Delivery:Retries=3", "--Webhook:Http:Url=nonsense");
         Assert.StartsWith("Webhook:Http:Url ", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_missing_comma_is_told_in_one_sentence_with_file_and_line()
+    public async Task Invalid_JSON_is_reported_in_one_line_with_file_and_line_number()
     {
         var error = await FailsAsync("{ \"Webhook\": {\n  \"Http\": { \"Url\": \"http://127.0.0.1:0\" }\n  \"Delivery\": {} } }");
         Assert.StartsWith($"{Path.Combine(_folder.Path, "appsettings.json")}, line 3: ", error, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_command_that_needs_it_tells_the_same()
+    public async Task CLI_command_reports_the_same_settings_error()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "appsettings.json"), "{ nonsense");
         var (code, _, error) = await CommandRunner.RunProgramAsync("dotnet", _folder.Path, [typeof(Node).Assembly.Location, "database", "migrate"]);
@@ -42,7 +42,7 @@ public sealed class SettingsFileTests : IDisposable
     }
 
     [Fact]
-    public async Task It_does_not_leave_behind_the_file_that_earlier_nodes_kept_their_events_in()
+    public async Task Settings_file_does_not_silently_abandon_the_database_of_an_earlier_version()
     {
         Directory.CreateDirectory(Path.Combine(_folder.Path, "data"));
         var old = Path.Combine(_folder.Path, "data", "webhook.db");
@@ -63,17 +63,17 @@ public sealed class SettingsFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_folder_may_have_a_file_for_each_setting_as_secrets_are_mounted()
+    public async Task Settings_are_loaded_from_a_folder_with_one_file_per_setting()
     {
         await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Webhook__Delivery__Retries"), "7\n");
         var builder = WebApplication.CreateBuilder([$"--Webhook:SettingsPath={_folder.Path}", "--Webhook:Delivery:Timeout=10s"]);
         SettingsFiles.AddFolder(builder.Configuration);
         Assert.Equal(("7", "10s"), (builder.Configuration["Webhook:Delivery:Retries"], builder.Configuration["Webhook:Delivery:Timeout"]));
-        Assert.Contains(SettingsFiles.Of(builder.Configuration), path => Path.TrimEndingDirectorySeparator(path) == _folder.Path);
+        Assert.Contains(SettingsFiles.LoadedPaths(builder.Configuration), path => Path.TrimEndingDirectorySeparator(path) == _folder.Path);
     }
 
     [Fact]
-    public void A_relative_path_of_the_web_servers_certificate_begins_where_the_node_is_started()
+    public void Relative_HTTPS_certificate_path_is_resolved_against_the_working_directory()
     {
         var here = Path.GetRelativePath(Environment.CurrentDirectory, _folder.File);
         File.WriteAllText(here, "");

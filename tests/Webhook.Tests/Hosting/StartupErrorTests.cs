@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Webhook.Tests.Hosting;
 
-/// <summary>A node that cannot start says in a sentence which setting to look at, and ends with 1.</summary>
+/// <summary>A node that cannot start names the setting to check and exits with code 1.</summary>
 public sealed class StartupErrorTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -11,7 +11,7 @@ public sealed class StartupErrorTests : IDisposable
 
     public StartupErrorTests()
     {
-        // As another node had it if it shared its port: on Linux two that both say so get it both.
+        // Act like a node that shares its port: on Linux, two sockets with this option can both bind it.
         _other.Server.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
         _other.Start();
     }
@@ -25,26 +25,26 @@ public sealed class StartupErrorTests : IDisposable
     }
 
     [Fact]
-    public async Task A_remoting_port_that_another_node_has_is_named_and_not_shared_with_it() =>
+    public async Task Remoting_port_in_use_is_reported_and_not_shared() =>
         await FailsAsync("Webhook:Remoting:HostName and Port cannot be listened on", $"--Webhook:Remoting:Port={TakenPort}");
 
     [Fact]
-    public async Task An_address_that_is_not_of_this_machine_is_named() =>
+    public async Task Non_local_bind_address_is_reported() =>
         await FailsAsync("Webhook:Remoting:HostName and Port cannot be listened on", "--Webhook:Remoting:HostName=192.0.2.1", "--Webhook:Remoting:PublicHostName=127.0.0.1");
 
     [Fact]
-    public async Task An_http_port_that_is_taken_is_named() =>
+    public async Task HTTP_port_in_use_is_reported() =>
         await FailsAsync($"Webhook:Http:Url cannot be listened on: Failed to bind to address http://127.0.0.1:{TakenPort}", $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
 
     [Fact]
-    public async Task A_file_that_is_no_database_is_told()
+    public async Task Invalid_database_file_is_reported()
     {
         await File.WriteAllTextAsync(_folder.File, new string('x', 4_096));
         await FailsAsync("Webhook:Persistence:ConnectionString names a database that cannot be used");
     }
 
     [Fact]
-    public async Task A_certificate_that_is_not_there_or_has_another_password_is_told()
+    public async Task Missing_certificate_or_wrong_password_is_reported()
     {
         string[] settings = ["--Webhook:Http:Url=https://127.0.0.1:0", $"--Kestrel:Certificates:Default:Path={_folder.Path}/node.pfx"];
         await FailsAsync("Kestrel:Certificates:Default names a certificate that cannot be used: Could not find file", settings);

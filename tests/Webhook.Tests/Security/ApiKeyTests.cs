@@ -10,7 +10,7 @@ namespace Webhook.Tests.Security;
 public sealed class ApiKeyTests
 {
     [Fact]
-    public async Task A_sender_key_only_hands_over_events_an_operator_key_does_everything_and_no_key_nothing()
+    public async Task Sender_key_only_sends_events_operator_key_has_full_access_and_no_key_has_none()
     {
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes("operator-key-of-this-test")));
         await using var node = await ApiNode.StartAsync(
@@ -28,7 +28,7 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
-    public async Task A_readers_key_sees_no_learners_data_a_supports_key_sees_it_and_neither_changes_anything()
+    public async Task Reader_sees_no_learner_data_support_sees_it_and_neither_can_change_anything()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(received => new Reply(200, Encoding.UTF8.GetString(received.Body)));
         await using var node = await ApiNode.StartAsync(
@@ -68,7 +68,7 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
-    public async Task Each_call_that_changes_something_is_logged_with_the_keys_name_and_its_result_and_no_id_begins_a_line()
+    public async Task Changes_are_logged_with_key_name_status_and_escaped_path()
     {
         await using var node = await ApiNode.StartAsync(
             "--Webhook:ApiKeys:0:Name=ops", "--Webhook:ApiKeys:0:Key=operator-key-of-this-test", "--Webhook:ApiKeys:0:Role=operator",
@@ -102,7 +102,7 @@ public sealed class ApiKeyTests
     }
 
     [Fact]
-    public async Task Every_call_is_described_at_openapi_v1()
+    public async Task OpenAPI_document_describes_every_route()
     {
         await using var node = await ApiNode.StartAsync();
         var paths = (await node.GetAsync("/openapi/v1.json")).GetProperty("paths");

@@ -11,7 +11,7 @@ public sealed class ApiLimitTests
     private const string Key = "operator-key-of-this-test";
 
     [Fact]
-    public async Task Guessing_keys_is_slowed_down_and_a_right_key_still_gets_through()
+    public async Task Key_guessing_is_rate_limited_and_a_valid_key_still_works()
     {
         await using var node = await ApiNode.StartAsync(
             "--Webhook:ApiKeys:0:Name=old", "--Webhook:ApiKeys:0:Key=key-before-the-rotation-of-this-test", "--Webhook:ApiKeys:0:Role=operator",
@@ -38,10 +38,10 @@ public sealed class ApiLimitTests
     }
 
     [Fact]
-    public void A_key_has_its_own_places_and_its_own_rate()
+    public void Each_key_has_its_own_concurrency_and_rate_limit()
     {
         using var limiter = ApiLimits.Create();
-        var leases = Enumerable.Range(0, ApiLimits.KeyConcurrency).Select(_ => limiter.AttemptAcquire(Caller("a"))).ToList();
+        var leases = Enumerable.Range(0, ApiLimits.MaxConcurrency).Select(_ => limiter.AttemptAcquire(Caller("a"))).ToList();
         Assert.All(leases, l => Assert.True(l.IsAcquired));
         using var beyond = limiter.AttemptAcquire(Caller("a"));
         using var other = limiter.AttemptAcquire(Caller("b"));
@@ -52,10 +52,10 @@ public sealed class ApiLimitTests
     }
 
     [Fact]
-    public void Strangers_are_told_apart_by_address_and_not_within_one_IPv6_network()
+    public void Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix()
     {
         using var limiter = ApiLimits.Create();
-        for (var i = 0; i < ApiLimits.StrangerBurst; i++)
+        for (var i = 0; i < ApiLimits.AnonymousBurst; i++)
         {
             limiter.AttemptAcquire(Stranger($"2001:db8:1:2::{i:x}")).Dispose();
         }
@@ -66,7 +66,7 @@ public sealed class ApiLimitTests
     }
 
     [Fact]
-    public async Task Every_answer_tells_browsers_to_run_and_keep_nothing()
+    public async Task Every_response_has_the_security_headers()
     {
         await using var node = await ApiNode.StartAsync();
         foreach (var path in new[] { "/v1/subscriptions", "/v1/subscriptions/nobody", "/nowhere" })
@@ -80,7 +80,7 @@ public sealed class ApiLimitTests
     }
 
     [Fact]
-    public async Task A_URL_that_can_only_fail_is_taken_with_a_warning()
+    public async Task Blocked_URL_is_accepted_with_a_warning()
     {
         await using var node = await ApiNode.StartAsync();
         Assert.Contains("169.254.169.254", (await node.CreateAsync("warned-1", "https://169.254.169.254/")).GetProperty("warning").GetString(), StringComparison.Ordinal);

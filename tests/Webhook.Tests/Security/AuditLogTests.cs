@@ -21,7 +21,7 @@ public sealed class AuditLogTests : IDisposable
     [Theory]
     [InlineData("DELETE", 1)]
     [InlineData("GET", 0)]
-    public async Task A_change_whose_caller_hung_up_is_logged_since_it_may_have_been_made(string method, int lines)
+    public async Task Change_is_logged_even_if_the_client_disconnects(string method, int lines)
     {
         var written = new LogLines();
         using var loggers = LoggerFactory.Create(log => log.AddProvider(written));
@@ -39,7 +39,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public async Task Operators_read_who_changed_what_and_neither_secrets_nor_refusals_nor_events_are_in_it()
+    public async Task Audit_log_lists_changes_but_no_secrets_rejections_or_events()
     {
         await using var node = await ApiNode.StartAsync(KeyedNode.Keys);
         Use(node, KeyedNode.OperatorKey);
@@ -68,7 +68,7 @@ public sealed class AuditLogTests : IDisposable
     }
 
     [Fact]
-    public async Task A_change_is_made_though_its_entry_cannot_be_written_which_follows_later_and_goes_after_its_time()
+    public async Task Audit_entry_is_written_after_a_database_failure_and_deleted_when_it_expires()
     {
         await using var node = await ApiNode.StartAsync();
         var database = node.Services.GetRequiredService<Database>();

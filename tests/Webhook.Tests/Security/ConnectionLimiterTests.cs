@@ -12,7 +12,7 @@ public sealed class ConnectionLimiterTests
     private const int Beyond = 10;
 
     [Fact]
-    public async Task A_stranger_who_opens_all_the_connections_he_can_leaves_room_for_the_probes()
+    public async Task Client_that_exhausts_its_connection_limit_does_not_block_health_checks()
     {
         Linux.Require("several loopback addresses");
         await using var node = await ApiNode.StartAsync();
@@ -20,7 +20,7 @@ public sealed class ConnectionLimiterTests
         var sockets = new List<Socket>();
         try
         {
-            // One address of many that mean this machine; the node's share for each is 2,048.
+            // Use another loopback address. The node allows 2,048 connections per address.
             var endedAtOnce = 0;
             for (var i = 0; i < 2_048 + Beyond; i++)
             {
@@ -30,7 +30,7 @@ public sealed class ConnectionLimiterTests
                 }
                 catch (SocketException)
                 {
-                    // Ended before the connect had come back.
+                    // The node closed the connection before the connect call returned.
                     endedAtOnce++;
                 }
             }
@@ -50,9 +50,9 @@ public sealed class ConnectionLimiterTests
     }
 
     [Fact]
-    public async Task A_connection_that_ends_gives_its_place_back_and_networks_without_one_are_forgotten()
+    public async Task Closed_connection_frees_its_slot_and_idle_networks_are_forgotten()
     {
-        var shares = new ConnectionLimiter(perNetwork: 1);
+        var shares = new ConnectionLimiter(maxPerNetwork: 1);
         var open = new TaskCompletionSource();
         var first = shares.ServeAsync(From("10.0.0.1"), _ => open.Task);
         var served = 0;

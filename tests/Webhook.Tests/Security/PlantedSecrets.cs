@@ -2,7 +2,7 @@ using System.Text;
 
 namespace Webhook.Tests.Security;
 
-/// <summary>Secrets that share a mark, so that one search finds any of them in any form that a search of raw bytes could meet.</summary>
+/// <summary>Secrets with a common marker, so that one search of raw bytes finds any of them in any encoding.</summary>
 internal static class PlantedSecrets
 {
     private const string Mark = "PlantedMark";
@@ -17,10 +17,10 @@ internal static class PlantedSecrets
     /// <summary>The <paramref name="number"/>-th signing secret.</summary>
     public static string SigningSecret(int number) => $"whsec_{Convert.ToBase64String(Encoding.UTF8.GetBytes($"{Mark}-signing-key-{number:0000000000}"))}";
 
-    /// <summary>A key of the HTTP interface.</summary>
+    /// <summary>An API key.</summary>
     public static string ApiKey(string name) => $"{Mark}-{name}-0123456789abcdef0123456789abcdef";
 
-    /// <summary>The first form found in <paramref name="bytes"/>, with what stands around it; null when there is none.</summary>
+    /// <summary>The first match in <paramref name="bytes"/> with its context; null if there is none.</summary>
     public static string? FindIn(ReadOnlySpan<byte> bytes)
     {
         foreach (var form in Forms)
@@ -36,7 +36,7 @@ internal static class PlantedSecrets
 
     public static string? FindIn(string text) => FindIn(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>The text, its base64 at each of the three places where it can begin, its hexadecimal, and all of that as UTF-16.</summary>
+    /// <summary>The text, its base64 at all three alignments and its hexadecimal form, each also as UTF-16.</summary>
     private static IEnumerable<byte[]> FormsOf(string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text);

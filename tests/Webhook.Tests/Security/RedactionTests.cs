@@ -82,7 +82,7 @@ public sealed class RedactionTests : IDisposable
         Assert.True((int)answer.StatusCode < 500, shown);
     }
 
-    /// <summary>What an endpoint sends back: what it got, as status text, headers, body, and where to go.</summary>
+    /// <summary>Echoes the request in the status text, headers, body and redirect target.</summary>
     private static string Echo(int number)
     {
         var (authorization, secret) = (PlantedSecrets.Authorization(number % 150), PlantedSecrets.SigningSecret(number % 150));

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace Webhook.Tests.Security;
 
-/// <summary>What other sites' pages can have a browser send to a node without keys.</summary>
+/// <summary>Cross-site requests to a node without API keys.</summary>
 public sealed class RequestOriginTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]
@@ -11,20 +11,20 @@ public sealed class RequestOriginTests(SharedNode shared) : IClassFixture<Shared
     [InlineData("GET", "/openapi/v1.json")]
     [InlineData("GET", "/metrics")]
     [InlineData("POST", "/v1/subscriptions/customer-1/pause")]
-    public async Task A_name_that_somebody_else_leads_here_reaches_nothing(string method, string path) =>
+    public async Task Foreign_host_name_is_rejected(string method, string path) =>
         await RefusedAsync(method, path, request => request.Headers.Host = "elsewhere.example:8080");
 
     [Theory]
     [InlineData("POST", "/v1/subscriptions/customer-1/pause", "https://elsewhere.example")]
     [InlineData("POST", "/v1/subscriptions/customer-1/resume", "null")]
     [InlineData("GET", "/v1/subscriptions", "http://127.0.0.1:1")]
-    public async Task A_call_that_a_page_of_another_site_makes_is_refused(string method, string path, string origin) =>
+    public async Task Cross_origin_request_is_rejected(string method, string path, string origin) =>
         await RefusedAsync(method, path, request => request.Headers.Add("Origin", origin));
 
     [Theory]
     [InlineData("localhost")]
     [InlineData("[::1]")]
-    public async Task The_machines_own_names_are_taken_and_so_are_its_own_pages(string host)
+    public async Task Loopback_host_names_and_same_origin_requests_are_accepted(string host)
     {
         using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/subscriptions");
         var authority = $"{host}:{shared.Node.Http.BaseAddress!.Port}";
@@ -35,7 +35,7 @@ public sealed class RequestOriginTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task A_health_probe_that_names_no_host_is_answered()
+    public async Task Health_check_without_a_Host_header_succeeds()
     {
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, shared.Node.Http.BaseAddress!.Port);

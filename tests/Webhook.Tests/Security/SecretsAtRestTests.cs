@@ -16,11 +16,11 @@ public sealed class SecretsAtRestTests
     private const string FirstKey = "whsec_cGxhbnRlZC1zaWduaW5nLWtleS1vbmUtMQ==";
     private const string SecondKey = "whsec_cGxhbnRlZC1zaWduaW5nLWtleS10d28tMg==";
 
-    /// <summary>More than the records after which a snapshot is taken.</summary>
+    /// <summary>Enough records to trigger a snapshot.</summary>
     private const int Events = 250;
 
     [Fact]
-    public async Task Neither_the_files_of_the_database_nor_the_keys_nor_a_line_at_trace_level_hold_a_secret()
+    public async Task Database_files_keys_and_trace_logs_contain_no_secret()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-0" ? 500 : 200);
         using var logs = new TempFolder();
@@ -61,7 +61,7 @@ public sealed class SecretsAtRestTests
     }
 
     [Fact]
-    public async Task A_lost_key_is_told_as_the_last_error_costs_retries_and_is_repaired_by_writing_the_value_again()
+    public async Task Lost_key_is_reported_as_the_last_error_uses_up_retries_and_is_fixed_by_setting_the_value_again()
     {
         using var folder = new TempFolder();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -85,7 +85,7 @@ public sealed class SecretsAtRestTests
         Assert.Equal(Authorization, endpoint.All[1].Headers["Authorization"]);
     }
 
-    /// <summary>As a search of raw bytes could meet it: the text, its random part, and both as UTF-16.</summary>
+    /// <summary>The byte patterns to search for: the text and its random part, each also as UTF-16.</summary>
     private static IEnumerable<byte[]> FormsOf(string secret)
     {
         var part = secret[(secret.IndexOfAny([' ', '_']) + 1)..].TrimEnd('=');

@@ -7,7 +7,7 @@ namespace Webhook.Tests.Security;
 public sealed class SecretsInPostgreSqlTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
-    public async Task Every_node_opens_what_another_sealed_and_the_shared_database_holds_no_secret_in_clear()
+    public async Task Nodes_decrypt_secrets_of_other_nodes_and_the_database_has_no_plaintext_secret()
     {
         var database = await postgres.NewDatabaseAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();

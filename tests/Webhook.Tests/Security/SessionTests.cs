@@ -30,17 +30,17 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public async Task A_session_is_over_after_twelve_hours_though_its_page_is_still_open()
+    public async Task Session_expires_after_twelve_hours_even_if_its_page_is_open()
     {
         var session = Operator();
-        _clock.Advance(Session.Life - TimeSpan.FromSeconds(1));
+        _clock.Advance(Session.Lifetime - TimeSpan.FromSeconds(1));
         Assert.Single(await LiveAsync(session));
         _clock.Advance(TimeSpan.FromSeconds(1));
         Assert.Empty(await LiveAsync(session));
     }
 
     [Fact]
-    public async Task Who_signs_out_ends_that_browsers_sessions_and_no_other_with_the_same_key()
+    public async Task Sign_out_ends_only_the_sessions_of_that_browser()
     {
         var (one, customer, other) = (Operator(), Customer("customer-1"), Operator());
         _sessions.SignOut(new ClaimsPrincipal([one, customer]));
@@ -60,7 +60,7 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void Nodes_of_releases_with_the_frameworks_own_cookies_read_a_session_of_this_one_and_this_one_theirs()
+    public void Cookies_are_compatible_with_releases_that_use_the_default_ticket_format()
     {
         var protection = new EphemeralDataProtectionProvider();
         var ours = new CookieAuthenticationOptions();
@@ -75,10 +75,10 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public async Task One_session_that_ends_takes_no_other_of_the_browser_with_it()
+    public async Task Expired_session_does_not_end_other_sessions_in_the_browser()
     {
         var (customer, key) = (Customer("customer-1"), Operator());
-        _clock.Advance(CustomerSession.Life);
+        _clock.Advance(CustomerSession.Lifetime);
         Assert.Equal("ops", Assert.Single(await LiveAsync(key, customer)).Name);
     }
 
@@ -100,7 +100,7 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void A_customer_who_is_still_there_continues_for_an_hour_and_no_longer_than_the_link()
+    public void Customer_session_is_extended_by_an_hour_but_never_past_the_link_expiry()
     {
         var link = new CustomerLink("customer-1", 1, "ops", 3);
         var ends = _clock.GetUtcNow().AddMinutes(90);
@@ -110,16 +110,16 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void A_keys_mark_is_neither_the_key_nor_its_hash_and_another_keys_is_another()
+    public void Key_fingerprint_is_unique_and_differs_from_the_key_and_its_hash()
     {
         var hash = Convert.ToHexStringLower(System.Security.Cryptography.SHA256.HashData("operator-key-of-this-test"u8));
         var keys = new ApiKeyRing(
             [new() { Name = "a", KeyHash = hash, Role = ApiRole.Operator }, new() { Name = "b", Key = "another-key-of-this-test", Role = ApiRole.Sender }]);
         var found = keys.Find("operator-key-of-this-test")!;
-        Assert.Equal(found, keys.Recall(found.Mark));
+        Assert.Equal(found, keys.FindByFingerprint(found.Mark));
         Assert.NotEqual(hash, found.Mark);
         Assert.NotEqual(found.Mark, keys.Find("another-key-of-this-test")!.Mark);
-        Assert.Null(keys.Recall(hash));
+        Assert.Null(keys.FindByFingerprint(hash));
     }
 
     [Fact]
@@ -136,7 +136,7 @@ public sealed class SessionTests : IDisposable
     }
 
     [Fact]
-    public void For_what_a_customer_does_the_key_answers_that_made_the_link_and_for_an_operator_his_own()
+    public void Customer_actions_are_attributed_to_the_issuing_key_and_operator_actions_to_their_own()
     {
         var now = _clock.GetUtcNow();
         var customer = CustomerSession.Begin(new CustomerLink("customer-1", 2, "ops"), now.AddDays(7), now);
@@ -151,5 +151,5 @@ public sealed class SessionTests : IDisposable
     private ClaimsIdentity Customer(string id, int revocations = 0) =>
         CustomerSession.Begin(new CustomerLink(id, 1, "ops", revocations), _clock.GetUtcNow().AddDays(7), _clock.GetUtcNow());
 
-    private async Task<List<ClaimsIdentity>> LiveAsync(params ClaimsIdentity[] sessions) => [.. (await _sessions.ReviewAsync(new ClaimsPrincipal(sessions))).Identities];
+    private async Task<List<ClaimsIdentity>> LiveAsync(params ClaimsIdentity[] sessions) => [.. (await _sessions.RevalidateAsync(new ClaimsPrincipal(sessions))).Identities];
 }

@@ -11,14 +11,14 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Api.Description;
 
 /// <summary>
-/// Completes <c>/openapi/v1.json</c> by what the routes cannot say, so that correct clients can be generated from it.
+/// Adds the details that route metadata cannot express to <c>/openapi/v1.json</c>, so that generated clients are correct.
 /// </summary>
 internal static class ApiDescription
 {
     private const string Lesson = "LessonCompleted";
     private const string Key = "key";
 
-    /// <summary>The POST to customers.</summary>
+    /// <summary>The OpenAPI description of the webhook request that customers receive.</summary>
     private const string Delivery = """
         {
           "post": {
@@ -57,7 +57,7 @@ internal static class ApiDescription
         }
         """;
 
-    /// <summary>A body for each call that takes one, by the call's name. That of an event is the sample payload.</summary>
+    /// <summary>Example request bodies by operation id. Events use the sample payload instead.</summary>
     private static readonly Dictionary<string, string> Examples = new()
     {
         ["PutSubscription"] = """{ "callback_url": "https://example.com/webhooks", "authorization": "Bearer their-token" }""",
@@ -83,7 +83,7 @@ internal static class ApiDescription
 
     public static void Describe(OpenApiOptions api)
     {
-        // Any JSON: a type of its own would be an empty class in clients.
+        // Inline JsonElement, which means any JSON. A named schema would become an empty class in generated clients.
         api.CreateSchemaReferenceId = type =>
             type.Type == typeof(JsonElement) || type.Type == typeof(JsonElement?)
                 ? null
@@ -121,7 +121,7 @@ internal static class ApiDescription
         document.Tags = Tags.Select(t => new OpenApiTag { Name = t.Key, Description = t.Value }).ToHashSet();
         var lesson = Parse<OpenApiSchema>(LessonFiles.Read(LessonFiles.Schema), document);
         lesson.Schema = null;
-        // Customers always get it, and senders may leave it out.
+        // Delivered payloads always include the email address, but senders may omit it.
         ((OpenApiSchema)lesson.Properties!["user"]).Required!.Remove("email");
         AllowNull(lesson);
         document.AddComponent(Lesson, lesson);
@@ -160,7 +160,7 @@ internal static class ApiDescription
 
     private static void Complete(OpenApiOperation operation, string path, OpenApiDocument document)
     {
-        operation.Tags = new HashSet<OpenApiTagReference> { new(TagOf(path), document) };
+        operation.Tags = new HashSet<OpenApiTagReference> { new(GetTag(path), document) };
         operation.Responses!.TryAdd(
             "default",
             new OpenApiResponse
@@ -223,17 +223,17 @@ internal static class ApiDescription
         }
     }
 
-    /// <summary>The tag that is named as the path begins, except that what is done with events has a tag of its own.</summary>
-    private static string TagOf(string path) => path.Split('/') switch
+    /// <summary>Tags a route by its first segment after <c>/v1</c>. Event, replay and erasure routes are tagged Events.</summary>
+    private static string GetTag(string path) => path.Split('/') switch
     {
         [_, _, "erasures", ..] or [_, _, "subscriptions", _, "events" or "replay", ..] => "Events",
-        [_, _, var begin, ..] => Tags.Keys.Single(tag => tag.Equals(begin, StringComparison.OrdinalIgnoreCase)),
+        [_, _, var resource, ..] => Tags.Keys.Single(tag => tag.Equals(resource, StringComparison.OrdinalIgnoreCase)),
         _ => throw new ArgumentException($"{path} has no tag.", nameof(path)),
     };
 
     /// <summary>
-    /// Lets optional fields be null, which nodes take for missing. Without this, clients in languages with value types write a
-    /// score of 0 and a date of the year 1 for what was not set.
+    /// Makes optional fields nullable; nodes treat null as missing. Otherwise, clients in languages with value types would send a
+    /// score of 0 and a date in the year 1 for unset fields.
     /// </summary>
     private static void AllowNull(OpenApiSchema schema)
     {

@@ -5,10 +5,10 @@ using Webhook.Cluster.Problems;
 
 namespace Webhook.Cluster.Api.Description;
 
-/// <summary>Problems as the API's description shows them.</summary>
+/// <summary>The OpenAPI schema of problem details.</summary>
 internal static class ProblemSchema
 {
-    /// <summary>Adds the member <c>field</c>, and what <c>type</c> may say.</summary>
+    /// <summary>Adds the <c>field</c> member and lists the possible values of <c>type</c>.</summary>
     public static Task DescribeAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context)
     {
         if (context.JsonTypeInfo.Type == typeof(ProblemDetails))
@@ -20,7 +20,7 @@ internal static class ProblemSchema
                 Format = "uri",
                 Description =
                     "Tells problems apart; more types may be "
-                        + $"added.\n\n{string.Join('\n', ProblemType.Meanings.Select(t => $"- `{t.Key}`: {t.Value}"))}",
+                        + $"added.\n\n{string.Join('\n', ProblemType.Descriptions.Select(t => $"- `{t.Key}`: {t.Value}"))}",
             };
             schema.Properties["field"] = new OpenApiSchema
             {

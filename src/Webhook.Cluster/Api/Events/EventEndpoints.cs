@@ -13,18 +13,18 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Events;
 
-/// <summary><c>/v1/subscriptions/{id}/events</c>: hand over, list, show, drop.</summary>
+/// <summary><c>/v1/subscriptions/{id}/events</c>: sends, lists, shows and drops events.</summary>
 internal static class EventEndpoints
 {
-    /// <summary>The header with the event's id.</summary>
+    /// <summary>The header that carries the event id.</summary>
     public const string IdHeader = "Idempotency-Key";
 
-    /// <summary>The part of the path with the subscription's id.</summary>
+    /// <summary>The route parameter that holds the subscription id.</summary>
     public const string SubscriptionField = "id";
 
     public static void MapSending(IEndpointRouteBuilder routes) =>
         routes.MapPost("/{id}/events", AcceptAsync)
-            .WithName("HandOverEvent").Changes("").WithSummary("Hand over an event; its id in the Idempotency-Key header")
+            .WithName("HandOverEvent").Audited("").WithSummary("Hand over an event; its id in the Idempotency-Key header")
             .Accepts<object>("application/json").Produces<ReceiptBody>(StatusCodes.Status202Accepted)
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
@@ -46,7 +46,7 @@ internal static class EventEndpoints
             .WithSummary("What only refused events have in common, by comparison with the latest accepted ones")
             .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.Seeing);
         routes.MapDelete("/{id}/events/{eventId}", DropAsync)
-            .WithName("DropEvent").Changes("drop").WithSummary("Drop a held event for good").Produces<EventView>()
+            .WithName("DropEvent").Audited("drop").WithSummary("Drop a held event for good").Produces<EventView>()
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
@@ -58,25 +58,25 @@ internal static class EventEndpoints
             return Problem.Invalid(IdHeader, "The event's id is given twice; send this header once.");
         }
 
-        // The header is a structured field (RFC 8941), whose text stands in quotes; most senders leave them out.
+        // The header is a structured field (RFC 8941), so its value should be quoted, but most senders omit the quotes.
         var eventId = HeaderUtilities.RemoveQuotes(keys.ToString()).ToString();
-        // One byte more than is ever read, so that the check itself says what is too large.
-        var (bytes, problem) = await JsonBody.ReadBeginningAsync(context, LessonPayload.LongestJson + 1);
+        // Read one byte past the limit, so that event validation detects and reports an oversized body.
+        var (bytes, problem) = await JsonBody.ReadPrefixAsync(context, LessonPayload.LongestJson + 1);
         if (problem is not null)
         {
             return problem;
         }
 
         var rendered = new RenderedEvent(id, eventId, bytes) { TraceParent = context.Request.Headers.TraceParent.ToString() };
-        var (canonical, fault) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
+        var (canonical, rejected) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
         if (canonical is null)
         {
-            meter.Answered(fault!);
-            return ApiResults.Of(fault!);
+            meter.Answered(rejected!);
+            return ApiResults.From(rejected!);
         }
 
         using var activity = LessonGateway.BeginSpan(ref canonical);
-        return ApiResults.Of(
+        return ApiResults.From(
             await client.HandOverAsync(
                 new AcceptEvent(id, eventId, canonical.Payload) { TraceParent = canonical.TraceParent }, context.RequestAborted));
     }
@@ -90,14 +90,14 @@ internal static class EventEndpoints
         int limit = 100,
         [Description("Only events with this text in their id, or in the learner's name or e-mail address.")]
             string? search = null,
-        // Text, not DateTimeOffset: clients generated from a date format may write the time without its offset.
+        // Strings rather than DateTimeOffset: clients generated from a date-time format may omit the UTC offset.
         [Description("Only events from this time on: ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.")] string? since =
             null,
         [Description("Only events before this time.")] string? until = null)
     {
-        if (Problem.OfLimit(limit) is { } tooMany)
+        if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
-            return tooMany;
+            return invalidLimit;
         }
 
         if (EventFilter.States.FirstOrDefault(name => name.Equals(state, StringComparison.OrdinalIgnoreCase)) is not { } wanted)
@@ -111,21 +111,21 @@ internal static class EventEndpoints
         }
 
         var text = InvisibleCharacters.Trim(search ?? "");
-        return ApiResults.Of(
+        return ApiResults.From(
             await events.PageAsync(
                 id, new EventFilter(wanted, text.Length == 0 ? null : text, from, to), after, limit, cancellation));
     }
 
     private static async Task<IResult> GetAsync(string id, string eventId, EventSearch events, CancellationToken cancellation) =>
-        ApiResults.Of(await events.GetAsync(id, eventId, cancellation));
+        ApiResults.From(await events.GetAsync(id, eventId, cancellation));
 
     private static async Task<IResult> CompareAsync(string id, RefusedEvents refused, CancellationToken cancellation) =>
-        ApiResults.Of(await refused.CompareAsync(id, cancellation));
+        ApiResults.From(await refused.CompareAsync(id, cancellation));
 
     private static async Task<IResult> DropAsync(
         string id,
         string eventId,
         SubscriptionClient client,
         CancellationToken cancellation
-    ) => ApiResults.Of(await client.AskAsync(new DropEvent(id, eventId), cancellation));
+    ) => ApiResults.From(await client.AskAsync(new DropEvent(id, eventId), cancellation));
 }

@@ -7,14 +7,14 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Events;
 
-/// <summary><c>POST /v1/subscriptions/{id}/replay</c>: send again by id, all that is parked, or by time range.</summary>
+/// <summary><c>POST /v1/subscriptions/{id}/replay</c>: replays events by id, by time range, or all parked events.</summary>
 internal static class ReplayEndpoint
 {
-    private const int IdsAtOnce = 1_000;
+    private const int MaxIds = 1_000;
 
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/{id}/replay", ReplayAsync)
-            .WithName("ReplayEvents").Changes("replay")
+            .WithName("ReplayEvents").Audited("replay")
             .WithSummary(
                 "Queue events again: {\"events\":[…]}, {\"all\":true} (all parked) or {\"since\",\"until\"} (delivered ones too; "
                     + "with \"dry_run\":true they are only counted)")
@@ -34,7 +34,7 @@ internal static class ReplayEndpoint
             return Problem.Invalid("dry_run", "It is neither true nor false; write one of them.");
         }
 
-        var (since, until) = (Given(body, "since"), Given(body, "until"));
+        var (since, until) = (GetField(body, "since"), GetField(body, "until"));
         if (isDryRun)
         {
             AuditLog.Skip(context);
@@ -45,10 +45,10 @@ internal static class ReplayEndpoint
             }
         }
 
-        return (Given(body, "events"), Given(body, "all"), since, until) switch
+        return (GetField(body, "events"), GetField(body, "all"), since, until) switch
         {
             ({ } events, null, null, null) => await ReplayIdsAsync(id, events, replayer, context.RequestAborted),
-            (null, { ValueKind: JsonValueKind.True }, null, null) => ApiResults.Of(
+            (null, { ValueKind: JsonValueKind.True }, null, null) => ApiResults.From(
                 await replayer.AllParkedAsync(id, context.RequestAborted)),
             (null, not null, null, null) => Problem.Invalid(
                 "all", "It must be true; to replay single events give their ids in events."),
@@ -59,23 +59,25 @@ internal static class ReplayEndpoint
         };
     }
 
-    /// <summary>The value of a field; none for null, which generated clients write for what was not set.</summary>
-    private static JsonElement? Given(JsonElement body, string field) =>
+    /// <summary>
+    /// Returns a field's value. JSON null counts as missing, because generated clients send it for unset fields.
+    /// </summary>
+    private static JsonElement? GetField(JsonElement body, string field) =>
         body.TryGetProperty(field, out var value) && value.ValueKind != JsonValueKind.Null ? value : null;
 
     private static async Task<IResult> ReplayIdsAsync(
         string id, JsonElement events, Replayer replayer, CancellationToken cancellation)
     {
         if (events.ValueKind != JsonValueKind.Array
-            || events.GetArrayLength() is 0 or > IdsAtOnce
+            || events.GetArrayLength() is 0 or > MaxIds
             || events
                 .EnumerateArray()
                 .Any(e => e.ValueKind != JsonValueKind.String || e.GetRawText().Contains('\\', StringComparison.Ordinal)))
         {
-            return Problem.Invalid("events", $"It must be an array of 1 to {IdsAtOnce} event ids, written without escapes.");
+            return Problem.Invalid("events", $"It must be an array of 1 to {MaxIds} event ids, written without escapes.");
         }
 
-        return ApiResults.Of(
+        return ApiResults.From(
             await replayer.ByIdAsync(id, events.EnumerateArray().Select(e => e.GetString()!).ToList(), cancellation));
     }
 
@@ -91,13 +93,13 @@ internal static class ReplayEndpoint
         var until = to is { } end ? ReadTime(end) : DateTimeOffset.MaxValue;
         return until is null ? TimeField.Invalid("until")
             : until <= since ? Problem.Invalid("until", "It is not after since; swap them.")
-            : ApiResults.Of(await replay(id, since, until.Value, cancellation));
+            : ApiResults.From(await replay(id, since, until.Value, cancellation));
     }
 
     private static DateTimeOffset? ReadTime(JsonElement value) =>
         JsonBody.TryReadText(value, out var text) ? TimeField.Read(text) : null;
 
-    /// <summary>The body; exactly one way of naming events.</summary>
+    /// <summary>Selects the events to replay. Give exactly one of <c>events</c>, <c>all</c> or a time range.</summary>
     private sealed record ReplayBody(
         IReadOnlyList<string>? Events = null, bool? All = null, DateTimeOffset? Since = null, DateTimeOffset? Until = null,
         bool? DryRun = null);

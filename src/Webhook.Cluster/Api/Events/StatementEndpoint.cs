@@ -5,7 +5,7 @@ using Webhook.Cluster.Subscriptions.History;
 
 namespace Webhook.Cluster.Api.Events;
 
-/// <summary><c>/v1/subscriptions/{id}/statement</c>: what became of each event, as CSV.</summary>
+/// <summary><c>/v1/subscriptions/{id}/statement</c>: the delivery statement, a CSV file with the outcome of each event.</summary>
 internal static class StatementEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
@@ -25,6 +25,6 @@ internal static class StatementEndpoint
         ?? await statements.OpenAsync(id, from, to, cancellation) switch
         {
             IAsyncEnumerable<StatementLine> lines => StatementCsv.Of(id, lines),
-            var answer => ApiResults.Of(answer),
+            var reply => ApiResults.From(reply),
         };
 }

@@ -5,31 +5,33 @@ using Webhook.Cluster.Problems;
 
 namespace Webhook.Cluster.Api.Requests;
 
-/// <summary>A request body, read whole and checked before anything is made of it.</summary>
+/// <summary>Reads and validates JSON request bodies.</summary>
 internal static class JsonBody
 {
     private static readonly JsonDocumentOptions Strict = new() { AllowDuplicateProperties = false, MaxDepth = 16 };
 
     /// <summary>
-    /// The body's bytes, or the problem: 415 for another content type, 413 when it is larger than <paramref name="limit"/>.
+    /// Reads the whole body. Fails with 415 if the content type is not JSON, or 413 if the body exceeds <paramref name="limit"/>.
     /// </summary>
     public static async Task<(byte[]? Bytes, IResult? Problem)> ReadAsync(HttpContext context, int limit)
     {
-        var (bytes, problem) = await ReadBeginningAsync(context, limit + 1);
+        var (bytes, problem) = await ReadPrefixAsync(context, limit + 1);
         return bytes?.Length > limit
             ? (null, Problem.TooLarge(limit))
             : (bytes, problem);
     }
 
-    /// <summary>The first <paramref name="length"/> bytes of the body, or the problem: 415 for another content type.</summary>
-    public static async Task<(byte[]? Bytes, IResult? Problem)> ReadBeginningAsync(HttpContext context, int length)
+    /// <summary>
+    /// Reads the first <paramref name="length"/> bytes of the body. Fails with 415 if the content type is not JSON.
+    /// </summary>
+    public static async Task<(byte[]? Bytes, IResult? Problem)> ReadPrefixAsync(HttpContext context, int length)
     {
         if (!context.Request.HasJsonContentType())
         {
             return (null, Problem.NotJson);
         }
 
-        RequestFaults.LiftServerLimit(context);
+        RequestErrors.DisableServerLimit(context);
         using var buffer = new MemoryStream();
         var chunk = new byte[8 * 1024];
         int read;
@@ -44,7 +46,9 @@ internal static class JsonBody
         return (buffer.ToArray(), null);
     }
 
-    /// <summary>The body as one JSON object with only the fields in <paramref name="known"/>, or the problem.</summary>
+    /// <summary>
+    /// Parses the body as a JSON object. Fails if the object has a field that is not in <paramref name="known"/>.
+    /// </summary>
     public static async Task<(JsonElement Object, IResult? Problem)> ReadObjectAsync(HttpContext context, params string[] known)
     {
         const int limit = 64 * 1024;
@@ -56,17 +60,17 @@ internal static class JsonBody
 
         try
         {
-            // The parser takes any bytes inside a string and throws only when the string is read.
+            // The parser accepts invalid UTF-8 inside a string and throws only when that string is read.
             if (!Utf8.IsValid(bytes))
             {
                 return (
                     default,
-                    Problem.Of(
+                    Problem.Create(
                         StatusCodes.Status400BadRequest, null,
                         "The body is not whole UTF-8; encode it as UTF-8 and send it again."));
             }
 
-            // Editors and shells of Windows begin a file with a byte order mark.
+            // Windows editors and shells start files with a byte order mark.
             using var document = JsonDocument.Parse(
                 bytes.AsMemory(bytes.AsSpan().StartsWith("\ufeff"u8) ? "\ufeff"u8.Length : 0), Strict);
             var root = document.RootElement.Clone();
@@ -74,7 +78,7 @@ internal static class JsonBody
             {
                 return (
                     default,
-                    Problem.Of(
+                    Problem.Create(
                         StatusCodes.Status400BadRequest, null, "The body is not a JSON object; write {\"field\": value, …}."));
             }
 
@@ -89,14 +93,14 @@ internal static class JsonBody
             var place = e is JsonException json ? $" near line {json.LineNumber + 1}, byte {json.BytePositionInLine + 1}" : "";
             return (
                 default,
-                Problem.Of(
+                Problem.Create(
                     StatusCodes.Status400BadRequest, null,
                     $"The body is not well-formed JSON{place}; fix it and send it again."));
         }
     }
 
-    /// <summary>Reads a field that is true or false, and false when it is left out or null.</summary>
-    /// <returns>Whether it is one of these.</returns>
+    /// <summary>Reads a Boolean field. A missing or null field is false.</summary>
+    /// <returns>False if the field has another type.</returns>
     public static bool TryReadFlag(JsonElement body, string field, out bool flag)
     {
         flag = body.TryGetProperty(field, out var value) && value.ValueKind == JsonValueKind.True;
@@ -104,8 +108,8 @@ internal static class JsonBody
     }
 
     /// <summary>
-    /// The text of a string; false for any other value, and for half a surrogate pair, which the parser takes and nobody can
-    /// read.
+    /// Reads a JSON string. Returns false for other types, and for a string with a lone surrogate, which parses but cannot be
+    /// decoded.
     /// </summary>
     public static bool TryReadText(JsonElement value, [NotNullWhen(true)] out string? text)
     {

@@ -6,17 +6,17 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Api.Requests;
 
 /// <summary>
-/// Times in queries and bodies: ISO 8601 with an offset, so that nobody has to guess a time zone. Other spellings are read as in
-/// events.
+/// Parses timestamps in queries and bodies. Expects ISO 8601 with an offset, so that the time zone is never guessed, and also
+/// accepts the date formats allowed in events.
 /// </summary>
 internal static class TimeField
 {
-    /// <summary>The answer to a value that is no time.</summary>
+    /// <summary>The 422 response for an invalid timestamp.</summary>
     public static IResult Invalid(string field) =>
         Problem.Invalid(field, "It is not a time; write ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.");
 
-    /// <summary>Reads the fields <c>since</c> and <c>until</c> of a query.</summary>
-    /// <returns>The answer when one of them is no time; null when all is well.</returns>
+    /// <summary>Parses the <c>since</c> and <c>until</c> query parameters.</summary>
+    /// <returns>An error response if either is invalid; otherwise null.</returns>
     public static IResult? ReadRange(string? since, string? until, out DateTimeOffset? from, out DateTimeOffset? to)
     {
         (from, to) = (Read(since), Read(until));
@@ -25,7 +25,7 @@ internal static class TimeField
             : null;
     }
 
-    /// <summary>The time, UTC; null when it is none.</summary>
+    /// <summary>Parses a timestamp and converts it to UTC. Returns null if <paramref name="text"/> is null or invalid.</summary>
     public static DateTimeOffset? Read(string? text)
     {
         if (text is null)
@@ -33,7 +33,7 @@ internal static class TimeField
             return null;
         }
 
-        // The plus sign of an offset that nobody encoded for a query arrives as a space. T and Z may be lower case, too.
+        // An unencoded plus sign in a query arrives as a space. T and Z may also be lowercase.
         if (TryParse(text.Replace(' ', '+').ToUpperInvariant(), out var time))
         {
             return time;
@@ -41,7 +41,7 @@ internal static class TimeField
 
         var json = new Utf8JsonReader(JsonSerializer.SerializeToUtf8Bytes(text));
         json.Read();
-        return DateReader.TryRead(json, out var spelled) is null ? spelled : null;
+        return DateReader.TryRead(json, out var parsed) is null ? parsed : null;
     }
 
     private static bool TryParse(string text, out DateTimeOffset time)

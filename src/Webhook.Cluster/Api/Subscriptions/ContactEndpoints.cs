@@ -19,7 +19,7 @@ internal static class ContactEndpoints
             .WithName("GetContact").WithSummary("The contact address and its status: none, unverified, verified or declined")
             .Produces<ContactView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapPost("/{id}/contact/verify", VerifyAsync)
-            .WithName("VerifyContact").Changes("verify contact")
+            .WithName("VerifyContact").Audited("verify contact")
             .WithSummary(
                 "Mark the contact address as verified, so that links emailed to it open the customer portal; email must match "
                     + "contact_email, and force overrides the recipient's opt-out")
@@ -33,7 +33,7 @@ internal static class ContactEndpoints
     ) =>
         await client.AskAsync(new GetSubscription(id), cancellation) is var reply && reply is SubscriptionView view
             ? Results.Ok(ContactView.From(view, await contacts.AnswerAsync(view, cancellation)))
-            : ApiResults.Of(reply);
+            : ApiResults.From(reply);
 
     private static async Task<IResult> VerifyAsync(
         string id, HttpContext context, SubscriptionClient client, ContactVerification verification)
@@ -55,8 +55,8 @@ internal static class ContactEndpoints
         }
 
         var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        return reply is not SubscriptionView view ? ApiResults.Of(reply)
-            : await verification.MarkVerifiedAsync(view, email, force) is { } rejected ? Problem.Of(rejected)
+        return reply is not SubscriptionView view ? ApiResults.From(reply)
+            : await verification.MarkVerifiedAsync(view, email, force) is { } rejected ? Problem.From(rejected)
             : Results.Ok(ContactView.From(view, ContactAnswer.Confirmed));
     }
 

@@ -11,8 +11,7 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Api.Subscriptions;
 
 /// <summary>
-/// <c>/v1/subscriptions/{id}/link</c> and <c>/links</c>: makes a link by which the customer sees and steers this one
-/// subscription, and revokes all of them.
+/// <c>/v1/subscriptions/{id}/link</c> and <c>/links</c>: creates and revokes a subscription's customer portal links.
 /// </summary>
 internal static class LinkEndpoint
 {
@@ -21,13 +20,13 @@ internal static class LinkEndpoint
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/link", CreateAsync)
-            .WithName("CreateLink").Changes("new link")
+            .WithName("CreateLink").Audited("new link")
             .WithSummary(
                 "A link that opens this one subscription to its customer; valid_for as [days.]hours:minutes:seconds, 7 days by "
                     + "default")
             .Accepts<LinkBody>("application/json").Produces<LinkView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        routes.MapDelete("/{id}/links", RevokeAsync).WithName("RevokeLinks").Changes("revoke links")
+        routes.MapDelete("/{id}/links", RevokeAsync).WithName("RevokeLinks").Audited("revoke links")
             .WithSummary("Revoke all links that were made until now, and end the sessions that customers opened with them")
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
     }
@@ -44,15 +43,15 @@ internal static class LinkEndpoint
                 context.RequestAborted
             ) switch
             {
-                IssuedLink made => Results.Ok(new LinkView(made.Link, made.ValidUntil)),
-                var answer => ApiResults.Of(answer),
+                IssuedLink issued => Results.Ok(new LinkView(issued.Link, issued.ValidUntil)),
+                var reply => ApiResults.From(reply),
             };
     }
 
     private static async Task<IResult> RevokeAsync(string id, LinkIssuer links, CancellationToken cancellation) =>
-        await links.RevokeAsync(id, cancellation) is var answer && answer is SubscriptionView
+        await links.RevokeAsync(id, cancellation) is var reply && reply is SubscriptionView
             ? Results.NoContent()
-            : ApiResults.Of(answer);
+            : ApiResults.From(reply);
 
     private static async Task<(TimeSpan ValidFor, IResult? Problem)> ReadAsync(HttpContext context)
     {
@@ -63,30 +62,31 @@ internal static class LinkEndpoint
 
         var (body, problem) = await JsonBody.ReadObjectAsync(context, Field);
         return problem is not null ? (default, problem)
-            : !body.TryGetProperty(Field, out var value) || value.ValueKind == JsonValueKind.Null ? (CustomerLinks.Usual, null)
+            : !body.TryGetProperty(Field, out var value) || value.ValueKind == JsonValueKind.Null
+                ? (CustomerLinks.Usual, null)
             : Parse(value);
     }
 
     private static (TimeSpan ValidFor, IResult? Problem) Parse(JsonElement value)
     {
-        var (least, most) = CustomerLinks.Range;
+        var (min, max) = CustomerLinks.Range;
         return !JsonBody.TryReadText(value, out var text) || !TimeSpanText.TryParse(text, out var span, out var reading)
                 ? (default, Problem.Invalid(Field, $"It is not a time span; write it as {TimeSpanText.Form}."))
-            : span < least || span > most
+            : span < min || span > max
                 ? (
                     default,
                     Problem.Invalid(
                         Field,
-                        $"It is {(reading is null ? "" : $"read as {reading}, which is ")}out of range; give {least} to {most}."))
+                        $"It is {(reading is null ? "" : $"read as {reading}, which is ")}out of range; give {min} to {max}."))
             : (span, null);
     }
 
-    /// <summary>The body, which may be left out.</summary>
+    /// <summary>Options for a new customer portal link. The body is optional.</summary>
     /// <param name="ValidFor">How long the link is valid, as <c>[days.]hours:minutes:seconds</c>.</param>
     private sealed record LinkBody(string? ValidFor = null);
 
-    /// <summary>The answer.</summary>
-    /// <param name="Link">For the customer alone: it gives the customer's rights to anyone who has it.</param>
-    /// <param name="ValidUntil">When it ends, UTC.</param>
+    /// <summary>A customer portal link.</summary>
+    /// <param name="Link">Share it only with the customer: anyone who has the link gets the customer's access.</param>
+    /// <param name="ValidUntil">When the link expires, in UTC.</param>
     private sealed record LinkView(string Link, DateTimeOffset ValidUntil);
 }

@@ -7,18 +7,23 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary>The body of a <c>PUT</c>. A field left out stays as it is; null or blank removes it.</summary>
-/// <param name="CallbackUrl">Absolute https URL of at most 2,048 characters, without user info or fragment.</param>
-/// <param name="Authorization">Value of the <c>Authorization</c> header, at most 4,096 characters, sent byte for byte.</param>
-/// <param name="MaxInFlight">1 (keeps order) to 32.</param>
-/// <param name="Secret">Signing secret: <c>whsec_</c> and base64 of 24–64 bytes.</param>
-/// <param name="Headers">Further headers, name to value, at most ten. Those not named stay; a null value removes one, null for
-/// the whole removes all.</param>
-/// <param name="Transformation">JMESPath expression of at most 4,096 characters that makes the body of each POST out of the
-/// payload.</param>
-/// <param name="ContactEmail">E-mail address that is told when data stops and flows again.</param>
-/// <param name="OAuth">OAuth 2 client credentials: each POST carries a token of that server, instead of a fixed
-/// <c>Authorization</c> value. Setting one of the two removes the other.</param>
+/// <summary>A subscription's settings. Omitted fields are unchanged; null or a blank string removes a value.</summary>
+/// <param name="CallbackUrl">An absolute HTTPS URL of at most 2,048 characters, without user info or a fragment.</param>
+/// <param name="Authorization">The <c>Authorization</c> header value, sent byte for byte. At most 4,096 characters.</param>
+/// <param name="MaxInFlight">The maximum number of concurrent requests, from 1 (in order) to 32.</param>
+/// <param name="Secret">The signing secret: <c>whsec_</c> followed by 24–64 bytes in base64.</param>
+/// <param name="Headers">
+/// Up to ten custom headers, as names and values. Omitted headers are unchanged. Set a header to null to remove it, or the whole
+/// field to null to remove all headers.
+/// </param>
+/// <param name="Transformation">
+/// A JMESPath expression that transforms the payload into the request body. At most 4,096 characters.
+/// </param>
+/// <param name="ContactEmail">The email address to notify when deliveries stop and when they resume.</param>
+/// <param name="OAuth">
+/// OAuth 2.0 client credentials. Each request then carries an access token instead of a fixed <c>Authorization</c> value. Setting
+/// either <c>oauth</c> or <c>authorization</c> removes the other.
+/// </param>
 internal sealed record PutBody(
     string? CallbackUrl = null,
     string? Authorization = null,
@@ -29,23 +34,25 @@ internal sealed record PutBody(
     string? ContactEmail = null,
     [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null)
 {
-    /// <summary>How the value of each field changes the settings.</summary>
+    /// <summary>For each field name, a function that applies the field's value to a settings change.</summary>
     private static readonly Dictionary<string, Func<SettingsChange, JsonElement, SettingsChange>> Readers = new()
     {
-        ["callback_url"] = (change, value) => change with { CallbackUrl = TextOf(value) },
-        ["authorization"] = (change, value) => change with { Authorization = SecretOf(value) },
-        ["max_in_flight"] = (change, value) => change with { MaxInFlight = NumberOf(value) },
-        ["secret"] = (change, value) => change with { SigningSecret = SecretOf(value) },
-        ["headers"] = (change, value) => change with { Headers = HeadersOf(value) },
-        ["transformation"] = (change, value) => change with { Transformation = TextOf(value) },
-        ["contact_email"] = (change, value) => change with { ContactEmail = TextOf(value) },
-        ["oauth"] = (change, value) => change with { OAuth = OAuthOf(value) },
+        ["callback_url"] = (change, value) => change with { CallbackUrl = ReadText(value) },
+        ["authorization"] = (change, value) => change with { Authorization = ReadSecret(value) },
+        ["max_in_flight"] = (change, value) => change with { MaxInFlight = ReadNumber(value) },
+        ["secret"] = (change, value) => change with { SigningSecret = ReadSecret(value) },
+        ["headers"] = (change, value) => change with { Headers = ReadHeaders(value) },
+        ["transformation"] = (change, value) => change with { Transformation = ReadText(value) },
+        ["contact_email"] = (change, value) => change with { ContactEmail = ReadText(value) },
+        ["oauth"] = (change, value) => change with { OAuth = ReadOAuth(value) },
     };
 
-    /// <summary>All fields that a body may have.</summary>
+    /// <summary>The allowed field names.</summary>
     public static readonly string[] Fields = [.. Readers.Keys];
 
-    /// <summary>The change that a JSON object asks for, or the problem; values are checked by the core.</summary>
+    /// <summary>
+    /// Converts a JSON object to a settings change. Checks only JSON types; the domain layer validates the values.
+    /// </summary>
     public static (SettingsChange Change, IResult? Problem) Read(JsonElement body)
     {
         var change = SettingsChange.None;
@@ -55,41 +62,41 @@ internal sealed record PutBody(
             {
                 change = Readers[field.Name](change, field.Value);
             }
-            catch (FormatException wrong)
+            catch (FormatException e)
             {
-                return (change, Problem.Invalid(field.Name, wrong.Message));
+                return (change, Problem.Invalid(field.Name, e.Message));
             }
         }
 
         return (change, null);
     }
 
-    /// <summary>The text; null for null and for blank text.</summary>
-    private static string? TextOf(
-        JsonElement value, string fault = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
+    /// <summary>Reads a string. Returns null for JSON null and for a blank string.</summary>
+    private static string? ReadText(
+        JsonElement value, string error = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
         value.ValueKind == JsonValueKind.Null ? null
-        : !JsonBody.TryReadText(value, out var text) ? throw new FormatException(fault)
+        : !JsonBody.TryReadText(value, out var text) ? throw new FormatException(error)
         : string.IsNullOrWhiteSpace(text) ? null
         : text;
 
-    private static Secret? SecretOf(
-        JsonElement value, string fault = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
-        TextOf(value, fault) is { } text ? new Secret(text) : null;
+    private static Secret? ReadSecret(
+        JsonElement value, string error = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
+        ReadText(value, error) is { } text ? new Secret(text) : null;
 
-    private static int? NumberOf(JsonElement value)
+    private static int? ReadNumber(JsonElement value)
     {
-        const string fault = "It is not a whole number; give 1 (keeps order) to 32, or null.";
+        const string error = "It is not a whole number; give 1 (keeps order) to 32, or null.";
         return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) ? number
-            : TextOf(value, fault) is null ? null
-            : throw new FormatException(fault);
+            : ReadText(value, error) is null ? null
+            : throw new FormatException(error);
     }
 
-    private static HeaderCollection? HeadersOf(JsonElement value)
+    private static HeaderCollection? ReadHeaders(JsonElement value)
     {
-        const string fault = "It is not an object; write {\"X-Api-Key\": \"value\"}, or null to remove all.";
+        const string error = "It is not an object; write {\"X-Api-Key\": \"value\"}, or null to remove all.";
         if (value.ValueKind != JsonValueKind.Object)
         {
-            return TextOf(value, fault) is null ? null : throw new FormatException(fault);
+            return ReadText(value, error) is null ? null : throw new FormatException(error);
         }
 
         var headers = HeaderCollection.None;
@@ -100,7 +107,7 @@ internal sealed record PutBody(
                 throw new FormatException($"{header.Name} stands there twice, in other letter cases; give it once.");
             }
 
-            var text = TextOf(
+            var text = ReadText(
                 header.Value,
                 $"{header.Name}: It is not text; give a JSON string of whole Unicode characters, or null to remove this header.");
             headers = headers.With(header.Name, text is null ? null : new Secret(text));
@@ -109,26 +116,26 @@ internal sealed record PutBody(
         return headers;
     }
 
-    private static OAuthChange? OAuthOf(JsonElement value)
+    private static OAuthChange? ReadOAuth(JsonElement value)
     {
-        const string fault =
+        const string error =
             "It is not an object; write {\"token_url\": …, \"client_id\": …, \"client_secret\": …, \"scope\": …}, or null to "
                 + "remove it.";
         if (value.ValueKind != JsonValueKind.Object)
         {
-            return TextOf(value, fault) is null ? null : throw new FormatException(fault);
+            return ReadText(value, error) is null ? null : throw new FormatException(error);
         }
 
         var change = OAuthChange.None;
         foreach (var field in value.EnumerateObject())
         {
-            var wrong = $"{field.Name}: It is not text; give a JSON string of whole Unicode characters.";
+            var typeError = $"{field.Name}: It is not text; give a JSON string of whole Unicode characters.";
             change = field.Name switch
             {
-                "token_url" => change with { TokenUrl = TextOf(field.Value, wrong) },
-                "client_id" => change with { ClientId = TextOf(field.Value, wrong) },
-                "client_secret" => change with { ClientSecret = SecretOf(field.Value, wrong) },
-                "scope" => change with { Scope = TextOf(field.Value, wrong) },
+                "token_url" => change with { TokenUrl = ReadText(field.Value, error) },
+                "client_id" => change with { ClientId = ReadText(field.Value, error) },
+                "client_secret" => change with { ClientSecret = ReadSecret(field.Value, error) },
+                "scope" => change with { Scope = ReadText(field.Value, error) },
                 _ => throw new FormatException(
                     $"{field.Name} is not known here; known are token_url, client_id, client_secret, scope."),
             };
@@ -138,10 +145,10 @@ internal sealed record PutBody(
     }
 }
 
-/// <summary>OAuth 2 client credentials (RFC 6749, section 4.4). What is left out stays as it is.</summary>
-/// <param name="TokenUrl">Absolute https URL of the token server.</param>
-/// <param name="ClientId">The client's id.</param>
-/// <param name="ClientSecret">Its secret, which is never shown.</param>
-/// <param name="Scope">What the token is for, separated by spaces; null for what the server gives by itself.</param>
+/// <summary>OAuth 2.0 client credentials (RFC 6749, section 4.4). Omitted fields are unchanged.</summary>
+/// <param name="TokenUrl">The absolute HTTPS URL of the token endpoint.</param>
+/// <param name="ClientId">The client id.</param>
+/// <param name="ClientSecret">The client secret. Never returned by the API.</param>
+/// <param name="Scope">Space-separated scopes; null for the server's default.</param>
 internal sealed record OAuthBody(
     string? TokenUrl = null, string? ClientId = null, string? ClientSecret = null, string? Scope = null);

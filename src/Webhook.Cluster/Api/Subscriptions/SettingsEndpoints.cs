@@ -6,9 +6,7 @@ using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary>
-/// <c>/v1/subscriptions/{id}/…</c>: what helps to set one up: a new signing secret, and a look at what a transformation does.
-/// </summary>
+/// <summary><c>/v1/subscriptions/{id}/…</c>: rotates the signing secret and previews payload transformations.</summary>
 internal static class SettingsEndpoints
 {
     private const string TransformationField = "transformation";
@@ -17,12 +15,12 @@ internal static class SettingsEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/secret", CreateSecretAsync)
-            .WithName("CreateSecret").Changes("new signing secret")
+            .WithName("CreateSecret").Audited("new signing secret")
             .WithSummary("Make a signing secret and show it once; the one before it signs too for 24 hours")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/preview", PreviewAsync)
-            .WithName("PreviewTransformation").Changes("")
+            .WithName("PreviewTransformation").Audited("")
             .WithSummary(
                 "Show what a transformation makes of the sample, or of one of the subscription's events; saves and sends nothing")
             .Accepts<PreviewBody>("application/json").Produces<Preview>().ProducesProblem(StatusCodes.Status404NotFound)
@@ -30,7 +28,7 @@ internal static class SettingsEndpoints
     }
 
     private static async Task<IResult> CreateSecretAsync(string id, SettingsWriter settings, CancellationToken cancellation) =>
-        ApiResults.Of(await settings.CreateSecretAsync(id, cancellation));
+        ApiResults.From(await settings.CreateSecretAsync(id, cancellation));
 
     private static async Task<IResult> PreviewAsync(string id, HttpContext context, TransformationPreview preview)
     {
@@ -44,7 +42,7 @@ internal static class SettingsEndpoints
                 ? Problem.Invalid(TransformationField, "It is not text; give a JMESPath expression as a JSON string.")
             : !TryRead(body, EventField, out var eventId)
                 ? Problem.Invalid(EventField, "It is not text; give an event's id, or leave it out for the sample.")
-            : ApiResults.Of(
+            : ApiResults.From(
                 await preview.ShowAsync(id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted));
     }
 
@@ -56,8 +54,8 @@ internal static class SettingsEndpoints
             || JsonBody.TryReadText(value, out text);
     }
 
-    /// <summary>The body.</summary>
-    /// <param name="Transformation">JMESPath expression; without one the payload is shown as it is.</param>
-    /// <param name="Event">Id of an event that the subscription holds or delivered lately; the sample if left out.</param>
+    /// <summary>A payload transformation to preview.</summary>
+    /// <param name="Transformation">A JMESPath expression. If omitted, the payload is shown unchanged.</param>
+    /// <param name="Event">The id of a queued, parked or recently delivered event. Defaults to the sample payload.</param>
     private sealed record PreviewBody(string? Transformation = null, string? Event = null);
 }

@@ -14,15 +14,15 @@ internal static class SubscriptionActionEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/pause", PauseAsync)
-            .WithName("PauseSubscription").Changes("pause").WithSummary("Pause: accept and queue events, send nothing")
+            .WithName("PauseSubscription").Audited("pause").WithSummary("Pause: accept and queue events, send nothing")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/resume", ResumeAsync)
-            .WithName("ResumeSubscription").Changes("resume").WithSummary("Try now; all retries are available again")
+            .WithName("ResumeSubscription").Audited("resume").WithSummary("Try now; all retries are available again")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/test", TestAsync)
-            .WithName("TestSubscription").Changes("test")
+            .WithName("TestSubscription").Audited("test")
             .WithSummary(
                 "POST a sample payload and report the outcome, with the request as it was sent and the answer as it came; "
                     + "secrets are masked")
@@ -33,10 +33,10 @@ internal static class SubscriptionActionEndpoints
     }
 
     private static async Task<IResult> PauseAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.Of(await client.AskAsync(new PauseSubscription(id), cancellation));
+        ApiResults.From(await client.AskAsync(new PauseSubscription(id), cancellation));
 
     private static async Task<IResult> ResumeAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.Of(await client.AskAsync(new ResumeSubscription(id), cancellation));
+        ApiResults.From(await client.AskAsync(new ResumeSubscription(id), cancellation));
 
     private static async Task<IResult> TestAsync(
         string id,
@@ -44,27 +44,29 @@ internal static class SubscriptionActionEndpoints
         DeliveryOptions delivery,
         CancellationToken cancellation
     ) =>
-        await client.AskAsync(new SendTest(id), cancellation, delivery.TestTimeout) is var answer && answer is TestSent sent
-            ? Results.Ok(TestReport.Of(sent))
-            : ApiResults.Of(answer);
+        await client.AskAsync(new SendTest(id), cancellation, delivery.TestTimeout) is var reply && reply is TestSent sent
+            ? Results.Ok(TestReport.From(sent))
+            : ApiResults.From(reply);
 
     private static async Task<IResult> AttemptsAsync(
         string id,
         SubscriptionClient client,
         ClaimsPrincipal user,
         CancellationToken cancellation
-    ) => ApiResults.Of(ReaderView.Of(await client.AskAsync(new GetAttempts(id), cancellation), user));
+    ) => ApiResults.From(ReaderView.Filter(await client.AskAsync(new GetAttempts(id), cancellation), user));
 
-    /// <summary>How a test ended.</summary>
+    /// <summary>The result of a test delivery.</summary>
     private sealed record TestReport(
         string WebhookId, Outcome Outcome, int? Status, string? Error, double DurationMs, string? Excerpt,
         HttpMessageText? Request, HttpMessageText? Response, ErrorKind ErrorKind)
     {
-        /// <summary>Why events may be lost though the endpoint answered 2xx; left out when there is nothing to say.</summary>
+        /// <summary>
+        /// Explains why events may be lost even though the endpoint returned 2xx. Omitted if there is no warning.
+        /// </summary>
         [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
         public string? Warning { get; init; }
 
-        public static TestReport Of(TestSent sent) => new(
+        public static TestReport From(TestSent sent) => new(
             sent.WebhookId,
             sent.Result.Outcome,
             sent.Result.Status,

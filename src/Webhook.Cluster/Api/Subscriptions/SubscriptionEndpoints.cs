@@ -12,20 +12,20 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary><c>/v1/subscriptions</c>: create, change, show, cancel, list.</summary>
+/// <summary><c>/v1/subscriptions</c>: creates, updates, shows, cancels and lists subscriptions.</summary>
 internal static class SubscriptionEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPut("/{id}", PutAsync)
-            .WithName("PutSubscription").Changes("change of settings").WithSummary("Create a subscription or change its settings")
+            .WithName("PutSubscription").Audited("change of settings").WithSummary("Create a subscription or change its settings")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").WithSummary("Settings, phase, counts and retry state")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
-            .WithName("CancelSubscription").Changes("cancel")
+            .WithName("CancelSubscription").Audited("cancel")
             .WithSummary("Cancel; what is held stays for Persistence:Retention, in which a PUT continues with it")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
@@ -48,9 +48,9 @@ internal static class SubscriptionEndpoints
         )]
             bool? discard = null)
     {
-        if (Ids.CheckAnySubscriptionId(id) is { } wrong)
+        if (Ids.CheckAnySubscriptionId(id) is { } error)
         {
-            return Problem.Invalid("id", wrong);
+            return Problem.Invalid("id", error);
         }
 
         var (body, problem) = await JsonBody.ReadObjectAsync(context, PutBody.Fields);
@@ -65,18 +65,18 @@ internal static class SubscriptionEndpoints
             return invalid;
         }
 
-        var answer = await settings.PutAsync(id, change, discard, onlyNew: ifNoneMatch?.Trim() == "*", context.RequestAborted);
-        if (answer is SubscriptionStored { Created: false })
+        var reply = await settings.PutAsync(id, change, discard, onlyNew: ifNoneMatch?.Trim() == "*", context.RequestAborted);
+        if (reply is SubscriptionStored { Created: false })
         {
             AuditLog.Describe(context, change.Given);
         }
 
-        return answer switch
+        return reply switch
         {
             SubscriptionStored { Created: true } stored => Results.Created(
                 $"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", stored.View),
             SubscriptionStored stored => Results.Ok(stored.View),
-            var other => ApiResults.Of(other),
+            var other => ApiResults.From(other),
         };
     }
 
@@ -85,23 +85,23 @@ internal static class SubscriptionEndpoints
         SubscriptionClient client,
         ClaimsPrincipal user,
         CancellationToken cancellation
-    ) => ApiResults.Of(ReaderView.Of(await client.AskAsync(new GetSubscription(id), cancellation), user));
+    ) => ApiResults.From(ReaderView.Filter(await client.AskAsync(new GetSubscription(id), cancellation), user));
 
     private static async Task<IResult> CancelAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.Of(await client.AskAsync(new CancelSubscription(id), cancellation));
+        ApiResults.From(await client.AskAsync(new CancelSubscription(id), cancellation));
 
     private static async Task<IResult> ListAsync(
         SubscriptionListSearch search, ClaimsPrincipal user, CancellationToken cancellation, string? phase = null,
         string? after = null, int limit = 100)
     {
-        if (Problem.OfLimit(limit) is { } tooMany)
+        if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
-            return tooMany;
+            return invalidLimit;
         }
 
-        if (after is not null && Ids.CheckAnySubscriptionId(after) is { } wrong)
+        if (after is not null && Ids.CheckAnySubscriptionId(after) is { } error)
         {
-            return Problem.Invalid("after", wrong);
+            return Problem.Invalid("after", error);
         }
 
         var wanted = phase is null ? null : SubscriptionListFilter.PhaseNamed(phase);
@@ -111,10 +111,12 @@ internal static class SubscriptionEndpoints
         }
 
         var rows = await search.PageAsync(new SubscriptionListFilter(wanted), after, before: null, limit + 1, cancellation);
-        var page = rows.Take(limit).Select(row => (SubscriptionListRow)ReaderView.Of(row, user)).ToList();
+        var page = rows.Take(limit).Select(row => (SubscriptionListRow)ReaderView.Filter(row, user)).ToList();
         return Results.Ok(new SubscriptionPage(page, rows.Count > limit ? page[^1].Id : null));
     }
 
-    /// <summary>One page of the list; <paramref name="Next"/> is the next page's <c>after</c>, null on the last.</summary>
+    /// <summary>
+    /// A page of subscriptions. Pass <paramref name="Next"/> as <c>after</c> to get the next page; it is null on the last page.
+    /// </summary>
     private sealed record SubscriptionPage(IReadOnlyList<SubscriptionListRow> Subscriptions, string? Next);
 }

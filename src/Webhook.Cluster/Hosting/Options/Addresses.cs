@@ -5,10 +5,10 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Hosting.Options;
 
-/// <summary>The rules for names, ports and networks.</summary>
+/// <summary>Validates the remoting and cluster settings: host names, ports, seed nodes and networks.</summary>
 internal static class Addresses
 {
-    public static IEnumerable<string> FaultsOf(RemotingOptions options)
+    public static IEnumerable<string> Validate(RemotingOptions options)
     {
         if (!IsHost(options.HostName))
         {
@@ -33,7 +33,7 @@ internal static class Addresses
         }
     }
 
-    public static IEnumerable<string> FaultsOf(ClusterOptions options, bool usesTls)
+    public static IEnumerable<string> Validate(ClusterOptions options, bool usesTls)
     {
         var protocol = usesTls ? "akka.ssl.tcp" : "akka.tcp";
         for (var i = 0; i < options.SeedNodes.Length; i++)
@@ -60,10 +60,8 @@ internal static class Addresses
         }
     }
 
-    /// <summary>
-    /// Whether the node at <paramref name="seed"/> is on a machine other than this one, as far as its address tells.
-    /// </summary>
-    public static bool IsOfAnotherMachine(string seed, RemotingOptions self) =>
+    /// <summary>Whether <paramref name="seed"/> appears to be on another machine, judging by its address alone.</summary>
+    public static bool IsRemoteHost(string seed, RemotingOptions self) =>
         ActorPath.TryParseAddress(seed, out var address)
         && address.System == NetworkSetup.SystemName
         && address.Host is { } host

@@ -9,24 +9,24 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting.Options;
 
-/// <summary>The rules for values that could be read.</summary>
+/// <summary>Validates the parsed settings.</summary>
 internal static class OptionsValidator
 {
-    /// <summary>Every fault of <paramref name="options"/>, each with its full key.</summary>
-    public static IEnumerable<string> FaultsOf(WebhookOptions options) =>
+    /// <summary>Returns all errors in <paramref name="options"/>. Each error starts with the setting's full name.</summary>
+    public static IEnumerable<string> Validate(WebhookOptions options) =>
         Folder(options.SettingsPath)
             .Concat(Http(options))
-            .Concat(Addresses.FaultsOf(options.Remoting))
-            .Concat(CertificateRules.FaultsOf(options.Remoting.Tls))
-            .Concat(Addresses.FaultsOf(options.Cluster, options.Remoting.Tls.IsOn))
-            .Concat(CertificateRules.FaultsOf(options.Secrets))
+            .Concat(Addresses.Validate(options.Remoting))
+            .Concat(CertificateRules.Validate(options.Remoting.Tls))
+            .Concat(Addresses.Validate(options.Cluster, options.Remoting.Tls.IsOn))
+            .Concat(CertificateRules.Validate(options.Secrets))
             .Concat(Persistence(options.Persistence))
-            .Concat(OneFileForOneMachine(options))
+            .Concat(SingleMachineSqlite(options))
             .Concat(Delivery(options.Delivery))
             .Concat(Brand.FaultsOf(options.Dashboard))
             .Concat(MailRules.FaultsOf(options.Mail, options.Http.PublicUrl))
-            .Concat(SignInRules.FaultsOf(options.SignIn, options.ApiKeys))
-            .Concat(ApiKeyRules.FaultsOf(options.ApiKeys));
+            .Concat(SignInRules.Validate(options.SignIn, options.ApiKeys))
+            .Concat(ApiKeyRules.Validate(options.ApiKeys));
 
     private static IEnumerable<string> Folder(string? path)
     {
@@ -56,9 +56,9 @@ internal static class OptionsValidator
                 + "https://webhooks.example.com, with a path where your reverse proxy serves the node below one.";
         }
 
-        foreach (var fault in Networks("Webhook:Http:TrustedProxies", options.Http.TrustedProxies))
+        foreach (var error in Networks("Webhook:Http:TrustedProxies", options.Http.TrustedProxies))
         {
-            yield return fault;
+            yield return error;
         }
     }
 
@@ -70,9 +70,9 @@ internal static class OptionsValidator
             yield return $"Webhook:Persistence:Provider is {(isSqlServer ? "SQL Server, on which no node runs" : "not known")}; "
                 + $"write one of {string.Join(", ", DatabaseProvider.All)}.";
         }
-        else if (ConnectionText.FaultOf(options) is { } fault)
+        else if (ConnectionStrings.Validate(options) is { } error)
         {
-            yield return $"Webhook:Persistence:ConnectionString {fault}";
+            yield return $"Webhook:Persistence:ConnectionString {error}";
         }
 
         if (options.Retention < TimeSpan.FromHours(1) || options.Retention > TimeSpan.FromDays(3650))
@@ -92,16 +92,16 @@ internal static class OptionsValidator
     }
 
     /// <summary>
-    /// Each node would have a file of its own, and know nothing of what the others accepted. On one machine they may share one,
-    /// for a trial.
+    /// Rejects SQLite for a cluster that spans machines: each node would have its own file and not see the events that other
+    /// nodes accepted. Nodes on one machine may share a file for evaluation.
     /// </summary>
-    private static IEnumerable<string> OneFileForOneMachine(WebhookOptions options)
+    private static IEnumerable<string> SingleMachineSqlite(WebhookOptions options)
     {
-        var elsewhere = Array.FindIndex(options.Cluster.SeedNodes, seed => Addresses.IsOfAnotherMachine(seed, options.Remoting));
-        if (options.Persistence.Provider == DatabaseProvider.Sqlite && elsewhere >= 0)
+        var remoteSeed = Array.FindIndex(options.Cluster.SeedNodes, seed => Addresses.IsRemoteHost(seed, options.Remoting));
+        if (options.Persistence.Provider == DatabaseProvider.Sqlite && remoteSeed >= 0)
         {
             yield return $"Webhook:Persistence:Provider is {DatabaseProvider.Sqlite}, a file of this machine, but "
-                + $"Webhook:Cluster:SeedNodes:{elsewhere} is on another one; "
+                + $"Webhook:Cluster:SeedNodes:{remoteSeed} is on another one; "
                 + $"all nodes need the same database: write {DatabaseProvider.PostgreSql} and its connection string.";
         }
     }
@@ -118,16 +118,16 @@ internal static class OptionsValidator
             yield return "Webhook:Delivery:Timeout is out of range; write a time span from 00:00:00.1 to 00:05:00.";
         }
 
-        (string Name, int Value, int Least, int Most)[] numbers =
+        (string Name, int Value, int Min, int Max)[] numbers =
         [
             (nameof(options.Retries), options.Retries, 0, 20),
             (nameof(options.MaxInFlightPerNode), options.MaxInFlightPerNode ?? 1, 1, 100_000),
             (nameof(options.MaxInFlightPerHost), options.MaxInFlightPerHost ?? 1, 1, 100_000),
             (nameof(options.OutboxLimit), options.OutboxLimit, 1, 10_000),
         ];
-        foreach (var (name, _, least, most) in numbers.Where(n => n.Value < n.Least || n.Value > n.Most))
+        foreach (var (name, _, min, max) in numbers.Where(n => n.Value < n.Min || n.Value > n.Max))
         {
-            yield return $"Webhook:Delivery:{name} is out of range; write a whole number from {least} to {most}.";
+            yield return $"Webhook:Delivery:{name} is out of range; write a whole number from {min} to {max}.";
         }
 
         if (options.Proxy is { Length: > 0 } proxy && ForwardProxy.Parse(proxy) is null)
@@ -140,10 +140,10 @@ internal static class OptionsValidator
             yield return "Webhook:Delivery:ProxyLooksUpNames needs a proxy; name it as Webhook:Delivery:Proxy.";
         }
 
-        foreach (var fault in Networks("Webhook:Delivery:AllowedNetworks", options.AllowedNetworks)
+        foreach (var error in Networks("Webhook:Delivery:AllowedNetworks", options.AllowedNetworks)
             .Concat(Networks("Webhook:Delivery:SourceAddresses", options.SourceAddresses)))
         {
-            yield return fault;
+            yield return error;
         }
     }
 

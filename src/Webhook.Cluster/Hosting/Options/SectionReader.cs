@@ -8,12 +8,12 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Hosting.Options;
 
 /// <summary>
-/// Binds a section to an object and notes every fault on the way: the binder of the framework ignores misspelt keys, and
-/// stops at the first value that it cannot read.
+/// Binds a configuration section to an object and collects all errors. The standard binder ignores misspelled keys and stops at
+/// the first invalid value.
 /// </summary>
-/// <param name="faults">Takes what is wrong.</param>
-/// <param name="notes">Takes how values are read that others might read otherwise.</param>
-internal sealed class SectionReader(ICollection<string> faults, ICollection<string> notes)
+/// <param name="errors">Receives the errors.</param>
+/// <param name="warnings">Receives warnings about ambiguous values.</param>
+internal sealed class SectionReader(ICollection<string> errors, ICollection<string> warnings)
 {
     /// <summary>Sets the properties of <paramref name="target"/> from <paramref name="section"/>.</summary>
     public void Fill(object target, IConfigurationSection section)
@@ -21,7 +21,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
         var properties = target.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance);
         if (!string.IsNullOrEmpty(section.Value))
         {
-            faults.Add($"{section.Path} has a value of its own; it takes only the settings {Names(properties)} below it.");
+            errors.Add($"{section.Path} has a value of its own; it takes only the settings {Names(properties)} below it.");
         }
 
         foreach (var child in section.GetChildren())
@@ -29,14 +29,14 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
             var property = properties.FirstOrDefault(p => p.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase));
             if (property is null)
             {
-                faults.Add($"{child.Path} is unknown; {section.Path} takes {Names(properties)}.");
+                errors.Add($"{child.Path} is unknown; {section.Path} takes {Names(properties)}.");
             }
             else if (child.Value is not null
                 && string.IsNullOrWhiteSpace(child.Value)
                 && !child.GetChildren().Any()
                 && !property.PropertyType.IsArray)
             {
-                // As if it were not given: so a template leaves out what nobody has set.
+                // A blank value counts as unset, because deployment templates render unset variables as blanks.
             }
             else if (Read(property.PropertyType, property.GetValue(target), child) is { } value)
             {
@@ -45,7 +45,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
         }
     }
 
-    /// <summary>The value of <paramref name="section"/>; null keeps what is there.</summary>
+    /// <summary>Reads the value of <paramref name="section"/>. Returns null to keep the current value.</summary>
     private object? Read(Type type, object? current, IConfigurationSection section)
     {
         if (type.IsArray)
@@ -62,7 +62,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
 
         foreach (var child in section.GetChildren())
         {
-            faults.Add($"{child.Path} is unknown; {section.Path} takes a single value.");
+            errors.Add($"{child.Path} is unknown; {section.Path} takes a single value.");
         }
 
         return section.Value is null ? null : Parse(Nullable.GetUnderlyingType(type) ?? type, section);
@@ -72,7 +72,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
     {
         if (!string.IsNullOrEmpty(section.Value))
         {
-            faults.Add($"{section.Path} is a list; write its entries as {section.Path}:0, {section.Path}:1 and so on.");
+            errors.Add($"{section.Path} is a list; write its entries as {section.Path}:0, {section.Path}:1 and so on.");
             return null;
         }
 
@@ -81,7 +81,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
         {
             if (!int.TryParse(child.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _))
             {
-                faults.Add($"{child.Path} is unknown; {section.Path} is a list, whose entries are numbered from 0.");
+                errors.Add($"{child.Path} is unknown; {section.Path} is a list, whose entries are numbered from 0.");
             }
             else if (Read(element, null, child) is { } entry)
             {
@@ -110,7 +110,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
             {
                 if (reading is not null)
                 {
-                    notes.Add($"{section.Path} is read as {reading}; write {span:c} if that is meant.");
+                    warnings.Add($"{section.Path} is read as {reading}; write {span:c} if that is meant.");
                 }
 
                 return span;
@@ -130,7 +130,7 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
         }
         else if (type.IsEnum)
         {
-            // By name only: a number would also be taken that names nothing.
+            // Match names only. Enum.Parse would also accept undefined numeric values.
             if (type.GetEnumNames().FirstOrDefault(n => n.Equals(text, StringComparison.OrdinalIgnoreCase)) is { } name)
             {
                 return Enum.Parse(type, name);
@@ -141,20 +141,19 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
             return converter.ConvertFromInvariantString(text);
         }
 
-        faults.Add($"{section.Path} is not {Wanted(type)}.");
+        errors.Add($"{section.Path} is not {Expected(type)}.");
         return null;
     }
 
     /// <summary>
-    /// The value without what nobody types on purpose at its ends: blanks, line breaks, a byte order mark. A password may hold
-    /// blanks.
+    /// Trims accidental whitespace, line breaks and byte order marks from a value. Passwords keep their spaces.
     /// </summary>
     private static string TrimEnds(IConfigurationSection section) =>
         section.Key.Equals(nameof(CertificateOptions.Password), StringComparison.OrdinalIgnoreCase)
             ? section.Value!.Trim('\r', '\n', '\ufeff')
             : section.Value!.Trim().Trim('\ufeff', '\u200b').Trim();
 
-    private static string Wanted(Type type) =>
+    private static string Expected(Type type) =>
         type == typeof(TimeSpan) ? $"a time span; write it as {TimeSpanText.Form}"
         : type == typeof(bool) ? "a yes or no; write true or false"
         : type.IsEnum ? $"one of its values; write {string.Join(" or ", type.GetEnumNames()).ToLowerInvariant()}"
@@ -163,10 +162,10 @@ internal sealed class SectionReader(ICollection<string> faults, ICollection<stri
     private static string Names(PropertyInfo[] properties) => string.Join(", ", properties.Select(p => p.Name));
 }
 
-/// <summary>Paths that begin with <c>~</c>, which only a shell would replace.</summary>
+/// <summary>Expands <c>~</c> in paths that did not pass through a shell.</summary>
 internal static class HomePath
 {
-    /// <summary>The path with the user's home folder in place of a leading <c>~</c>.</summary>
+    /// <summary>Replaces a leading <c>~</c> with the user's home directory.</summary>
     public static string Expand(string path) =>
         path is ['~', '/' or '\\', ..]
             ? Path.Join(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), path[2..])

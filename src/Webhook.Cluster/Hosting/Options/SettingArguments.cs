@@ -3,8 +3,8 @@ using Webhook.Cli;
 namespace Webhook.Cluster.Hosting.Options;
 
 /// <summary>
-/// Settings given as arguments or environment variables in a way that the framework ignores or misreads. No sentence repeats a
-/// value.
+/// Detects command-line arguments and environment variables that .NET configuration would ignore or misread. Messages never
+/// include a value.
 /// </summary>
 internal static class SettingArguments
 {
@@ -13,14 +13,13 @@ internal static class SettingArguments
     private static readonly string[] Sections = [.. typeof(WebhookOptions).GetProperties().Select(p => p.Name)];
 
     /// <summary>
-    /// What is wrong with <paramref name="args"/>, of which the framework takes <c>--Section:Key=value</c> and <c>--Section:Key
-    /// value</c>.
+    /// Validates <paramref name="args"/>. The accepted forms are <c>--Section:Key=value</c> and <c>--Section:Key value</c>.
     /// </summary>
-    public static IEnumerable<string> FaultsOf(string[] args)
+    public static IEnumerable<string> Validate(string[] args)
     {
         for (var i = 0; i < args.Length; i++)
         {
-            var name = NameOf(args[i]);
+            var name = GetName(args[i]);
             if (!CommandLine.IsSetting(args[i]))
             {
                 yield return $"Argument {i + 1} is no setting; write each as --Section:Key=value, in quotes where the value "
@@ -43,15 +42,17 @@ internal static class SettingArguments
         }
     }
 
-    /// <summary>Variables such as <c>Webhook_Delivery_Retries</c>, which need two underscores between names.</summary>
-    public static IEnumerable<string> FaultsOf(IEnumerable<KeyValuePair<string, string?>> variables)
+    /// <summary>
+    /// Reports variables such as <c>Webhook_Delivery_Retries</c> that use single instead of double underscores.
+    /// </summary>
+    public static IEnumerable<string> Validate(IEnumerable<KeyValuePair<string, string?>> variables)
     {
         foreach (var (name, value) in variables)
         {
             var names = name.Split('_', StringSplitOptions.RemoveEmptyEntries);
             if (name.StartsWith(Prefix, StringComparison.OrdinalIgnoreCase)
                 && !name.StartsWith($"{Prefix}_", StringComparison.OrdinalIgnoreCase)
-                && names.Length > 2 && IsSection(names[1]) && !IsOfKubernetes(name, value))
+                && names.Length > 2 && IsSection(names[1]) && !IsFromKubernetes(name, value))
             {
                 yield return $"The environment variable {name} is ignored; write two underscores between "
                     + $"names: {string.Join("__", names)}.";
@@ -59,15 +60,15 @@ internal static class SettingArguments
         }
     }
 
-    private static string NameOf(string argument) => argument.Split('=')[0];
+    private static string GetName(string argument) => argument.Split('=')[0];
 
     private static bool IsSection(string name) => Sections.Contains(name, StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// Kubernetes describes a service named webhook-remoting, say, to all containers as <c>WEBHOOK_REMOTING_PORT=tcp://…</c> and
-    /// others.
+    /// Recognizes the variables that Kubernetes injects for each service. For example, a service named webhook-remoting produces
+    /// <c>WEBHOOK_REMOTING_PORT=tcp://…</c>.
     /// </summary>
-    private static bool IsOfKubernetes(string name, string? value) =>
+    private static bool IsFromKubernetes(string name, string? value) =>
         name.Contains("_SERVICE_", StringComparison.Ordinal)
         || name.Contains("_PORT_", StringComparison.Ordinal)
         || value?.Contains("://", StringComparison.Ordinal) == true;

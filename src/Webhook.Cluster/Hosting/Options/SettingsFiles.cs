@@ -7,15 +7,15 @@ using Microsoft.Extensions.FileProviders;
 namespace Webhook.Cluster.Hosting.Options;
 
 /// <summary>
-/// The files that settings come from: <c>appsettings.json</c> beside the program and in the working folder, and a folder with a
-/// file for each setting. Later ones count more.
+/// The settings files, in increasing precedence: <c>appsettings.json</c> next to the executable, <c>appsettings.json</c> in the
+/// working directory, and a folder with one file per setting.
 /// </summary>
 internal static class SettingsFiles
 {
     private const string Name = "appsettings.json";
 
-    /// <summary>Adds the working folder's file, below environment variables and arguments.</summary>
-    /// <exception cref="InvalidDataException">It is no JSON.</exception>
+    /// <summary>Adds the working directory's settings file. Environment variables and arguments override it.</summary>
+    /// <exception cref="InvalidDataException">The file is not valid JSON.</exception>
     public static void AddWorkingFolder(ConfigurationManager configuration)
     {
         var folder = Environment.CurrentDirectory;
@@ -30,8 +30,8 @@ internal static class SettingsFiles
             last + 1, new JsonConfigurationSource { Path = Name, FileProvider = new PhysicalFileProvider(folder) });
     }
 
-    /// <summary>Adds the folder that <see cref="WebhookOptions.SettingsPath"/> names, if there is one.</summary>
-    /// <exception cref="UnauthorizedAccessException">A file in it cannot be read.</exception>
+    /// <summary>Adds the <see cref="WebhookOptions.SettingsPath"/> folder, if it exists.</summary>
+    /// <exception cref="UnauthorizedAccessException">A file in the folder cannot be read.</exception>
     public static void AddFolder(ConfigurationManager configuration)
     {
         var path = configuration[$"{WebhookOptions.Section}:{nameof(WebhookOptions.SettingsPath)}"]?.Trim();
@@ -46,8 +46,8 @@ internal static class SettingsFiles
     }
 
     /// <summary>
-    /// Has relative paths of the web server's certificate begin where the node is started, as those of all other settings do.
-    /// Where no file is there, they begin beside the program.
+    /// Resolves relative paths of Kestrel's certificate against the working directory, like all other path settings. If the file
+    /// is not there, the path stays relative to the executable.
     /// </summary>
     public static void FindCertificate(ConfigurationManager configuration)
     {
@@ -60,7 +60,7 @@ internal static class SettingsFiles
         }
     }
 
-    /// <summary>Removes what comes from files and environment variables.</summary>
+    /// <summary>Removes settings files and environment variables from the configuration sources.</summary>
     public static void KeepArguments(ConfigurationManager configuration)
     {
         foreach (var source in configuration.Sources
@@ -70,8 +70,8 @@ internal static class SettingsFiles
         }
     }
 
-    /// <summary>The files and the folder that were read, as full paths.</summary>
-    public static IEnumerable<string> Of(ConfigurationManager configuration) =>
+    /// <summary>Returns the full paths of the settings files and the settings folder that were loaded.</summary>
+    public static IEnumerable<string> LoadedPaths(ConfigurationManager configuration) =>
         configuration.Sources
             .Select(source => source switch
             {
@@ -82,8 +82,8 @@ internal static class SettingsFiles
             })
             .OfType<string>();
 
-    /// <summary>What is wrong with a file that could not be read, in one sentence without anything of its content.</summary>
-    public static string FaultOf(InvalidDataException failure)
+    /// <summary>Describes why a settings file could not be parsed, without quoting its contents.</summary>
+    public static string DescribeError(InvalidDataException failure)
     {
         var file = failure.Message.Split('\'') is [_, var path, ..] ? path : Name;
         for (var e = failure.InnerException; e is not null; e = e.InnerException)

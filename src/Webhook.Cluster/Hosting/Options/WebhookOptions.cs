@@ -8,44 +8,43 @@ using Webhook.Delivery;
 
 namespace Webhook.Cluster.Hosting.Options;
 
-/// <summary>Everything that can be configured: section <c>Webhook</c> of the configuration. The defaults run one node.</summary>
+/// <summary>All settings: the <c>Webhook</c> configuration section. The defaults run a single node.</summary>
 public sealed class WebhookOptions
 {
-    /// <summary>The configuration's section.</summary>
     public const string Section = "Webhook";
 
     /// <summary>
-    /// Folder with a file for each setting, by its name, as Docker and Kubernetes mount secrets; null for none.
+    /// An optional folder with one file per setting, named after the setting, as Docker and Kubernetes mount secrets.
     /// </summary>
     public string? SettingsPath { get; set; }
 
-    /// <summary>Where the HTTP interface listens.</summary>
+    /// <summary>The HTTP server for the API and the dashboard.</summary>
     public HttpOptions Http { get; set; } = new();
 
-    /// <summary>Where nodes and event senders reach this node.</summary>
+    /// <summary>The Akka remoting address at which other nodes and senders reach this node.</summary>
     public RemotingOptions Remoting { get; set; } = new();
 
-    /// <summary>How this node finds the others.</summary>
+    /// <summary>How this node joins the cluster.</summary>
     public ClusterOptions Cluster { get; set; } = new();
 
-    /// <summary>Where events are kept.</summary>
+    /// <summary>The database and retention periods.</summary>
     public PersistenceOptions Persistence { get; set; } = new();
 
-    /// <summary>What protects the keys that seal header values and signing secrets.</summary>
+    /// <summary>The certificate that protects the encryption keys for header values and signing secrets.</summary>
     public SecretsOptions Secrets { get; set; } = new();
 
-    /// <summary>How events are delivered.</summary>
+    /// <summary>Retries, timeouts and limits for deliveries.</summary>
     public DeliveryOptions Delivery { get; set; } = new();
 
-    /// <summary>Whose pages customers see.</summary>
+    /// <summary>The branding of the dashboard and the customer portal.</summary>
     public DashboardOptions Dashboard { get; set; } = new();
 
-    /// <summary>The mail server for messages to customers who get no data; without one, none are sent.</summary>
+    /// <summary>The SMTP server for outage emails to customers. Without it, no emails are sent.</summary>
     public MailOptions Mail { get; set; } = new();
 
-    /// <summary>How people sign in to the dashboard; without a provider they need a key.</summary>
+    /// <summary>Single sign-on for the dashboard. Without it, users sign in with an API key.</summary>
     public SignInOptions SignIn { get; set; } = new();
 
-    /// <summary>Who may call the HTTP interface. Without any key it is open, and bound to loopback.</summary>
+    /// <summary>The API keys. Without any, the node requires no authentication and listens on loopback only.</summary>
     public ApiKeyOptions[] ApiKeys { get; set; } = [];
 }

@@ -7,51 +7,51 @@ namespace Webhook.Cluster.Security.Encryption;
 /// <summary>A certificate with its private key.</summary>
 public class CertificateOptions
 {
-    /// <summary>Path of a PKCS#12 file (<c>.pfx</c>, <c>.p12</c>); null for none.</summary>
+    /// <summary>The path of a PKCS#12 file (<c>.pfx</c> or <c>.p12</c>); null if no certificate is configured.</summary>
     public string? CertificatePath { get; set; }
 
-    /// <summary>The file's password; null where it has none.</summary>
+    /// <summary>The file's password, if it has one.</summary>
     public string? Password { get; set; }
 
-    /// <summary>The certificate.</summary>
-    /// <exception cref="CryptographicException">The file is not there, is no PKCS#12, or has another password.</exception>
+    /// <summary>Loads the certificate from its file.</summary>
+    /// <exception cref="CryptographicException">The file is missing or not PKCS#12, or the password is wrong.</exception>
     internal X509Certificate2 Load() => X509CertificateLoader.LoadPkcs12FromFile(CertificatePath!, Password);
 }
 
-/// <summary>Section <c>Webhook:Secrets</c>: what protects the keys that seal header values and signing secrets.</summary>
+/// <summary>
+/// The <c>Webhook:Secrets</c> configuration section: the certificate that protects the encryption keys for header values and
+/// signing secrets.
+/// </summary>
 public sealed class SecretsOptions : CertificateOptions
 {
-    /// <summary>Certificates that protected keys before; they still open those.</summary>
+    /// <summary>Replaced certificates, which are still needed to decrypt older keys.</summary>
     public CertificateOptions[] Previous { get; set; } = [];
 
     /// <summary>Whether a certificate protects the keys.</summary>
     internal bool IsProtected => !string.IsNullOrEmpty(CertificatePath);
 }
 
-/// <summary>
-/// Section <c>Webhook:Remoting:Tls</c>; remoting is encrypted, and both ends show a certificate, when it is given.
-/// </summary>
+/// <summary>The <c>Webhook:Remoting:Tls</c> configuration section. If it is set, remoting uses mutual TLS.</summary>
 public sealed class TlsOptions : CertificateOptions
 {
     /// <summary>
-    /// Path of a PEM file with the certificate of the cluster's own authority, or of several while one replaces another.
+    /// The path of a PEM file with the cluster's CA certificate. During a CA rotation, the file contains several.
     /// </summary>
     public string? AuthorityPath { get; set; }
 
-    /// <summary>Whether remoting uses TLS.</summary>
     internal bool IsOn => !string.IsNullOrEmpty(CertificatePath) || !string.IsNullOrEmpty(AuthorityPath);
 }
 
-/// <summary>The rules for certificates. No sentence repeats a password.</summary>
+/// <summary>Validates certificate settings. Messages never include a password.</summary>
 internal static class CertificateRules
 {
-    public static IEnumerable<string> FaultsOf(SecretsOptions options)
+    public static IEnumerable<string> Validate(SecretsOptions options)
     {
         if (options.IsProtected)
         {
-            foreach (var fault in FaultsOfSealing("Webhook:Secrets", options))
+            foreach (var error in ValidateEncryption("Webhook:Secrets", options))
             {
-                yield return fault;
+                yield return error;
             }
         }
         else if (options.Previous.Length > 0)
@@ -62,37 +62,37 @@ internal static class CertificateRules
 
         for (var i = 0; i < options.Previous.Length; i++)
         {
-            foreach (var fault in FaultsOfSealing($"Webhook:Secrets:Previous:{i}", options.Previous[i]))
+            foreach (var error in ValidateEncryption($"Webhook:Secrets:Previous:{i}", options.Previous[i]))
             {
-                yield return fault;
+                yield return error;
             }
         }
     }
 
-    public static IEnumerable<string> FaultsOf(TlsOptions options)
+    public static IEnumerable<string> Validate(TlsOptions options)
     {
         if (options.IsOn
-            && ClusterTls.FaultOf(options.CertificatePath, options.Password, options.AuthorityPath) is var (isAuthority, fault)
-            && fault is not null)
+            && ClusterTls.FaultOf(options.CertificatePath, options.Password, options.AuthorityPath) is var (isAuthority, error)
+            && error is not null)
         {
             yield return "Webhook:Remoting:Tls:"
-                + $"{(isAuthority ? nameof(options.AuthorityPath) : nameof(options.CertificatePath))} {fault}";
+                + $"{(isAuthority ? nameof(options.AuthorityPath) : nameof(options.CertificatePath))} {error}";
         }
     }
 
-    private static IEnumerable<string> FaultsOfSealing(string path, CertificateOptions options)
+    private static IEnumerable<string> ValidateEncryption(string path, CertificateOptions options)
     {
         if (string.IsNullOrEmpty(options.CertificatePath))
         {
             yield return $"{path}:CertificatePath is missing; write the path of a PKCS#12 file.";
         }
-        else if (FaultOfSealing(options) is { } fault)
+        else if (CheckRsaKey(options) is { } error)
         {
-            yield return $"{path}:CertificatePath {fault}";
+            yield return $"{path}:CertificatePath {error}";
         }
     }
 
-    private static string? FaultOfSealing(CertificateOptions options)
+    private static string? CheckRsaKey(CertificateOptions options)
     {
         try
         {

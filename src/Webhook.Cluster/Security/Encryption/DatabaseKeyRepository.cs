@@ -9,20 +9,21 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security.Encryption;
 
-/// <summary>Keeps the key ring in the database, so that all nodes have the same. Only reads and adds.</summary>
+/// <summary>Stores the key ring in the database, so that all nodes share it. Keys are never deleted.</summary>
 /// <param name="database">The journal's database.</param>
-/// <param name="newKey">Makes a key that can be used at once, as it is stored, with its name.</param>
+/// <param name="newKey">Creates an immediately active key, and returns its name and stored XML.</param>
 public sealed class DatabaseKeyRepository(Database database, Func<(string Name, XElement Key)> newKey) : IXmlRepository
 {
-    /// <summary>The table's name.</summary>
     public const string Name = "webhook_keys";
 
-    /// <summary>The table alone. The first key is left to a node, which has the certificate that protects it.</summary>
+    /// <summary>
+    /// Creates the table without a key. Only a node can create the first key, because it has the protecting certificate.
+    /// </summary>
     internal static readonly TableDefinition Table = new(Name, ColumnsFor);
 
     /// <summary>
-    /// Creates the table, with a key unless it has one to use. The lock that guards the tables guards this too: nodes that start
-    /// together would each make a key, and not read the others' for up to a day.
+    /// Creates the table and, if it has no active key, a new key. Both happen under the schema lock. Otherwise, nodes that start
+    /// together would each create a key and not see the others' keys for up to a day.
     /// </summary>
     private readonly TableDefinition _definition = new(Name, ColumnsFor, async (connection, _, cancellation) =>
     {
@@ -30,21 +31,21 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
         if (!keys.Exists(xml => IsUsable(XElement.Parse(xml), DateTimeOffset.UtcNow)))
         {
             var (name, key) = newKey();
-            await connection.InsertAsync(KeyRecord.Of(name, key), token: cancellation);
+            await connection.InsertAsync(KeyRecord.Create(name, key), token: cancellation);
         }
     });
 
-    /// <summary>All that was ever read or stored here, by name.</summary>
+    /// <summary>Every key that this node has read or stored, by name.</summary>
     private readonly ConcurrentDictionary<string, KeyRecord> _known = new(StringComparer.Ordinal);
 
     /// <summary>
-    /// Reads the keys. A key that the database has lost, as in a failover to a standby that lagged behind, is stored again: it
-    /// may have sealed something.
+    /// Reads all keys, and restores any that the database has lost (after a failover to a lagging standby, for example), since
+    /// secrets may have been encrypted with them.
     /// </summary>
     public IReadOnlyCollection<XElement> GetAllElements()
     {
         using var connection = Connect();
-        // Outside a transaction, a pooler for MySQL would read from a replica that may lag behind.
+        // Without a transaction, a MySQL connection pooler may route the read to a lagging replica.
         using var transaction = connection.BeginTransaction();
         var stored = connection.GetTable<KeyRecord>().ToList();
         foreach (var lost in _known.Values.ExceptBy(stored.Select(r => r.Name), r => r.Name, StringComparer.Ordinal))
@@ -62,18 +63,21 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
     public void StoreElement(XElement element, string friendlyName)
     {
         using var connection = Connect();
-        var key = KeyRecord.Of(friendlyName, element);
+        var key = KeyRecord.Create(friendlyName, element);
         connection.Insert(key);
         _known[friendlyName] = key;
     }
 
-    /// <summary>Whether <paramref name="key"/> is in its time. Revocations are kept beside the keys, and have none.</summary>
+    /// <summary>
+    /// Whether <paramref name="key"/> is active and unexpired. Revocation records are stored alongside keys and have neither
+    /// date.
+    /// </summary>
     private static bool IsUsable(XElement key, DateTimeOffset now) =>
         (DateTimeOffset?)key.Element("activationDate") <= now && (DateTimeOffset?)key.Element("expirationDate") > now;
 
     private DataConnection Connect()
     {
-        // Data Protection asks synchronously, and pages have a context that is busy meanwhile.
+        // Data Protection calls this synchronously. Task.Run avoids a deadlock on Blazor's synchronization context.
         Task.Run(() => database.EnsureAsync(_definition)).GetAwaiter().GetResult();
         return database.Connect();
     }
@@ -93,18 +97,18 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
     [Table(DatabaseKeyRepository.Name)]
     private sealed class KeyRecord
     {
-        /// <summary>The key's own name, which holds its id: a key is stored once.</summary>
+        /// <summary>The key's name. It contains the key id, so each key is stored only once.</summary>
         [Column("name"), PrimaryKey, NotNull]
         public string Name { get; set; } = "";
 
         [Column("xml"), NotNull]
         public string Xml { get; set; } = "";
 
-        /// <summary>Unix milliseconds, for people.</summary>
+        /// <summary>Unix milliseconds. Informational only.</summary>
         [Column("added_at")]
         public long AddedAt { get; set; }
 
-        public static KeyRecord Of(string name, XElement key) =>
+        public static KeyRecord Create(string name, XElement key) =>
             new()
             {
                 Name = name,

@@ -6,8 +6,8 @@ using System.Text;
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>
-/// The certificate of the HTTP port, renewed when its files change; Kestrel itself reads them only at the start. The files are
-/// compared by content: a renewal may replace a symbolic link, or a folder above it.
+/// Reloads the HTTPS certificate when its files change; Kestrel reads them only at startup. Changes are detected by content,
+/// because a renewal may replace a symbolic link or a parent directory.
 /// </summary>
 internal sealed partial class HttpsCertificate
 {
@@ -18,7 +18,7 @@ internal sealed partial class HttpsCertificate
     private int _failures;
     private volatile SslStreamCertificateContext? _renewed;
 
-    /// <summary>Takes the files that Kestrel is configured with; does nothing where it has none.</summary>
+    /// <summary>Uses the certificate files from Kestrel's configuration. If there are none, the instance does nothing.</summary>
     public HttpsCertificate(IConfiguration configuration, IHostEnvironment environment, ILogger<HttpsCertificate> log)
     {
         _log = log;
@@ -30,14 +30,16 @@ internal sealed partial class HttpsCertificate
             : [.. paths.Where(p => !string.IsNullOrEmpty(p)).Select(p => Path.Combine(environment.ContentRootPath, p!))];
     }
 
-    /// <summary>When the certificate ends; null where there is none.</summary>
+    /// <summary>When the certificate expires; null if there is no certificate.</summary>
     public DateTimeOffset? EndsAt => _renewed?.TargetCertificate.NotAfter;
 
-    /// <summary>Has a new connection show the newest certificate.</summary>
-    public void Show(SslServerAuthenticationOptions connection) =>
+    /// <summary>Makes a new connection use the latest certificate.</summary>
+    public void Apply(SslServerAuthenticationOptions connection) =>
         connection.ServerCertificateContext = _renewed ?? connection.ServerCertificateContext;
 
-    /// <summary>Looks whether the files changed. What cannot be used leaves the earlier certificate in place.</summary>
+    /// <summary>
+    /// Reloads the certificate if its files have changed. If they are invalid, the previous certificate stays in use.
+    /// </summary>
     public void Refresh()
     {
         if (_paths.Length == 0)
@@ -52,17 +54,17 @@ internal sealed partial class HttpsCertificate
             {
                 _renewed = Load(contents, _password);
                 _contents = contents;
-                LogRead(EndsAt!.Value);
+                LogLoaded(EndsAt!.Value);
             }
 
             _failures = 0;
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or IOException or UnauthorizedAccessException)
         {
-            // The first time may be the moment between a new certificate and its key.
+            // Don't log the first failure: the new certificate may have been written before its key.
             if (++_failures == 2)
             {
-                LogFault(_paths[0], e.Message);
+                LogReloadFailed(_paths[0], e.Message);
             }
         }
     }
@@ -87,8 +89,8 @@ internal sealed partial class HttpsCertificate
     }
 
     [LoggerMessage(LogLevel.Information, "HTTPS uses a certificate that ends on {End:yyyy-MM-dd}")]
-    private partial void LogRead(DateTimeOffset end);
+    private partial void LogLoaded(DateTimeOffset end);
 
     [LoggerMessage(LogLevel.Warning, "HTTPS goes on with the earlier certificate, because {Path} cannot be used: {Fault}")]
-    private partial void LogFault(string path, string fault);
+    private partial void LogReloadFailed(string path, string fault);
 }

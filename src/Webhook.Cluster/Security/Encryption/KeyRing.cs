@@ -8,33 +8,35 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>
-/// The keys that seal secrets: beside an SQLite file, else in the database that the nodes share. A new key comes every 90 days
-/// by itself; old ones are never deleted, since what they sealed may lie in the journal for years.
+/// The Data Protection keys that encrypt secrets. They are stored next to the SQLite file, or in the shared database. Keys rotate
+/// automatically every 90 days. Old keys are never deleted, because secrets can stay in the journal for years.
 /// </summary>
-/// <param name="options">What protects the keys.</param>
-/// <param name="dataFolder">Folder of the SQLite file; null where the database is a server.</param>
-/// <param name="database">Keeps the keys where there is no folder.</param>
+/// <param name="options">The certificate that protects the keys.</param>
+/// <param name="dataFolder">The folder of the SQLite file; null for a database server.</param>
+/// <param name="database">Stores the keys if <paramref name="dataFolder"/> is null.</param>
 public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database database)
 {
-    /// <summary>Folder of the keys, beside the SQLite file.</summary>
+    /// <summary>The name of the key folder next to the SQLite file.</summary>
     public const string FolderName = "keys";
 
-    /// <summary>Part of what is sealed, so never changed; the default would be the folder that the program lies in.</summary>
+    /// <summary>
+    /// Must never change, because decryption depends on it. Data Protection's default would be the installation path.
+    /// </summary>
     private const string ApplicationName = "Webhook.Actors";
 
-    /// <summary>One for all, so that a key that any of them knows is stored again if it is lost.</summary>
+    /// <summary>Shared by all providers, so that a lost key can be restored if any of them has seen it.</summary>
     private DatabaseKeyRepository Repository => field ??= new DatabaseKeyRepository(database, NewKey);
 
     /// <summary>Whether a certificate protects the keys.</summary>
     internal bool IsProtected => options.IsProtected;
 
-    /// <summary>Where the keys are; null when they are in the database.</summary>
+    /// <summary>The key folder; null if the keys are in the database.</summary>
     internal string? Folder => dataFolder is null ? null : Path.Combine(dataFolder, FolderName);
 
-    /// <summary>Reads the keys when it is first used.</summary>
+    /// <summary>Creates a provider that reads the keys on first use.</summary>
     public IDataProtectionProvider Load(ILoggerFactory logs) => Services(logs).GetRequiredService<IDataProtectionProvider>();
 
-    /// <summary>Stores keys again that the database has lost.</summary>
+    /// <summary>Restores keys that the database has lost.</summary>
     internal void StoreAgain()
     {
         if (Folder is null)
@@ -43,15 +45,21 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
         }
     }
 
-    /// <summary>Whether a stored key is in clear. Those that were made without a certificate stay so when there is one.</summary>
-    internal bool HasKeysInClear(ILoggerFactory logs)
+    /// <summary>
+    /// Whether any stored key is unencrypted. Configuring a certificate does not encrypt existing keys, and the newest of them
+    /// stays in use until the next rotation.
+    /// </summary>
+    internal bool HasUnencryptedKeys(ILoggerFactory logs)
     {
         using var services = Services(logs);
         return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!.GetAllElements()
             .Any(key => key.Descendants("masterKey").Any());
     }
 
-    /// <summary>New services each time: Data Protection keeps a key ring for a day, and callers need it as it is now.</summary>
+    /// <summary>
+    /// Builds a new service provider on each call, because Data Protection caches the key ring for a day and callers need the
+    /// current keys.
+    /// </summary>
     internal ServiceProvider Services(ILoggerFactory logs)
     {
         var services = new ServiceCollection();
@@ -60,7 +68,7 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
         return services.BuildServiceProvider();
     }
 
-    /// <summary>Adds Data Protection with these keys. The cookies of the dashboard use them too.</summary>
+    /// <summary>Registers Data Protection with this key ring. Dashboard cookies, drafts and portal links also use it.</summary>
     internal void AddTo(IServiceCollection services)
     {
         if (Folder is { } folder)
@@ -88,20 +96,20 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
     }
 
     /// <summary>
-    /// A key in the form in which it is stored. Data Protection makes none without storing it, so it gets a place for just this
-    /// one.
+    /// Creates a key in its stored form. Data Protection cannot create a key without storing it, so the key is captured in a
+    /// temporary repository.
     /// </summary>
     private (string Name, XElement Key) NewKey()
     {
-        var place = new SingleKey();
+        var capture = new SingleKey();
         var services = new ServiceCollection();
         AddProtection(services);
-        services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = place);
+        services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = capture);
         using var provider = services.BuildServiceProvider();
         var now = DateTimeOffset.UtcNow;
         provider.GetRequiredService<IKeyManager>()
             .CreateNewKey(now, now + provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value.NewKeyLifetime);
-        return place.Stored!.Value;
+        return capture.Stored!.Value;
     }
 
     private static DirectoryInfo Create(string folder) =>

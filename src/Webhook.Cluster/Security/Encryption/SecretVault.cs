@@ -6,32 +6,35 @@ using Secret = Webhook.Domain.Secret;
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>
-/// Encrypts (seals) header values and signing secrets, and decrypts (opens) them where they are sent. Safe for use by many
-/// threads.
+/// Encrypts and decrypts header values and signing secrets with ASP.NET Core Data Protection. Secrets are encrypted as they enter
+/// the node and decrypted only when needed, so the journal, snapshots, messages between nodes and logs never contain plaintext.
+/// If a key is lost, only the subscriptions that need it fail. Thread-safe.
 /// </summary>
-/// <param name="load">Gives the key ring as it is now; reads it again each time.</param>
-/// <param name="clock">Says when the key ring may be read again.</param>
+/// <param name="load">Loads the current key ring; never cached.</param>
+/// <param name="clock">Limits how often the key ring is reloaded.</param>
 public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider clock) : ISecretDecryptor
 {
-    /// <summary>Part of what is sealed, so never changed.</summary>
+    /// <summary>The Data Protection purpose. Must never change, because decryption depends on it.</summary>
     private const string Purpose = "Webhook.Subscriptions.Secret";
 
     /// <summary>
-    /// Shortest time between two reads of the key ring. Otherwise each POST with a secret that no key opens would read it again.
+    /// The minimum time between key ring reloads. Without it, every delivery with an undecryptable secret would cause a reload.
     /// </summary>
-    private static readonly TimeSpan ReadAgainAfter = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinReloadInterval = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private IDataProtector? _protector;
     private long _readAt;
 
-    /// <summary>The sealed form of <paramref name="secret"/>; what is sealed already stays as it is.</summary>
+    /// <summary>Encrypts <paramref name="secret"/>. An already encrypted secret is returned unchanged.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
     public Secret Seal(Secret secret) =>
         secret.IsSealed ? secret : new Secret(Protector().Protect(secret.Value)) { IsSealed = true };
 
-    /// <summary>What <paramref name="secret"/> says in clear.</summary>
-    /// <exception cref="CryptographicException">The key that sealed it is not at hand, or it was tampered with.</exception>
+    /// <summary>Decrypts <paramref name="secret"/>. A plaintext secret is returned unchanged.</summary>
+    /// <exception cref="CryptographicException">
+    /// The encryption key is unavailable, or the ciphertext was tampered with.
+    /// </exception>
     public Secret Decrypt(Secret secret)
     {
         if (!secret.IsSealed)
@@ -44,14 +47,17 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
         {
             return new Secret(protector.Unprotect(secret.Value));
         }
-        catch (CryptographicException) when (ReadAgain(protector) is not null)
+        catch (CryptographicException) when (Reload(protector) is not null)
         {
-            // Another node made the key, or it was brought back, after the ring was read here.
+            // Since the key ring was loaded, another node may have created the key, or an operator may have restored it.
             return new Secret(Protector().Unprotect(secret.Value));
         }
     }
 
-    /// <summary>The same secret under the newest key; as it is when it cannot be opened or the ring cannot be read.</summary>
+    /// <summary>
+    /// Re-encrypts <paramref name="secret"/> with the newest key, which changes its ciphertext. Returns the secret unchanged if
+    /// it cannot be decrypted or the key ring cannot be read.
+    /// </summary>
     public Secret Reseal(Secret secret)
     {
         try
@@ -65,10 +71,13 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     }
 
     /// <summary>
-    /// Whether both say the same. What cannot be opened equals nothing, so that writing a value again repairs it: a digest beside
-    /// the sealed form would call it unchanged, and would let whoever has the database try guesses.
+    /// Compares the plaintext of two secrets. An undecryptable secret equals nothing, so setting its value again repairs it.
     /// </summary>
-    public bool AreSame(Secret one, Secret other)
+    /// <remarks>
+    /// Storing a hash next to the ciphertext would avoid the decryption, but would report an undecryptable secret as unchanged
+    /// and let anyone with the database test guesses. A keyed hash would add a key that can never be rotated.
+    /// </remarks>
+    public bool HaveSameValue(Secret one, Secret other)
     {
         try
         {
@@ -89,14 +98,14 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     }
 
     /// <summary>
-    /// A protector with a ring read after that of <paramref name="failed"/>; null when it is too early for one.
+    /// Returns a protector with a newer key ring than <paramref name="failed"/>, or null if it is too soon to reload.
     /// </summary>
-    private IDataProtector? ReadAgain(IDataProtector failed)
+    private IDataProtector? Reload(IDataProtector failed)
     {
         lock (_gate)
         {
             return _protector != failed ? _protector
-                : clock.GetElapsedTime(_readAt) < ReadAgainAfter ? null
+                : clock.GetElapsedTime(_readAt) < MinReloadInterval ? null
                 : Read();
         }
     }

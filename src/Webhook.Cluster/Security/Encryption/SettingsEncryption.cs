@@ -5,19 +5,19 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>
-/// Encrypts the header values and signing secrets of changed settings before they go to the subscription's actor.
+/// Encrypts the secrets in a settings change before it is sent to the subscription's actor. The domain rules see only ciphertext.
 /// </summary>
 public static class SettingsEncryption
 {
-    /// <summary>Checks what <paramref name="change"/> holds in clear and seals it; blank becomes null.</summary>
-    /// <returns>The change to hand on, or the fault.</returns>
-    public static (SettingsChange Change, CommandRejected? Fault) Seal(this SecretVault vault, SettingsChange change)
+    /// <summary>Validates and encrypts the secrets in <paramref name="change"/>. Blank secrets become null.</summary>
+    /// <returns>The encrypted change, or the validation error.</returns>
+    public static (SettingsChange Change, CommandRejected? Error) Seal(this SecretVault vault, SettingsChange change)
     {
         try
         {
-            return SettingsRules.CheckSecrets(change) is { } fault
-                ? (change, fault)
-                : (change.SelectSecrets((given, _) => string.IsNullOrWhiteSpace(given.Value) ? null : vault.Seal(given)), null);
+            return SettingsRules.CheckSecrets(change) is { } error
+                ? (change, error)
+                : (change.SelectSecrets((value, _) => IsBlank(value) ? null : vault.Seal(value)), null);
         }
         catch (CryptographicException)
         {
@@ -28,13 +28,15 @@ public static class SettingsEncryption
                     ErrorKind = ErrorKind.UnreadableKeyRing,
                 });
         }
+
+        static bool IsBlank(Secret secret) => string.IsNullOrWhiteSpace(secret.Value);
     }
 
     /// <summary>
-    /// Puts the sealed form that is there already in the place of a new one that says the same: each sealing of a text gives
-    /// another form, and the core compares forms.
+    /// Keeps the existing ciphertext of each secret whose value is unchanged. Encryption is randomized and the domain rules
+    /// compare ciphertexts, so repeating a <c>PUT</c> would otherwise count as a change.
     /// </summary>
     public static SettingsChange Unify(this SecretVault vault, SettingsChange change, SubscriptionSettings? current) =>
         change.SelectSecrets(
-            (given, replaced) => replaced is not null && vault.AreSame(given, replaced) ? replaced : given, current);
+            (given, replaced) => replaced is not null && vault.HaveSameValue(given, replaced) ? replaced : given, current);
 }

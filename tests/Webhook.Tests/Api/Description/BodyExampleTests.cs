@@ -4,7 +4,7 @@ namespace Webhook.Tests.Api.Description;
 
 public sealed class BodyExampleTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    /// <summary>A body that cannot be read, or has a wrong field.</summary>
+    /// <summary>The statuses for a malformed body or an invalid field.</summary>
     private static readonly HttpStatusCode[] Wrong = [HttpStatusCode.BadRequest, HttpStatusCode.UnsupportedMediaType, HttpStatusCode.UnprocessableEntity];
 
     [Fact]
@@ -20,7 +20,7 @@ public sealed class BodyExampleTests(SharedNode shared) : IClassFixture<SharedNo
         foreach (var (path, method, call) in calls)
         {
             var body = call.GetProperty("requestBody").GetProperty("content").GetProperty("application/json").GetProperty("example").GetRawText();
-            // No event is handed over to the callback URL of the example.
+            // Don't send an event, which would be delivered to the example's callback URL.
             var id = call.GetProperty("operationId").GetString() == "HandOverEvent" ? "nobody" : "example-1";
             var (status, answer) = await shared.Node.CallAsync(method, path.Replace("{id}", id, StringComparison.Ordinal), body, idempotencyKey: "event-1");
             Assert.False(Wrong.Contains(status), $"{method} {path}: {answer}");

@@ -9,7 +9,7 @@ namespace Webhook.Tests.Api.Description;
 public sealed class GeneratedClientTests(KeyedNode keyed) : IClassFixture<KeyedNode>
 {
     [Fact]
-    public async Task It_hands_over_an_event_changes_settings_without_removing_others_and_reads_every_answer()
+    public async Task Generated_client_sends_an_event_updates_single_settings_and_parses_every_response()
     {
         var description = await keyed.Node.Http.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative));
         var use = Repository.Read("tests", "Webhook.Tests", "Api", "Description", "GeneratedClientUse.cs");
@@ -19,11 +19,11 @@ public sealed class GeneratedClientTests(KeyedNode keyed) : IClassFixture<KeyedN
         using var http = new HttpClient();
         http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);
         var run = Compiler.Compile(await GenerateAsync(description), use).GetType("GeneratedClientUse")!.GetMethod("RunAsync")!;
-        // Begins after the compiler, which takes its time on a busy machine.
+        // Start after compilation, which is slow on a busy machine.
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         await (Task)run.Invoke(null, [http, endpoint.Url, timeout.Token])!;
 
-        // What was not set is not sent: neither a score of 0 nor a date of the year 1.
+        // Unset fields must not be sent as a score of 0 or a date in the year 1.
         var post = endpoint.All[0];
         Assert.Equal("Bearer of-the-customer", post.Headers["Authorization"]);
         Assert.Equal(

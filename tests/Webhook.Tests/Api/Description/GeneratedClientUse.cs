@@ -7,7 +7,7 @@ using System.Threading.Tasks;
 using Generated;
 using Xunit;
 
-/// <summary>Makes every call as somebody would who has nothing but the generated client.</summary>
+/// <summary>Calls every operation using only the generated client.</summary>
 public static class GeneratedClientUse
 {
     private const string Id = "generated-1";
@@ -37,7 +37,7 @@ public static class GeneratedClientUse
         Assert.Equal(Phase.Paused, (await client.PauseSubscriptionAsync(Id)).Phase);
         Assert.Equal(1, (await client.ReplayEventsAsync(Id, new ReplayBody { Events = ["event-1"] })).Queued);
         Assert.Equal("undelivered", (await client.DropEventAsync(Id, "event-1")).State);
-        // The list follows shortly after.
+        // The list is eventually consistent.
         await UntilAsync(async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10)).Subscriptions.Any(s => s.Id == Id), timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);
         await UntilAsync(async () => (await client.ListChangesAsync(Id, null, null, null, 10)).Changes.Any(c => c.Change == "pause" && c.By == "ops"), timeout);

@@ -6,11 +6,11 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Api.Description;
 
-/// <summary>The payload is written down in many places for many readers; what the product sends is the measure.</summary>
+/// <summary>The payload is documented in many places. All of them must match what the product sends.</summary>
 public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Fact]
-    public async Task The_samples_the_schema_OpenAPI_the_docs_and_the_test_POST_are_of_one_payload()
+    public async Task Samples_schema_OpenAPI_docs_and_test_delivery_agree_on_the_payload()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("payload-1", endpoint.Url);
@@ -32,7 +32,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         Assert.Equal(LeavesOf(sample).Order(StringComparer.Ordinal), fields.Select(f => f.Path).Order(StringComparer.Ordinal));
         Assert.All(fields, field =>
         {
-            // An e-mail address may be left out by senders, and is always sent.
+            // Senders may omit the email address, but it is always delivered.
             var without = Without(sample, field.Path);
             Assert.Equal(field.Required, Canonical(without) is not { } canonical || LeavesOf(canonical).Contains(field.Path));
             Assert.Equal(field.Required, validator.Validate(without).Count > 0);
@@ -62,7 +62,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         return root.ToJsonString();
     }
 
-    /// <summary>The fields of a payload; what customers add to theirs is not looked into.</summary>
+    /// <summary>The fields of a payload, excluding the contents of custom fields.</summary>
     private static IEnumerable<string> LeavesOf(string payload) => LeavesOf(JsonSerializer.Deserialize<JsonElement>(payload), "");
 
     private static IEnumerable<string> LeavesOf(JsonElement value, string path) => value.EnumerateObject().SelectMany(field =>
@@ -76,7 +76,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
             : [new Field(path + property.Name, TypeOf(property.Value), required.Contains(property.Name), property.Value.GetProperty("description").GetString()!)]);
     }
 
-    /// <summary>The type in a reader's words. In requests null may stand for a missing field, which is no type of its own.</summary>
+    /// <summary>The type as the manual names it. Null is ignored, because in requests it only means that a field is missing.</summary>
     private static string TypeOf(JsonElement schema)
     {
         var type = schema.GetProperty("type");

@@ -7,8 +7,8 @@ using Webhook.Messages;
 namespace Webhook.Tests.Hosting.Remoting;
 
 /// <summary>
-/// A stranger at the open remoting port: whatever comes, no object is made of it and the node goes on. One node takes all the
-/// attacks, and has to deliver after each.
+/// Tests an untrusted peer on the remoting port: no object is instantiated and the node survives. One node gets all the
+/// attacks and must still deliver after each.
 /// </summary>
 public sealed class HostileClientTests(HostileTarget target) : IClassFixture<HostileTarget>
 {
@@ -55,7 +55,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
     }
 
     [Fact]
-    public async Task Akka_s_own_serializer_would_have_made_the_object_that_is_refused_here()
+    public async Task Default_Akka_serializer_would_instantiate_the_rejected_object()
     {
         using var open = HostileSystem.Plain();
         var before = Gadget.Created;
@@ -65,7 +65,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
     }
 
     [Fact]
-    public async Task A_stranger_deploys_no_actor_here_though_akka_would_let_him()
+    public async Task Remote_deployment_by_an_untrusted_peer_is_blocked()
     {
         using var open = HostileSystem.Plain(name: "open");
         using var stranger = HostileSystem.Plain();
@@ -93,16 +93,16 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
             Frame(256_001, noise),
             Frame(64, new byte[64]),
             Frame(8, [255, 255, 255, 255, 255, 255, 255, 255]),
-            // A handshake of the protocol's outer shape whose inside is cut off.
+            // A handshake with a valid envelope and truncated contents.
             Frame(6, [0x12, 0x7f, 0x08, 0x01, 0x12, 0x7f]),
             Frame(1_000, [1]),
         ];
     }
 
     [Theory]
-    // To list these rows beforehand, xunit would write each byte as text, for many seconds.
+    // Enumerating these rows at discovery would make xunit serialize every byte, which takes many seconds.
     [MemberData(nameof(Frames), DisableDiscoveryEnumeration = true)]
-    public async Task Bytes_that_are_no_frames_and_connections_left_open_bring_nothing_down(byte[] bytes)
+    public async Task Invalid_frames_and_idle_connections_do_not_crash_the_node(byte[] bytes)
     {
         var connections = new List<TcpClient>();
         for (var i = 0; i < 50; i++)
@@ -116,7 +116,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
             }
             catch (IOException)
             {
-                // It has been shown the door already.
+                // The node has already closed the connection.
             }
         }
 
@@ -137,7 +137,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
         return frame;
     }
 
-    /// <summary>The node answers on the same connection, so what was sent before has arrived. The answer may itself come as raw bytes.</summary>
+    /// <summary>The node replies on the same connection, so all earlier messages have arrived. The reply may be raw bytes.</summary>
     private Task AnsweredAsync(ActorSystem stranger) => Eventually.TrueAsync(
         async () =>
         {
@@ -159,7 +159,7 @@ public sealed class HostileClientTests(HostileTarget target) : IClassFixture<Hos
         await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions
         {
             ContactPoints = [$"{Address.Host}:{Address.Port}"],
-            // Repeated because the first exchange is slow, the event would be a duplicate.
+            // The first exchange is slow, and a retry in the meantime would be a duplicate.
             FirstWait = TimeSpan.FromSeconds(20),
             LongestWait = TimeSpan.FromSeconds(20),
         });

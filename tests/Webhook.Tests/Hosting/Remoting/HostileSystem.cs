@@ -6,7 +6,7 @@ using Akka.Serialization;
 
 namespace Webhook.Tests.Hosting.Remoting;
 
-/// <summary>A stranger's actor system: speaks Akka's protocol, with serializers that write what the test wants.</summary>
+/// <summary>An untrusted actor system that speaks Akka's protocol, with serializers that write arbitrary bytes.</summary>
 internal static class HostileSystem
 {
     private static readonly Config Remote = ConfigurationFactory.ParseString("""
@@ -49,10 +49,10 @@ internal static class HostileSystem
     }
 }
 
-/// <summary>Bytes and a manifest that go out as they are.</summary>
+/// <summary>Bytes and a manifest that are sent unchanged.</summary>
 internal sealed record Raw(string ManifestText, byte[] Bytes);
 
-/// <summary>What an attacker would like to have made; it counts how often that worked.</summary>
+/// <summary>A type that an attacker wants deserialized. Counts its instances.</summary>
 public sealed class Gadget
 {
     private static int _created;
@@ -68,7 +68,7 @@ public sealed class Gadget
     public static byte[] Json => System.Text.Encoding.UTF8.GetBytes($$"""{"$id":"1","$type":"{{Manifest}}"}""");
 }
 
-/// <summary>An actor that an attacker would like to have deployed.</summary>
+/// <summary>An actor that an attacker wants to deploy remotely.</summary>
 public sealed class GadgetActor : ReceiveActor
 {
     private static int _created;

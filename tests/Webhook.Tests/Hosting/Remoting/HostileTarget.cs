@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Webhook.Tests.Hosting.Remoting;
 
-/// <summary>The node that strangers attack, and an endpoint that shows whether it still delivers.</summary>
+/// <summary>The node under test, and an endpoint that shows whether it still delivers.</summary>
 public sealed class HostileTarget : IAsyncLifetime
 {
     public const string Subscription = "hostile-1";

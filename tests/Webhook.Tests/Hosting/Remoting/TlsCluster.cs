@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Hosting.Remoting;
 
-/// <summary>A node that speaks TLS, certificates of its authority, and one of another.</summary>
+/// <summary>A node with TLS, certificates from its CA, and one certificate from another CA.</summary>
 public sealed class TlsCluster : IAsyncLifetime, IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -45,7 +45,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
     /// <summary>How many members the cluster has.</summary>
     public async Task<int> MembersAsync() => (await _node.GetAsync("/v1/cluster")).GetProperty("members").GetArrayLength();
 
-    /// <summary>Has a second node join and leave, and an event sent, accepted and delivered.</summary>
+    /// <summary>Joins and removes a second node, and checks that an event is accepted and delivered.</summary>
     public async Task JoinsAndDeliversAsync()
     {
         await using (var second = await ApiNode.StartAsync(_folder, Settings($"--Webhook:Cluster:SeedNodes:0={Address}")))
@@ -65,7 +65,7 @@ public sealed class TlsCluster : IAsyncLifetime, IDisposable
         {
             ContactPoints = [$"{Address.Host}:{Address.Port}"],
             Tls = new SenderTlsOptions { CertificatePath = SenderCertificate, Password = "trial", AuthorityPath = Authority },
-            // The first exchange between two systems is slow; repeated meanwhile, the event would be a duplicate.
+            // The first exchange between two systems is slow, and a retry in the meantime would be a duplicate.
             FirstWait = TimeSpan.FromSeconds(20),
             LongestWait = TimeSpan.FromSeconds(20),
         });

@@ -9,13 +9,13 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Hosting.Remoting;
 
-/// <summary>With TLS on, only certificates of the cluster's own authority get in.</summary>
+/// <summary>With TLS enabled, only certificates from the cluster's CA are accepted.</summary>
 public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
 {
     private Address Address => cluster.Address;
 
     [Fact]
-    public async Task With_certificates_of_the_authority_nodes_join_and_events_flow()
+    public async Task Nodes_with_certificates_from_the_cluster_CA_join_and_deliver()
     {
         Assert.Equal("akka.ssl.tcp", Address.Protocol);
         await cluster.JoinsAndDeliversAsync();
@@ -24,9 +24,9 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_peer_without_a_certificate_of_the_authority_neither_joins_nor_sends(bool withStrangeCertificate)
+    public async Task Peer_without_a_certificate_from_the_cluster_CA_cannot_join_or_send(bool withStrangeCertificate)
     {
-        // It takes whatever certificate it is shown, so that only this node's refusal keeps it out.
+        // The peer trusts any certificate, so only the node's rejection can keep it out.
         var tls = withStrangeCertificate ? new DotNettySslSetup(cluster.Strange, suppressValidation: true, requireMutualAuthentication: true) : null;
         var address = withStrangeCertificate ? Address : Address.WithProtocol("akka.tcp");
         using var stranger = HostileSystem.Plain(tls, "webhook", "akka.actor.provider = cluster");
@@ -40,7 +40,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
                 Assert.False(await IsAnsweredAsync(gateway), "a stranger was answered");
                 return failures.Count > 0;
             },
-            "it tried and was turned away",
+            "the peer tried and was rejected",
             seconds: 60);
         Assert.Equal(1, await cluster.MembersAsync());
         await stranger.Terminate();
@@ -50,7 +50,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_peer_without_a_certificate_of_the_authority_reads_nothing(bool withStrangeCertificate)
+    public async Task Peer_without_a_certificate_from_the_cluster_CA_cannot_read(bool withStrangeCertificate)
     {
         using var connection = new TcpClient();
         await connection.ConnectAsync(IPAddress.Loopback, Address.Port!.Value);
@@ -74,7 +74,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     }
 
     [Fact]
-    public void A_certificate_that_another_authority_issued_is_refused_at_start_and_so_is_a_seed_without_tls()
+    public void Certificate_from_another_CA_or_a_seed_without_TLS_prevents_startup()
     {
         var theirs = cluster.StrangeAuthority;
         Assert.Contains("is not a certificate of the authority", Assert.Single(Faults(("Remoting:Tls:AuthorityPath", theirs))), StringComparison.Ordinal);
@@ -89,7 +89,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
         Assert.StartsWith("CertificatePath cannot be read", fault.Message, StringComparison.Ordinal);
     }
 
-    /// <summary>What cannot be sent may end as a dead letter, which answers that nobody is there.</summary>
+    /// <summary>An undeliverable message may become a dead letter, which replies that the actor was not found.</summary>
     private static async Task<bool> IsAnsweredAsync(ActorSelection gateway)
     {
         try

@@ -19,7 +19,7 @@ public sealed class HttpsCertificateTests : IDisposable
     }
 
     [Fact]
-    public void A_certificate_whose_symbolic_link_is_replaced_counts_at_once()
+    public void Certificate_is_reloaded_when_its_symbolic_link_is_replaced()
     {
         using var authority = ShortKeys.Open(_folder.Path, "trial");
         var link = Path.Combine(_folder.Path, "link");
@@ -33,7 +33,7 @@ public sealed class HttpsCertificateTests : IDisposable
     }
 
     [Fact]
-    public void The_earlier_certificate_stays_until_the_new_one_has_its_key_and_the_log_says_so_when_that_takes_long()
+    public void Previous_certificate_stays_until_the_new_key_arrives_and_a_long_delay_is_logged()
     {
         using var authority = ShortKeys.Open(_folder.Path);
         var (path, key) = (Path.Combine(_folder.Path, "tls.crt"), Path.Combine(_folder.Path, "tls.key"));
@@ -61,12 +61,12 @@ public sealed class HttpsCertificateTests : IDisposable
         return new HttpsCertificate(configuration, new HostingEnvironment { ContentRootPath = _folder.Path }, new LoggerFactory([_log]).CreateLogger<HttpsCertificate>());
     }
 
-    /// <summary>What a new connection shows after the files were looked at.</summary>
+    /// <summary>The certificate that a new connection presents after a refresh.</summary>
     private static string? Shown(HttpsCertificate certificate)
     {
         certificate.Refresh();
         var connection = new SslServerAuthenticationOptions();
-        certificate.Show(connection);
+        certificate.Apply(connection);
         return connection.ServerCertificateContext?.TargetCertificate.Subject;
     }
 }

@@ -18,7 +18,7 @@ public sealed class KeyRingTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void The_keys_of_one_node_lie_beside_its_database_readable_by_its_user_alone_and_outlive_it()
+    public void Keys_of_a_single_node_persist_next_to_its_database_with_owner_only_permissions()
     {
         var secret = Vault(Options()).Seal(Clear);
         Assert.Equal(Clear, Vault(Options()).Decrypt(secret));
@@ -31,7 +31,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
-    public void A_certificate_protects_the_keys_and_the_one_it_replaces_still_opens_them()
+    public void Certificate_protects_the_keys_and_a_previous_certificate_still_decrypts_them()
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
         var (first, second) = (authority.Issue("first"), authority.Issue("second"));
@@ -54,7 +54,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
-    public void A_certificate_that_has_ended_still_protects_the_keys_and_opens_them()
+    public void Expired_certificate_still_encrypts_and_decrypts_the_keys()
     {
         var path = Path.Combine(_folder.Path, "ended.pfx");
         using (var rsa = RSA.Create(2048))
@@ -69,13 +69,13 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
-    public void A_new_key_seals_what_comes_the_old_one_still_opens_and_sealing_anew_moves_to_the_new_one()
+    public void After_rotation_the_new_key_encrypts_the_old_key_decrypts_and_reencryption_uses_the_new_key()
     {
         var options = Options();
         var old = Vault(options).Seal(Clear);
         using (var services = Ring(options).Services(NullLoggerFactory.Instance))
         {
-            // Of keys in use, the one put to use last is the one that seals.
+            // The most recently activated key is used for encryption.
             var now = DateTimeOffset.UtcNow;
             services.GetRequiredService<IKeyManager>().CreateNewKey(now, now.AddDays(90));
         }
@@ -89,7 +89,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
-    public async Task Nodes_that_start_together_on_an_empty_database_make_one_key_and_so_read_what_each_other_encrypted()
+    public async Task Nodes_that_start_together_on_an_empty_database_share_one_key()
     {
         var vaults = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() =>
         {
@@ -101,7 +101,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
-    public void A_cluster_that_was_off_until_its_last_key_expired_gets_a_new_one_in_the_same_way()
+    public void Cluster_that_starts_after_its_last_key_expired_shares_one_new_key()
     {
         var vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
         var secret = vault.Seal(Clear);
@@ -121,7 +121,7 @@ public sealed class KeyRingTests : IDisposable
     [InlineData("Secrets:CertificatePath", "/does/not/exist.pfx")]
     [InlineData("Secrets:Previous:0:CertificatePath", "/does/not/exist.pfx")]
     [InlineData("Remoting:Tls:AuthorityPath", "/does/not/exist.pem")]
-    public void A_certificate_that_cannot_be_read_is_named_and_no_password_repeated(string key, string value)
+    public void Unreadable_certificate_is_reported_without_its_password(string key, string value)
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "hunter2");
         var node = authority.Issue("node");

@@ -11,7 +11,7 @@ public sealed class SecretVaultTests
     private static readonly Secret Clear = new("Bearer Zoë ✓");
 
     [Fact]
-    public void A_sealed_secret_opens_to_what_it_was_and_no_two_sealings_are_alike()
+    public void Encryption_round_trips_and_is_randomized()
     {
         var vault = Vaults.InMemory();
         var (one, two) = (vault.Seal(Clear), vault.Seal(Clear));
@@ -19,12 +19,12 @@ public sealed class SecretVaultTests
         Assert.DoesNotContain("Bearer", one.Value, StringComparison.Ordinal);
         Assert.NotEqual(one, two);
         Assert.Equal(Clear, vault.Decrypt(one));
-        Assert.True(vault.AreSame(one, two));
-        Assert.False(vault.AreSame(one, vault.Seal(new Secret("Bearer other"))));
+        Assert.True(vault.HaveSameValue(one, two));
+        Assert.False(vault.HaveSameValue(one, vault.Seal(new Secret("Bearer other"))));
     }
 
     [Fact]
-    public void What_another_ring_sealed_or_somebody_changed_does_not_open_and_equals_nothing()
+    public void Foreign_or_tampered_secret_cannot_be_decrypted_and_equals_nothing()
     {
         var vault = Vaults.InMemory();
         var strange = Vaults.InMemory().Seal(Clear);
@@ -33,12 +33,12 @@ public sealed class SecretVaultTests
         var changed = mine with { Value = mine.Value[..^2] + (mine.Value[^2] == 'A' ? "BA" : "AA") };
         Assert.Throws<CryptographicException>(() => vault.Decrypt(changed));
         Assert.Throws<CryptographicException>(() => vault.Decrypt(mine with { Value = "no base64 at all!" }));
-        Assert.False(vault.AreSame(strange, strange));
+        Assert.False(vault.HaveSameValue(strange, strange));
         Assert.Equal(strange, vault.Reseal(strange));
     }
 
     [Fact]
-    public void A_key_that_comes_back_is_found_without_a_restart_and_the_ring_is_not_read_for_each_POST()
+    public void Restored_key_is_found_without_a_restart_and_reloads_are_rate_limited()
     {
         var (lost, present) = (new EphemeralDataProtectionProvider(), new EphemeralDataProtectionProvider());
         var clock = new SteppedClock();
@@ -65,12 +65,12 @@ public sealed class SecretVaultTests
     }
 
     [Fact]
-    public void A_fault_is_told_before_anything_is_sealed_and_a_blank_removes()
+    public void Secrets_are_validated_before_encryption_and_a_blank_removes_the_secret()
     {
         var vault = Vaults.InMemory();
         var (_, fault) = vault.Seal(SettingsChange.None with { Authorization = new Secret("a\r\nb") });
         Assert.Equal("authorization", fault!.Field);
-        Assert.Equal("secret", vault.Seal(SettingsChange.None with { SigningSecret = new Secret("whsec_short") }).Fault!.Field);
+        Assert.Equal("secret", vault.Seal(SettingsChange.None with { SigningSecret = new Secret("whsec_short") }).Error!.Field);
         var (change, none) = vault.Seal(SettingsChange.None with { Authorization = new Secret(" ") });
         Assert.Null(none);
         Assert.Equal((true, null), (change.Authorization.IsGiven, change.Authorization.Value));
@@ -78,7 +78,7 @@ public sealed class SecretVaultTests
     }
 
     [Fact]
-    public void A_ring_that_cannot_be_read_turns_the_change_away_for_now()
+    public void Unreadable_key_ring_rejects_the_change_temporarily()
     {
         var vault = new SecretVault(() => new BrokenRing(), TimeProvider.System);
         var (_, fault) = vault.Seal(SettingsChange.None with { Authorization = Clear });

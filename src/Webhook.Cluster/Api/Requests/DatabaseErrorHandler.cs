@@ -5,15 +5,13 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Api.Requests;
 
-/// <summary>
-/// A database that cannot be reached just now is answered like a subscription that is moving: 503, to be repeated.
-/// </summary>
-internal sealed class DatabaseFaultHandler(ILogger<DatabaseFaultHandler> log) : IExceptionHandler
+/// <summary>Maps database errors in API requests to a retryable 503, the same response as during a shard handoff.</summary>
+internal sealed class DatabaseErrorHandler(ILogger<DatabaseErrorHandler> log) : IExceptionHandler
 {
-    /// <summary>Answers calls of the API; pages have an answer of their own.</summary>
+    /// <summary>Handles API requests only; dashboard pages show their own error.</summary>
     public async ValueTask<bool> TryHandleAsync(HttpContext httpContext, Exception exception, CancellationToken cancellationToken)
     {
-        // By now the request has no endpoint any more; the handler's feature keeps it.
+        // The request's endpoint has been cleared by now, but the exception handler feature still has it.
         var endpoint = httpContext.Features.Get<IExceptionHandlerFeature>()?.Endpoint;
         if (!Database.IsFault(exception) || endpoint?.Metadata.GetMetadata<PageMetadata>() is not null)
         {
@@ -23,7 +21,7 @@ internal sealed class DatabaseFaultHandler(ILogger<DatabaseFaultHandler> log) : 
         log.LogWarning(
             "The database failed while {Method} {Path} was answered: {Fault}", httpContext.Request.Method,
             httpContext.Request.Path.ToUriComponent(), exception.Message);
-        await Problem.Of(StatusCodes.Status503ServiceUnavailable, null, "The database does not answer; try again.")
+        await Problem.Create(StatusCodes.Status503ServiceUnavailable, null, "The database does not answer; try again.")
             .ExecuteAsync(httpContext);
         return true;
     }

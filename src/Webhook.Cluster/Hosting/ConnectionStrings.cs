@@ -7,38 +7,38 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
 
-/// <summary>What the configured connection string says.</summary>
-internal static class ConnectionText
+/// <summary>Resolves and validates the configured connection string.</summary>
+internal static class ConnectionStrings
 {
     private const string DefaultFile = "./data/webhook.db";
 
-    /// <summary>The connection string to open the database with.</summary>
-    public static string Of(PersistenceOptions options) =>
-        options.Provider == DatabaseProvider.Sqlite ? OfSqlite(options) : options.ConnectionString!;
+    /// <summary>Returns the connection string that is used to open the database.</summary>
+    public static string Resolve(PersistenceOptions options) =>
+        options.Provider == DatabaseProvider.Sqlite ? ResolveSqlite(options) : options.ConnectionString!;
 
-    /// <summary>The connection string of an SQLite file, or what stands for a missing one.</summary>
-    private static string OfSqlite(PersistenceOptions options)
+    /// <summary>Applies the default SQLite file and expands a leading <c>~</c> in its path.</summary>
+    private static string ResolveSqlite(PersistenceOptions options)
     {
-        var text = new SqliteConnectionStringBuilder(AsWritten(options.ConnectionString));
+        var text = new SqliteConnectionStringBuilder(OrDefault(options.ConnectionString));
         text.DataSource = HomePath.Expand(text.DataSource);
         return text.ToString();
     }
 
-    /// <summary>The folder of the SQLite file; null for a database that is not a file.</summary>
-    public static string? FolderOf(PersistenceOptions options) => Path.GetDirectoryName(FileOf(options));
+    /// <summary>Returns the folder of the SQLite file; null for a database server.</summary>
+    public static string? FolderPath(PersistenceOptions options) => Path.GetDirectoryName(FilePath(options));
 
-    /// <summary>The full path of the SQLite file; null for a database that is not a file.</summary>
-    public static string? FileOf(PersistenceOptions options) =>
+    /// <summary>Returns the full path of the SQLite file; null for a database server.</summary>
+    public static string? FilePath(PersistenceOptions options) =>
         options.Provider == DatabaseProvider.Sqlite
-            ? Path.GetFullPath(new SqliteConnectionStringBuilder(OfSqlite(options)).DataSource)
+            ? Path.GetFullPath(new SqliteConnectionStringBuilder(ResolveSqlite(options)).DataSource)
             : null;
 
     // compat: 0.3
     /// <summary>
-    /// The existing SQLite file to which version 0.3.0 read <paramref name="configuration"/>, which took <c>~</c> for a folder
-    /// and no file of the working folder.
+    /// Returns the SQLite file that version 0.3.0 would use with <paramref name="configuration"/>, if that file exists. That
+    /// version did not expand <c>~</c> and did not read <c>appsettings.json</c> from the working directory.
     /// </summary>
-    public static string? FileOfVersion030(IConfiguration configuration)
+    public static string? FindVersion030File(IConfiguration configuration)
     {
         var section = configuration.GetSection($"{WebhookOptions.Section}:{nameof(WebhookOptions.Persistence)}");
         if ((section[nameof(PersistenceOptions.Provider)] ?? DatabaseProvider.Sqlite) != DatabaseProvider.Sqlite)
@@ -49,7 +49,7 @@ internal static class ConnectionText
         try
         {
             var file = Path.GetFullPath(
-                new SqliteConnectionStringBuilder(AsWritten(section[nameof(PersistenceOptions.ConnectionString)])).DataSource);
+                new SqliteConnectionStringBuilder(OrDefault(section[nameof(PersistenceOptions.ConnectionString)])).DataSource);
             return File.Exists(file) ? file : null;
         }
         catch (ArgumentException)
@@ -58,22 +58,24 @@ internal static class ConnectionText
         }
     }
 
-    private static string AsWritten(string? connectionString) =>
+    private static string OrDefault(string? connectionString) =>
         string.IsNullOrWhiteSpace(connectionString) ? $"Data Source={DefaultFile}" : connectionString;
 
-    /// <summary>What is wrong with the connection string, without repeating any of it; null when nothing is.</summary>
-    public static string? FaultOf(PersistenceOptions options)
+    /// <summary>
+    /// Returns a validation error, or null if the connection string is valid. The error never quotes the connection string.
+    /// </summary>
+    public static string? Validate(PersistenceOptions options)
     {
         try
         {
             return options.Provider switch
             {
-                DatabaseProvider.Sqlite => FaultOf(new SqliteConnectionStringBuilder(OfSqlite(options))),
+                DatabaseProvider.Sqlite => Validate(new SqliteConnectionStringBuilder(ResolveSqlite(options))),
                 _ when string.IsNullOrWhiteSpace(options.ConnectionString) => $"is missing; {options.Provider} needs one.",
                 DatabaseProvider.PostgreSql => new NpgsqlConnectionStringBuilder(options.ConnectionString).Host is null
                     ? "names no host; write at least Host=…;Database=…;Username=…."
                     : null,
-                _ => FaultOf(new MySqlConnectionStringBuilder(options.ConnectionString!)),
+                _ => Validate(new MySqlConnectionStringBuilder(options.ConnectionString!)),
             };
         }
         catch (Exception e) when (e is ArgumentException or FormatException or InvalidOperationException)
@@ -83,20 +85,21 @@ internal static class ConnectionText
     }
 
     /// <summary>
-    /// What to add so that the database's certificate is checked; null where it is, and for a database on this machine.
+    /// Returns the connection string options that would enable verification of the server's certificate. Returns null if
+    /// verification is already enabled or the database is local.
     /// </summary>
-    public static string? RemedyOf(PersistenceOptions options)
+    public static string? MissingTlsOptions(PersistenceOptions options)
     {
         switch (options.Provider)
         {
             case DatabaseProvider.PostgreSql:
                 var postgres = new NpgsqlConnectionStringBuilder(options.ConnectionString);
-                return postgres.SslMode < SslMode.VerifyCA && !IsHere(postgres.Host!)
+                return postgres.SslMode < SslMode.VerifyCA && !IsLocal(postgres.Host!)
                     ? "SSL Mode=VerifyFull, and Root Certificate=PATH for an authority of your own"
                     : null;
             case DatabaseProvider.MySql:
                 var mySql = new MySqlConnectionStringBuilder(options.ConnectionString!);
-                return mySql.SslMode < MySqlSslMode.VerifyCA && !IsHere(mySql.Server)
+                return mySql.SslMode < MySqlSslMode.VerifyCA && !IsLocal(mySql.Server)
                     ? "SSL Mode=VerifyFull, and SSL CA=PATH for an authority of your own"
                     : null;
             default:
@@ -104,8 +107,10 @@ internal static class ConnectionText
         }
     }
 
-    /// <summary>Whether all of <paramref name="hosts"/>, which may have ports, are this machine. Sockets are paths.</summary>
-    private static bool IsHere(string hosts) =>
+    /// <summary>
+    /// Whether all comma-separated <paramref name="hosts"/> are local. A host may have a port or be a Unix socket path.
+    /// </summary>
+    private static bool IsLocal(string hosts) =>
         hosts.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
             .All(host =>
                 host[0] is '/' or '@' || LoopbackHost.Is(host) || LoopbackHost.Is(host.Split(host[0] == '[' ? ']' : ':')[0]));
@@ -118,12 +123,12 @@ internal static class ConnectionText
             && text.DataSource.Contains("mode=memory", StringComparison.OrdinalIgnoreCase))
         || (text.TryGetValue("Vfs", out var system) && $"{system}".Equals("memdb", StringComparison.OrdinalIgnoreCase));
 
-    private static string? FaultOf(MySqlConnectionStringBuilder text) =>
+    private static string? Validate(MySqlConnectionStringBuilder text) =>
         text.Server.Length == 0 || text.Database.Length == 0
             ? "names no server or no database; write at least Server=…;Database=…;User ID=…."
             : null;
 
-    private static string? FaultOf(SqliteConnectionStringBuilder text) =>
+    private static string? Validate(SqliteConnectionStringBuilder text) =>
         text.DataSource.Length == 0 ? "names no file; write Data Source=./data/webhook.db, for example."
         : IsInMemory(text) ? "keeps events in memory only; name a file."
         : text.DataSource.StartsWith("file:", StringComparison.OrdinalIgnoreCase)

@@ -8,21 +8,23 @@ using Webhook.Cluster.Security;
 namespace Webhook.Cluster.Api.Requests;
 
 /// <summary>
-/// Requests that break HTTP's rules or a limit, which shows only while they are read: they get the status that says so, and never
-/// 500.
+/// Maps malformed and oversized requests, which are detected only while they are read, to a 4xx status instead of 500.
 /// </summary>
-internal static partial class RequestFaults
+internal static partial class RequestErrors
 {
-    /// <summary>How long a caller may go on sending what is too large. Over slow lines that are still some megabytes.</summary>
+    /// <summary>
+    /// How long a client may keep sending an oversized body. Enough for several megabytes on a slow connection.
+    /// </summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>What the framework says of a value in a query that is not of its parameter's type.</summary>
+    /// <summary>
+    /// Matches ASP.NET Core's error message for a query value that cannot be converted to its parameter's type.
+    /// </summary>
     [GeneratedRegex("^Failed to bind parameter \"(?<type>\\S+) (?<name>\\w+)\" from ")]
-    private static partial Regex UnreadValue { get; }
+    private static partial Regex BindingError { get; }
 
     /// <summary>
-    /// Reads and drops what callers still send of a body that is too large: many of them look for the answer only when they have
-    /// sent everything.
+    /// Discards the rest of an oversized body after a 413. Many clients read the response only after sending the whole request.
     /// </summary>
     public static void UseDraining(this IApplicationBuilder app) => app.Use(async (context, next) =>
     {
@@ -41,14 +43,15 @@ internal static partial class RequestFaults
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
-            // The caller gave up, or has to.
+            // The client disconnected, or the drain timed out.
         }
     });
 
     /// <summary>
-    /// Answers such requests. Most get a status and no body, which a problem or a page follows up.
+    /// Responds to malformed and oversized requests. Most get only a status code here; the status code pages middleware adds
+    /// problem details or an error page.
     /// </summary>
-    public static void UseRequestFaults(this IApplicationBuilder app) => app.Use(async (context, next) =>
+    public static void UseRequestErrors(this IApplicationBuilder app) => app.Use(async (context, next) =>
     {
         try
         {
@@ -60,25 +63,25 @@ internal static partial class RequestFaults
 
             await next(context);
         }
-        catch (BadHttpRequestException wrong) when (!context.Response.HasStarted)
+        catch (BadHttpRequestException e) when (!context.Response.HasStarted)
         {
             context.Response.Clear();
-            context.Response.StatusCode = wrong.StatusCode;
-            if (UnreadValue.Match(wrong.Message) is { Success: true } value)
+            context.Response.StatusCode = e.StatusCode;
+            if (BindingError.Match(e.Message) is { Success: true } value)
             {
                 var detail = value.Groups["type"].Value.Contains("bool", StringComparison.Ordinal)
                     ? "It is neither true nor false; write one of them."
                     : "It is not a whole number, or too large; write digits only.";
-                await Problem.Of(wrong.StatusCode, value.Groups["name"].Value, detail).ExecuteAsync(context);
+                await Problem.Create(e.StatusCode, value.Groups["name"].Value, detail).ExecuteAsync(context);
             }
         }
     });
 
     /// <summary>
-    /// Lifts the server's own limit, for those who keep another: beyond it the connection is closed at once, and callers who are
-    /// still sending do not see the answer.
+    /// Disables Kestrel's body size limit for code that enforces its own. Kestrel would close the connection immediately, and a
+    /// client that is still sending would never see the response.
     /// </summary>
-    public static void LiftServerLimit(HttpContext context)
+    public static void DisableServerLimit(HttpContext context)
     {
         if (context.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } server)
         {
@@ -86,19 +89,17 @@ internal static partial class RequestFaults
         }
     }
 
-    /// <summary>
-    /// Whether the body is over the limit, also where nobody would read it: a caller is told the same on all routes.
-    /// </summary>
+    /// <summary>Checks the body size even on routes that ignore the body, so that all routes enforce the same limit.</summary>
     private static async Task<bool> IsTooLargeAsync(HttpContext context)
     {
         if (context.Request.ContentLength is { } length)
         {
-            if (length > ApiLimits.BodyBytes)
+            if (length > ApiLimits.MaxBodyBytes)
             {
-                LiftServerLimit(context);
+                DisableServerLimit(context);
             }
 
-            return length > ApiLimits.BodyBytes;
+            return length > ApiLimits.MaxBodyBytes;
         }
 
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is not { CanHaveBody: true } || IsReadLater(context))
@@ -106,18 +107,18 @@ internal static partial class RequestFaults
             return false;
         }
 
-        LiftServerLimit(context);
+        DisableServerLimit(context);
         var buffer = ArrayPool<byte>.Shared.Rent(16 * 1024);
         try
         {
             var (read, total) = (0, 0);
-            while (
-                total <= ApiLimits.BodyBytes && (read = await context.Request.Body.ReadAsync(buffer, context.RequestAborted)) > 0)
+            while (total <= ApiLimits.MaxBodyBytes
+                && (read = await context.Request.Body.ReadAsync(buffer, context.RequestAborted)) > 0)
             {
                 total += read;
             }
 
-            return total > ApiLimits.BodyBytes;
+            return total > ApiLimits.MaxBodyBytes;
         }
         finally
         {
@@ -125,7 +126,10 @@ internal static partial class RequestFaults
         }
     }
 
-    /// <summary>Calls that take a body say so; what is no call, such as the dashboard's own traffic, is left alone.</summary>
+    /// <summary>
+    /// Whether the body must be left unread: the API route accepts a body, or the request is not for the API (dashboard traffic,
+    /// for example).
+    /// </summary>
     private static bool IsReadLater(HttpContext context) =>
         context.GetEndpoint() is { } endpoint
         && (

@@ -7,10 +7,10 @@ using RouteData = Microsoft.AspNetCore.Components.RouteData;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// The platform's own people may do all that customers may, within their role; a customer may reach the page of the own
-/// subscription, and what it is made of.
+/// Authorizes access to the customer portal. Staff are authorized by role; a customer can access only their own subscription's
+/// page and the resources that the page needs.
 /// </summary>
-internal sealed class CustomerRights : AuthorizationHandler<CustomerRights.Requirement>
+internal sealed class CustomerAccessHandler : AuthorizationHandler<CustomerAccessHandler.Requirement>
 {
     protected override Task HandleRequirementAsync(AuthorizationHandlerContext context, Requirement requirement)
     {
@@ -25,7 +25,7 @@ internal sealed class CustomerRights : AuthorizationHandler<CustomerRights.Requi
     private static bool IsOwn(object? resource, ClaimsPrincipal user) =>
         resource switch
         {
-            // The socket of a page carries no right: what is read and changed through it is asked for again.
+            // The Blazor connection grants nothing by itself: every read and change over it is authorized separately.
             HttpContext http when http.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal) => CustomerSession
                 .SubscriptionsOf(user).Any(),
             HttpContext http => IsOwnPage(
@@ -40,14 +40,14 @@ internal sealed class CustomerRights : AuthorizationHandler<CustomerRights.Requi
     private static bool IsOwnPage(Type? page, object? shown, ClaimsPrincipal user) =>
         typeof(ICustomerPage).IsAssignableFrom(page) && CustomerSession.Of(user, shown as string) is not null;
 
-    /// <summary>What <see cref="Policies.Own"/> and <see cref="Policies.ChangingOwn"/> ask for.</summary>
-    /// <param name="Roles">Who needs no link.</param>
+    /// <summary>The requirement behind <see cref="Policies.Own"/> and <see cref="Policies.ChangingOwn"/>.</summary>
+    /// <param name="Roles">The roles that have access without a portal link.</param>
     internal sealed record Requirement(string[] Roles) : IAuthorizationRequirement;
 }
 
-/// <summary>A page that the customer of the subscription it shows may open.</summary>
+/// <summary>Marks a page that the subscription's customer may open.</summary>
 internal interface ICustomerPage
 {
-    /// <summary>The subscription's id, a part of the page's path.</summary>
+    /// <summary>The subscription id, taken from the page's route.</summary>
     string Id { get; }
 }

@@ -11,7 +11,8 @@ internal static class AuditEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("", ListAsync)
-            .WithName("ListChanges").WithSummary("Who changed what and when, the newest first; before goes on where a page ended")
+            .WithName("ListChanges").WithSummary("List audit log entries")
+            .WithDescription("Returns who changed what and when, newest first. Pass `next` as `before` to get the next page.")
             .Produces<AuditList>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
 
     private static async Task<IResult> ListAsync(
@@ -38,7 +39,7 @@ internal static class AuditEndpoint
         {
             if (!long.TryParse(before, NumberStyles.None, CultureInfo.InvariantCulture, out var id))
             {
-                return Problem.Invalid("before", "It is not what a page gave as next; leave it out to begin with the newest.");
+                return Problem.Invalid("before", "Invalid cursor. Use the previous page's next value, or omit it to start.");
             }
 
             cursor = id;

@@ -13,13 +13,13 @@ internal static class ClusterEndpoints
     {
         routes.MapGet("", GetAsync)
             .WithName("GetCluster")
-            .WithSummary(
-                "Members, and shards and entities per node; regions=false leaves the latter out, regions is null where they did "
-                    + "not answer")
+            .WithSummary("Get the cluster's status")
+            .WithDescription(
+                "Returns the members, and the shards and entities on each node. Pass `regions=false` to list only the members. "
+                    + "`regions` is null if the shard regions did not respond.")
             .Produces<ClusterView>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        MapRemoval(
-            "/leave", "LeaveCluster", "leave", "Have a member leave gracefully", (cluster, address) => cluster.Leave(address));
-        MapRemoval("/down", "DownMember", "down", "Declare a member dead", (cluster, address) => cluster.Down(address));
+        MapRemoval("/leave", "LeaveCluster", "leave", "Remove a member gracefully", (cluster, address) => cluster.Leave(address));
+        MapRemoval("/down", "DownMember", "down", "Mark a member as down", (cluster, address) => cluster.Down(address));
 
         void MapRemoval(string path, string name, string change, string summary, Func<ClusterInspector, string, object> remove) =>
             routes.MapPost(path, (HttpContext context, ClusterInspector cluster) => RemoveAsync(context, cluster, remove))
@@ -32,7 +32,7 @@ internal static class ClusterEndpoints
     {
         if (!bool.TryParse(regions ?? bool.TrueString, out var withRegions))
         {
-            return Problem.Invalid("regions", "It is neither true nor false; leave it out to see the regions.");
+            return Problem.Invalid("regions", "Expected true or false. The default is true.");
         }
 
         return Results.Ok(await cluster.LookAsync(withRegions, cancellation));
@@ -50,7 +50,7 @@ internal static class ClusterEndpoints
         if (!body.TryGetProperty("address", out var value) || !JsonBody.TryReadText(value, out var address))
         {
             return Problem.Invalid(
-                "address", "It is missing or not text; give a member's address as GET /v1/cluster shows it, or host:port.");
+                "address", "Expected a member's address as a string. Use host:port or an address from GET /v1/cluster.");
         }
 
         var reply = remove(cluster, address);

@@ -18,9 +18,10 @@ internal static class ErasureEndpoint
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("", EraseAsync)
             .WithName("EraseLearner").Audited("erase a learner")
-            .WithSummary(
-                "Erase all events of a learner, undelivered ones too, by e-mail address or id; with \"dry_run\":true they are "
-                    + "only listed. Repeat the call with next as after until next is null")
+            .WithSummary("Erase a learner's data")
+            .WithDescription(
+                "Erases all of a learner's events, including queued events, by email address or id. With `dry_run`, only lists "
+                    + "them. Repeat the request with `next` as `after` until `next` is null.")
             .Accepts<ErasureBody>("application/json").Produces<Erasure>()
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
@@ -35,18 +36,18 @@ internal static class ErasureEndpoint
         var (email, id) = (ReadText(body, Email), ReadText(body, Id));
         if ((email is null) == (id is null))
         {
-            return Problem.Invalid(Email, "Give either the learner's email or the id (user.id of the events) as text, not both.");
+            return Problem.Invalid(Email, "Expected exactly one of email and id (the events' user.id), as a string.");
         }
 
         if (!JsonBody.TryReadFlag(body, DryRun, out var isDryRun))
         {
-            return Problem.Invalid(DryRun, "It is neither true nor false; write one of them.");
+            return Problem.Invalid(DryRun, "Expected true or false.");
         }
 
         var (after, position) = (ReadText(body, After), (ErasurePosition?)null);
         if (after is not null && (position = ErasurePosition.Parse(after)) is null)
         {
-            return Problem.Invalid(After, "It is not what a call gave as next; leave it out to begin.");
+            return Problem.Invalid(After, "Invalid cursor. Use the previous response's next value, or omit it to start.");
         }
 
         if (isDryRun)

@@ -12,7 +12,8 @@ internal static class MailEndpoints
 
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/test", TestAsync).WithName("TestMail").Audited("test mail")
-            .WithSummary("Send a test message by the mail server of the settings, and report what it answered")
+            .WithSummary("Send a test email")
+            .WithDescription("Sends an email through the configured SMTP server and returns the server's response.")
             .Accepts<TestMailBody>("application/json").Produces<MailOutcome>()
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
 
@@ -26,7 +27,7 @@ internal static class MailEndpoints
 
         if (!mail.IsPossible)
         {
-            return Problem.Create(StatusCodes.Status409Conflict, null, "No mails are sent, since Webhook:Mail:Host is not set.");
+            return Problem.Create(StatusCodes.Status409Conflict, null, "Email is not configured. Set Webhook:Mail:Host.");
         }
 
         return
@@ -34,7 +35,7 @@ internal static class MailEndpoints
             && JsonBody.TryReadText(value, out var to)
             && await mail.SendAsync(to, context.RequestAborted) is { } outcome
             ? Results.Ok(outcome)
-            : Problem.Invalid(Field, "It is missing or not one e-mail address; write it as name@example.com.");
+            : Problem.Invalid(Field, "Expected a single email address, such as name@example.com.");
     }
 
     /// <summary>A request to send a test email.</summary>

@@ -71,16 +71,16 @@ internal static class ConnectionStrings
             return options.Provider switch
             {
                 DatabaseProvider.Sqlite => Validate(new SqliteConnectionStringBuilder(ResolveSqlite(options))),
-                _ when string.IsNullOrWhiteSpace(options.ConnectionString) => $"is missing; {options.Provider} needs one.",
+                _ when string.IsNullOrWhiteSpace(options.ConnectionString) => $"is missing. {options.Provider} requires it.",
                 DatabaseProvider.PostgreSql => new NpgsqlConnectionStringBuilder(options.ConnectionString).Host is null
-                    ? "names no host; write at least Host=…;Database=…;Username=…."
+                    ? "has no host. Include at least Host=…;Database=…;Username=…."
                     : null,
                 _ => Validate(new MySqlConnectionStringBuilder(options.ConnectionString!)),
             };
         }
         catch (Exception e) when (e is ArgumentException or FormatException or InvalidOperationException)
         {
-            return $"cannot be read; write keyword=value pairs, separated by semicolons, as {options.Provider} knows them.";
+            return $"is malformed. Use keyword=value pairs that {options.Provider} supports, separated by semicolons.";
         }
     }
 
@@ -95,12 +95,12 @@ internal static class ConnectionStrings
             case DatabaseProvider.PostgreSql:
                 var postgres = new NpgsqlConnectionStringBuilder(options.ConnectionString);
                 return postgres.SslMode < SslMode.VerifyCA && !IsLocal(postgres.Host!)
-                    ? "SSL Mode=VerifyFull, and Root Certificate=PATH for an authority of your own"
+                    ? "SSL Mode=VerifyFull (and Root Certificate=PATH for a private CA)"
                     : null;
             case DatabaseProvider.MySql:
                 var mySql = new MySqlConnectionStringBuilder(options.ConnectionString!);
                 return mySql.SslMode < MySqlSslMode.VerifyCA && !IsLocal(mySql.Server)
-                    ? "SSL Mode=VerifyFull, and SSL CA=PATH for an authority of your own"
+                    ? "SSL Mode=VerifyFull (and SSL CA=PATH for a private CA)"
                     : null;
             default:
                 return null;
@@ -125,17 +125,17 @@ internal static class ConnectionStrings
 
     private static string? Validate(MySqlConnectionStringBuilder text) =>
         text.Server.Length == 0 || text.Database.Length == 0
-            ? "names no server or no database; write at least Server=…;Database=…;User ID=…."
+            ? "has no server or no database. Include at least Server=…;Database=…;User ID=…."
             : null;
 
     private static string? Validate(SqliteConnectionStringBuilder text) =>
-        text.DataSource.Length == 0 ? "names no file; write Data Source=./data/webhook.db, for example."
-        : IsInMemory(text) ? "keeps events in memory only; name a file."
+        text.DataSource.Length == 0 ? "has no file path. Use a value such as Data Source=./data/webhook.db."
+        : IsInMemory(text) ? "specifies an in-memory database, which would lose events. Use a file."
         : text.DataSource.StartsWith("file:", StringComparison.OrdinalIgnoreCase)
-            ? "names a URI; write the path of the file alone, such as Data Source=./data/webhook.db."
+            ? "specifies a URI. Use a plain file path, such as Data Source=./data/webhook.db."
         : text.Password.Length > 0
-            ? "has a password, but this SQLite encrypts no files; leave Password out, and encrypt the disk if that is needed."
-        : text.Mode == SqliteOpenMode.ReadOnly ? "opens the file for reading only; leave Mode out."
-        : text.Cache == SqliteCacheMode.Shared ? "shares a cache, whose locks no writer waits for; leave Cache out."
+            ? "has a password, but this SQLite build does not support encryption. Remove Password; use disk encryption instead."
+        : text.Mode == SqliteOpenMode.ReadOnly ? "opens the database read-only. Remove Mode."
+        : text.Cache == SqliteCacheMode.Shared ? "enables the shared cache, in which writers do not wait for locks. Remove Cache."
         : null;
 }

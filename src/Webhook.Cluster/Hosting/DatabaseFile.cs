@@ -53,16 +53,16 @@ internal sealed partial class DatabaseFile(string path, bool isNew, DriveType dr
         }
     }
 
-    [LoggerMessage(LogLevel.Information, "Events are kept in {File}, which is new")]
+    [LoggerMessage(LogLevel.Information, "Created SQLite database {File}")]
     private static partial void LogNew(ILogger log, string file);
 
-    [LoggerMessage(LogLevel.Information, "Events are kept in {File}")]
+    [LoggerMessage(LogLevel.Information, "Using SQLite database {File}")]
     private static partial void LogFound(ILogger log, string file);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "That file is on a network share, where SQLite's locks and its log do not work reliably, so events can be lost: use a "
-            + "disk of this machine, or PostgreSQL"
+        "The SQLite database is on a network share, where locking and the write-ahead log are unreliable, so events can be "
+            + "lost. Use a local disk or PostgreSQL"
     )]
     private static partial void LogShare(ILogger log);
 }

@@ -51,7 +51,7 @@ public static class HealthSetup
     // Up until its subscriptions are handed off, so check for shutdown too: the node must report "not ready" from the moment it
     // starts rejecting requests.
     private static HealthCheckResult Member(Akka.Cluster.Cluster cluster, JoinStatus join, NodeShutdown shutdown) =>
-        cluster.IsTerminated ? HealthCheckResult.Unhealthy("The node left the cluster.")
+        cluster.IsTerminated ? HealthCheckResult.Unhealthy("The node has left the cluster.")
         : shutdown.Begun.IsCancellationRequested ? HealthCheckResult.Unhealthy("The node is leaving the cluster.")
         : cluster.SelfMember.Status == MemberStatus.Up ? HealthCheckResult.Healthy()
         // Akka reports a node that has never joined as Removed.

@@ -214,10 +214,10 @@ public static partial class Node
         if (before is not null && ConnectionStrings.FilePath(options.Persistence) is var now && now != before)
         {
             throw new WrongSettingsException(
-                $"Webhook:Persistence:ConnectionString leads to {now ?? $"a database of {options.Persistence.Provider}"}, but "
-                    + $"version 0.3.0 read the same settings as {before}, which is there: "
-                    + "move that file away or to the new place, with those beside it that begin with its name and the folder "
-                    + "keys, or write its full path.");
+                $"Webhook:Persistence:ConnectionString points to {now ?? $"a {options.Persistence.Provider} database"}, but "
+                    + $"version 0.3.0 resolved the same settings to {before}, which exists. Either use that file's full path, or "
+                    + "move it (to the new location or out of the way) together with the files that start with its name and "
+                    + "the keys folder.");
         }
 
         return (options, warnings);
@@ -232,14 +232,14 @@ public static partial class Node
             url.Host = options.Remoting.PublicAddress[..options.Remoting.PublicAddress.LastIndexOf(':')];
         }
 
-        node.Logger.LogInformation("This node delivers. Dashboard: {Url}", url.Uri);
+        node.Logger.LogInformation("Node is ready. Dashboard: {Url}", url.Uri);
     }
 
     private static void LogSettings(ILogger log, ConfigurationManager configuration, IReadOnlyList<string> warnings)
     {
         foreach (var file in SettingsFiles.LoadedPaths(configuration))
         {
-            log.LogInformation("Settings of {File} count", file);
+            log.LogInformation("Loaded settings from {File}", file);
         }
 
         foreach (var warning in warnings)
@@ -250,7 +250,7 @@ public static partial class Node
 
     [LoggerMessage(
         LogLevel.Warning,
-        "{Lines} lines of this log were dropped: they were not read in time, or could not be written"
+        "Dropped {Lines} log lines because the output was blocked or could not be written"
     )]
     private static partial void LogDropped(ILogger log, long lines);
 

@@ -60,8 +60,8 @@ internal static partial class ReverseProxies
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Calls come by way of {Proxy}, whose headers are not trusted: links may begin with http, and its callers share one "
-            + "limit. If it is your reverse proxy, name it in Webhook:Http:TrustedProxies"
+        "Ignoring forwarded headers from untrusted proxy {Proxy}: links may use http, and its clients share one rate limit. "
+            + "If this is your reverse proxy, add it to Webhook:Http:TrustedProxies"
     )]
     private static partial void LogUntrustedProxy(ILogger log, IPAddress proxy);
 }

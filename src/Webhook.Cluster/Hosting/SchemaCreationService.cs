@@ -86,12 +86,12 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The database's tables could not be looked at or created: {Fault}. The next try is in {Seconds} s."
+        "Failed to check or create the database tables: {Fault}. Retrying in {Seconds} s"
     )]
     private partial void LogFailure(string fault, double seconds);
 
     [LoggerMessage(
-        LogLevel.Warning, "A crash of the database server can lose events that were accepted, since it runs with {Setting}."
+        LogLevel.Warning, "The database server runs with {Setting}, so accepted events can be lost if it crashes"
     )]
     private partial void LogRisk(string setting);
 }

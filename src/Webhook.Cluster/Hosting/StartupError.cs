@@ -28,24 +28,23 @@ internal static class StartupError
                     transport = e;
                     break;
                 case SocketException socket when transport is not null:
-                    return "Webhook:Remoting:HostName and Port cannot be listened "
-                        + $"on: {FirstSentence(transport.Message)} {socket.Message}.";
+                    return "Cannot listen on Webhook:Remoting:HostName and Port: "
+                        + $"{FirstSentence(transport.Message)} {socket.Message}.";
                 case SocketException socket:
-                    return $"Webhook:Http:Url cannot be listened on: {socket.Message}.";
+                    return $"Cannot listen on Webhook:Http:Url: {socket.Message}.";
                 case DbException database:
-                    return "Webhook:Persistence:ConnectionString names a database that cannot be "
-                        + $"used: {DatabaseFault.TextOf(database)}.";
+                    return $"Cannot open the database in Webhook:Persistence:ConnectionString: {DatabaseFault.TextOf(database)}.";
                 case UnauthorizedAccessException denied:
-                    return $"{denied.Message} Give the user that runs the node the right to it; the database's file is named by "
+                    return $"{denied.Message} Grant access to the user that runs the node. The database path is set by "
                         + "Webhook:Persistence:ConnectionString.";
                 case IOException { InnerException: AddressInUseException } taken:
-                    return $"Webhook:Http:Url cannot be listened on: {taken.Message}";
+                    return $"Cannot listen on Webhook:Http:Url: {taken.Message}";
                 case CryptographicException:
                 case FileNotFoundException { FileName: var path } when Path.IsPathFullyQualified(path ?? ""):
-                    return $"Kestrel:Certificates:Default names a certificate that cannot be used: {e.Message}";
+                    return $"Cannot load the certificate in Kestrel:Certificates:Default: {e.Message}";
                 case IOException file and not (FileNotFoundException or FileLoadException) when file.InnerException is null:
-                    return $"{file.Message} Where this is the database's file or folder, Webhook:Persistence:ConnectionString "
-                        + "names it.";
+                    return $"{file.Message} If this is the database file or its folder, check "
+                        + "Webhook:Persistence:ConnectionString.";
             }
         }
 

@@ -59,11 +59,11 @@ internal static class StatusPages
                     status switch
                     {
                         StatusCodes.Status400BadRequest =>
-                            "The request is not valid HTTP or was cut off; build it with an HTTP library, and send it again.",
-                        StatusCodes.Status404NotFound => "No call has this path; GET /openapi/v1.json lists them all.",
+                            "The request is malformed or incomplete. Send it again with a standard HTTP client.",
+                        StatusCodes.Status404NotFound => "Unknown route. GET /openapi/v1.json lists all routes.",
                         StatusCodes.Status405MethodNotAllowed =>
-                            $"This path does not take {context.Request.Method}; use one of {context.Response.Headers.Allow}.",
-                        StatusCodes.Status408RequestTimeout => "The request did not arrive in time; send it again.",
+                            $"This route does not support {context.Request.Method}. Use: {context.Response.Headers.Allow}.",
+                        StatusCodes.Status408RequestTimeout => "Timed out waiting for the request. Send it again.",
                         _ => null,
                     });
         }

@@ -46,15 +46,15 @@ internal static class Problem
     public static IResult NotJson =>
         Create(
             StatusCodes.Status415UnsupportedMediaType, "Content-Type",
-            "The body must be JSON; send it with the header Content-Type: application/json.");
+            "The request body must be JSON. Set the header Content-Type: application/json.");
 
     /// <summary>The 413 response for a body larger than <paramref name="limit"/> bytes.</summary>
     public static IResult TooLarge(int limit) =>
-        Create(StatusCodes.Status413PayloadTooLarge, null, $"The body is larger than {limit} bytes; send less.");
+        Create(StatusCodes.Status413PayloadTooLarge, null, $"The request body exceeds the limit of {limit} bytes.");
 
     /// <summary>Validates a page size. Returns an error response, or null if <paramref name="limit"/> is in range.</summary>
     public static IResult? CheckLimit(int limit) =>
-        limit is >= 1 and <= MaxPageSize ? null : Invalid("limit", $"{limit} is out of range; give 1 to {MaxPageSize}.");
+        limit is >= 1 and <= MaxPageSize ? null : Invalid("limit", $"{limit} is out of range. Use 1 to {MaxPageSize}.");
 
     public static IResult Invalid(string field, string detail) => Create(StatusCodes.Status422UnprocessableEntity, field, detail);
 

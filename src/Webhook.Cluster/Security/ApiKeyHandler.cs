@@ -34,7 +34,7 @@ internal sealed class ApiKeyHandler(
 
         return Task.FromResult(keys.Find(header["Bearer ".Length..].Trim()) is { } found
             ? Success(found.Name, found.Role)
-            : AuthenticateResult.Fail("The key is not known."));
+            : AuthenticateResult.Fail("Invalid API key."));
     }
 
     protected override Task HandleChallengeAsync(AuthenticationProperties properties)
@@ -46,21 +46,20 @@ internal sealed class ApiKeyHandler(
         return Problem
             .Create(
                 StatusCodes.Status401Unauthorized, "Authorization",
-                $"The key is missing or not known; send Authorization: Bearer <key>.{(hint is null ? "" : " " + hint)}")
+                $"Missing or invalid API key. Send the header Authorization: Bearer <key>.{(hint is null ? "" : " " + hint)}")
             .ExecuteAsync(Context);
     }
 
     protected override Task HandleForbiddenAsync(AuthenticationProperties properties) =>
-        Problem
-            .Create(
-                StatusCodes.Status403Forbidden, "Authorization",
-                $"This key {DescribeRole(Context.User)}; use one of role operator.")
+        Problem.Create(
+            StatusCodes.Status403Forbidden, "Authorization",
+            $"This API key {DescribeRole(Context.User)}. Use a key with the operator role.")
             .ExecuteAsync(Context);
 
     private static string DescribeRole(ClaimsPrincipal user) =>
-        user.IsInRole(nameof(ApiRole.Sender)) ? "may only hand over events"
-        : user.IsInRole(nameof(ApiRole.Reader)) ? "sees no learners' data, and changes nothing"
-        : "changes nothing";
+        user.IsInRole(nameof(ApiRole.Sender)) ? "can only send events"
+        : user.IsInRole(nameof(ApiRole.Reader)) ? "is read-only and cannot access learners' data"
+        : "is read-only";
 
     private static AuthenticateResult Success(string name, ApiRole role)
     {

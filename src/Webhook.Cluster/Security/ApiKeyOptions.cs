@@ -50,19 +50,19 @@ internal static class ApiKeyRules
 
             if (!string.IsNullOrWhiteSpace(keys[i].Name) && !names.Add(keys[i].Name))
             {
-                yield return $"{path}:Name is taken by an earlier key; give each key a name of its own.";
+                yield return $"{path}:Name is already used by another key. Give each key a unique name.";
             }
         }
 
         foreach (var (description, _) in FindDuplicates(keys).Where(duplicate => duplicate.RolesDiffer))
         {
-            yield return $"{description}, but their roles differ; give each key its own value.";
+            yield return $"{description}, but their roles differ. Give each key its own value.";
         }
     }
 
     public static IEnumerable<string> WarningsFor(ApiKeyOptions[] keys) =>
         FindDuplicates(keys).Where(duplicate => !duplicate.RolesDiffer).Select(duplicate =>
-            $"{duplicate.Description}, so the audit log cannot tell them apart, and removing one does not revoke access; give "
+            $"{duplicate.Description}, so the audit log cannot tell them apart, and removing one does not revoke access. Give "
                 + "each key its own value.");
 
     /// <summary>Compares hashes, since one entry may have the key and another its hash. Skips invalid entries.</summary>
@@ -80,27 +80,27 @@ internal static class ApiKeyRules
     {
         if (string.IsNullOrWhiteSpace(key.Name) || key.Name.Length > 64 || key.Name.Any(char.IsControl))
         {
-            yield return $"{path}:Name is missing or unusable; write 1 to 64 characters, as they shall stand in the log.";
+            yield return $"{path}:Name is missing or invalid. Use 1 to 64 characters; the name identifies the key in logs.";
         }
 
         if (key.Role is null)
         {
-            yield return $"{path}:Role is missing; write sender, reader, support or operator.";
+            yield return $"{path}:Role is missing. Use sender, reader, support or operator.";
         }
 
         switch (string.IsNullOrEmpty(key.Key), string.IsNullOrEmpty(key.KeyHash))
         {
             case (true, true):
-                yield return $"{path}:Key is missing; write it, or its SHA-256 as {path}:KeyHash.";
+                yield return $"{path}:Key is missing. Set it, or set {path}:KeyHash to the key's SHA-256 hash.";
                 break;
             case (false, false):
-                yield return $"{path}:KeyHash stands beside Key; keep one of the two.";
+                yield return $"{path}:KeyHash cannot be combined with Key. Remove one of them.";
                 break;
             case (false, true) when key.Key!.Length < MinKeyLength || key.Key.Any(c => c is <= ' ' or > '~'):
-                yield return $"{path}:Key is unusable; write at least {MinKeyLength} printable ASCII characters without spaces.";
+                yield return $"{path}:Key is invalid. Use at least {MinKeyLength} printable ASCII characters without spaces.";
                 break;
             case (true, false) when key.KeyHash!.Length != 64 || !key.KeyHash.All(char.IsAsciiHexDigit):
-                yield return $"{path}:KeyHash is not a SHA-256; write its 64 hexadecimal digits.";
+                yield return $"{path}:KeyHash is not a SHA-256 hash. Expected 64 hexadecimal digits.";
                 break;
             default:
                 break;

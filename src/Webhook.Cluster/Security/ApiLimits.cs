@@ -63,7 +63,7 @@ internal static class ApiLimits
                 await Problem
                     .Create(
                         StatusCodes.Status429TooManyRequests, null,
-                        "Too many calls come with this key or from this address; wait as long as Retry-After says.",
+                        "Rate limit exceeded for this API key or IP address. Retry after the delay in Retry-After.",
                         ProblemType.TooManyCalls)
                     .ExecuteAsync(context);
                 return;
@@ -72,7 +72,7 @@ internal static class ApiLimits
             await Problem
                 .Create(
                     StatusCodes.Status503ServiceUnavailable, null,
-                    $"More than {MaxConcurrency} calls are under way with this key or from this address; send fewer at once.",
+                    $"More than {MaxConcurrency} concurrent requests for this API key or IP address. Reduce concurrency.",
                     ProblemType.TooManyCalls)
                 .ExecuteAsync(context);
         };

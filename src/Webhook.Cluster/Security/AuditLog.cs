@@ -3,8 +3,8 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Security;
 
 /// <summary>
-/// Logs every API request other than a GET with its key name and status, and records changes in the audit log. The events that
-/// services send are not recorded in the audit log.
+/// Logs every API request other than a GET with its key name and status, and records changes in the audit log. Events get no
+/// audit entry, and accepted events are logged only at the Debug level, because they would dominate the log.
 /// </summary>
 internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpointFilter
 {
@@ -51,8 +51,11 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
         {
             // Log the escaped path, so that a line break in an id cannot forge a log line.
             var path = http.Request.Path.ToUriComponent();
-            _log.LogInformation(
-                "Key {Key} called {Method} {Path}: {Status}", http.User.Identity?.Name, http.Request.Method, path, status);
+            var level = status is int and < 400
+                ? http.GetEndpoint()?.Metadata.GetMetadata<AuditedChange>()?.SuccessLevel ?? LogLevel.Information
+                : LogLevel.Information;
+            _log.Log(
+                level, "Key {Key} called {Method} {Path}: {Status}", http.User.Identity?.Name, http.Request.Method, path, status);
             Write(http, path, status as int?);
         }
     }
@@ -84,9 +87,11 @@ internal static class AuditedRoutes
     /// <summary>
     /// Sets the route's action name in the audit log. An empty name means that requests are logged but get no audit entry.
     /// </summary>
-    public static RouteHandlerBuilder Audited(this RouteHandlerBuilder route, string name) =>
-        route.WithMetadata(new AuditedChange(name));
+    /// <remarks>A high-volume route can lower <paramref name="successLevel"/>; errors are logged at Information.</remarks>
+    public static RouteHandlerBuilder Audited(
+        this RouteHandlerBuilder route, string name, LogLevel successLevel = LogLevel.Information) =>
+        route.WithMetadata(new AuditedChange(name, successLevel));
 }
 
-/// <summary>Endpoint metadata: the route's action name in the audit log.</summary>
-internal sealed record AuditedChange(string Name);
+/// <summary>Endpoint metadata: the route's audit action name, and the log level for its successful requests.</summary>
+internal sealed record AuditedChange(string Name, LogLevel SuccessLevel);

@@ -29,6 +29,6 @@ public sealed partial class AuditSweep(
         }
     }
 
-    [LoggerMessage(LogLevel.Warning, "Old entries of the audit log could not be deleted, and are later: {Fault}.")]
+    [LoggerMessage(LogLevel.Warning, "Failed to delete expired audit entries; will retry: {Fault}")]
     protected override partial void LogFailure(string fault);
 }

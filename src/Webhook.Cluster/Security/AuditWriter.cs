@@ -104,12 +104,12 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
         return Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(plain));
     }
 
-    [LoggerMessage(LogLevel.Warning, "The audit log could not be written to the database, and is tried again: {Fault}.")]
+    [LoggerMessage(LogLevel.Warning, "Failed to write audit entries to the database; will retry: {Fault}")]
     private partial void LogFailure(string fault);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Too many changes wait for the database: \"{Change}\" of {Subscription} is only in this log."
+        "Audit queue is full; \"{Change}\" of {Subscription} is recorded only in this log"
     )]
     private partial void LogLost(string change, string? subscription);
 }

@@ -25,7 +25,7 @@ internal sealed class ConnectionLimiter(int maxPerNetwork)
         {
             if (_open.AddOrUpdate(network, 1, static (_, open) => open + 1) > maxPerNetwork)
             {
-                connection.Abort(new ConnectionAbortedException("One network holds as many connections as it may."));
+                connection.Abort(new ConnectionAbortedException("Too many connections from this client's network."));
                 return;
             }
 

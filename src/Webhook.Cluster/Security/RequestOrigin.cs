@@ -42,8 +42,8 @@ internal static class RequestOrigin
         Problems.Problem.Create(
             StatusCodes.Status400BadRequest,
             "Host",
-            "This node has no keys, so it takes calls by this machine's own names only, such as 127.0.0.1 or localhost, and none "
-                + "from another site's page; configure Webhook:ApiKeys to lift that.");
+            "This node has no API keys, so it rejects cross-origin requests and host names other than loopback (such as "
+                + "127.0.0.1 or localhost). Configure Webhook:ApiKeys to allow them.");
 
     private static bool HasNoKeys(HttpContext context) => context.RequestServices.GetRequiredService<ApiKeyRing>().IsEmpty;
 

@@ -52,7 +52,7 @@ internal static class SignInRules
         {
             if (options is not { ClientId: null, ClientSecret: null })
             {
-                yield return $"{Section}:Authority is missing; write the provider's address, or leave out all of {Section}.";
+                yield return $"{Section}:Authority is missing. Set it to the identity provider's URL, or remove {Section}.";
             }
 
             yield break;
@@ -62,19 +62,19 @@ internal static class SignInRules
             || !(authority.Scheme == Uri.UriSchemeHttps
                 || (authority.Scheme == Uri.UriSchemeHttp && LoopbackHost.Is(authority.Host))))
         {
-            yield return $"{Section}:Authority is not an https address; write it as the provider names it, such as "
+            yield return $"{Section}:Authority is not an HTTPS URL. Use the identity provider's issuer URL, such as "
                 + "https://login.example.com/realms/main.";
         }
 
         if (string.IsNullOrEmpty(options.ClientId))
         {
-            yield return $"{Section}:ClientId is missing; write the id by which the provider knows the dashboard.";
+            yield return $"{Section}:ClientId is missing. Set it to the dashboard's client id at the identity provider.";
         }
 
         if (keys.Length == 0)
         {
-            yield return $"{Section}:Authority needs a key too, since without any everybody on this machine is an operator; add "
-                + "one under Webhook:ApiKeys.";
+            yield return $"{Section}:Authority requires an API key, because without keys every local user is an operator. Add "
+                + "a key to Webhook:ApiKeys.";
         }
     }
 }

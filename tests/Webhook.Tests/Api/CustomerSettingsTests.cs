@@ -72,7 +72,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("""{"headers":{"X-Api-Key":"hush\r\nX-Other: 1"}}""", "headers", "U+000D")]
     [InlineData("""{"headers":{"X-Api-Key":7}}""", "headers", "X-Api-Key")]
     [InlineData("""{"headers":{"X-A":"1","x-a":"2"}}""", "headers", "twice")]
-    [InlineData("""{"headers":["X-Api-Key"]}""", "headers", "not an object")]
+    [InlineData("""{"headers":["X-Api-Key"]}""", "headers", "Expected an object")]
     [InlineData("""{"headers":{"A":"1","B":"1","C":"1","D":"1","E":"1","F":"1","G":"1","H":"1","I":"1","J":"1","K":"1"}}""", "headers", "at most 10")]
     [InlineData("""{"transformation":"{id: user.id"}""", "transformation", "too early")]
     [InlineData("""{"transformation":"user.nickname"}""", "transformation", "sample")]

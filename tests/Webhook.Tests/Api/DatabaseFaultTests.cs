@@ -21,7 +21,7 @@ public sealed class DatabaseFaultTests
             using var answer = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
             Assert.Equal((path, HttpStatusCode.ServiceUnavailable), (path, answer.StatusCode));
             Assert.NotNull(answer.Headers.RetryAfter);
-            Assert.Contains("The database does not answer", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains("The database is unavailable", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
 
         using var statement = await node.Http.GetAsync(new Uri("/subscriptions/customer-2/statement/2026/1", UriKind.Relative));

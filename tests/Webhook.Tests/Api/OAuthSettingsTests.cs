@@ -45,9 +45,9 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
 
     [Theory]
     [InlineData("""{"oauth":{"token_url":"http://127.0.0.1:9/token","client_id":"a"}}""", "oauth.client_secret", "missing")]
-    [InlineData("""{"oauth":{"token_url":7}}""", "oauth", "token_url: It is not text")]
-    [InlineData("""{"oauth":{"audience":"x"}}""", "oauth", "audience is not known")]
-    [InlineData("""{"oauth":["x"]}""", "oauth", "not an object")]
+    [InlineData("""{"oauth":{"token_url":7}}""", "oauth", "token_url: Expected")]
+    [InlineData("""{"oauth":{"audience":"x"}}""", "oauth", "audience: Unknown field")]
+    [InlineData("""{"oauth":["x"]}""", "oauth", "Expected an object")]
     [InlineData("""{"authorization":"Bearer hush","oauth":{"scope":"x"}}""", "oauth", "cannot stand beside authorization")]
     public async Task Invalid_OAuth_settings_are_rejected_with_the_field_name(string body, string field, string detail)
     {

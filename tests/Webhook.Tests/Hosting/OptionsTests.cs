@@ -207,8 +207,8 @@ public sealed class OptionsTests
     public void Ambiguous_duration_causes_a_warning()
     {
         var notes = OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection([new("Webhook:Delivery:Interval", "5:00")]).Build()).Notes;
-        Assert.Equal("Webhook:Delivery:Interval is read as 5 hours and 0 minutes; write 05:00:00 if that is meant.", Assert.Single(notes));
-        Assert.Contains("is read as 300 days", Assert.Single(Faults(("Delivery:Interval", "300"))), StringComparison.Ordinal);
+        Assert.Matches("^Webhook:Delivery:Interval .*5 hours.*05:00:00", Assert.Single(notes));
+        Assert.Contains("300 days", Assert.Single(Faults(("Delivery:Interval", "300"))), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -225,15 +225,15 @@ public sealed class OptionsTests
     [InlineData("http://webhook.example:8080")]
     public void Non_loopback_URL_requires_an_API_key(string url)
     {
-        Assert.Contains("no key is configured", Assert.Single(Faults(("Http:Url", url))), StringComparison.Ordinal);
+        Assert.Contains("no API key", Assert.Single(Faults(("Http:Url", url))), StringComparison.Ordinal);
         Valid(("Http:Url", url), ("ApiKeys:0:Name", "a"), ("ApiKeys:0:KeyHash", Hash), ("ApiKeys:0:Role", "operator"));
     }
 
     [Theory]
     [InlineData("PostgreSQL.15", "", "is missing")]
-    [InlineData("PostgreSQL.15", "Database=webhook", "names no host")]
-    [InlineData("MySql.8.0", "Server=db", "names no server or no database")]
-    [InlineData("MySql.8.0", "Server=db;Database=webhook;Nonsense=1", "cannot be read")]
+    [InlineData("PostgreSQL.15", "Database=webhook", "has no host")]
+    [InlineData("MySql.8.0", "Server=db", "has no server or no database")]
+    [InlineData("MySql.8.0", "Server=db;Database=webhook;Nonsense=1", "is malformed")]
     public void Database_server_requires_a_complete_connection_string(string provider, string text, string fault) => Assert.StartsWith(
         $"Webhook:Persistence:ConnectionString {fault}", Assert.Single(Faults(("Persistence:Provider", provider), ("Persistence:ConnectionString", text))), StringComparison.Ordinal);
 
@@ -267,12 +267,12 @@ public sealed class OptionsTests
         ];
         Valid(good);
         Assert.StartsWith($"Webhook:SignIn:{setting} ", Assert.Single(Faults([.. good, ($"SignIn:{setting}", value)])), StringComparison.Ordinal);
-        Assert.StartsWith("Webhook:SignIn:Authority needs a key", Assert.Single(Faults(good[3..])), StringComparison.Ordinal);
+        Assert.StartsWith("Webhook:SignIn:Authority requires an API key", Assert.Single(Faults(good[3..])), StringComparison.Ordinal);
     }
 
     [Fact]
-    public void SQL_Server_is_reported_as_unsupported() => Assert.Equal(
-        "Webhook:Persistence:Provider is SQL Server, on which no node runs; write one of SQLite.MS, PostgreSQL.15, MySql.8.0.",
+    public void SQL_Server_is_reported_as_unsupported() => Assert.Matches(
+        "^Webhook:Persistence:Provider .*SQL Server.*not supported.*SQLite.MS, PostgreSQL.15, MySql.8.0",
         Assert.Single(Faults(("Persistence:Provider", "SqlServer.2022"), ("Persistence:ConnectionString", "Server=db"))));
 
     [Fact]
@@ -293,13 +293,13 @@ public sealed class OptionsTests
         var configuration = new ConfigurationBuilder().AddInMemoryCollection([new("Kestrel:Endpoints:Https:Url", "https://0.0.0.0:8443")]).Build();
         var (options, faults, _) = OptionsReader.Read(configuration);
         Assert.Null(options);
-        Assert.StartsWith("Kestrel:Endpoints cannot be used", Assert.Single(faults), StringComparison.Ordinal);
+        Assert.StartsWith("Kestrel:Endpoints is not supported", Assert.Single(faults), StringComparison.Ordinal);
     }
 
     [Fact]
     public void HTTPS_URL_requires_a_certificate()
     {
-        Assert.StartsWith("Webhook:Http:Url is https, but there is no certificate", Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))), StringComparison.Ordinal);
+        Assert.StartsWith("Webhook:Http:Url uses HTTPS, but no certificate", Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))), StringComparison.Ordinal);
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("Webhook:Http:Url", "https://127.0.0.1:8443"), new("Kestrel:Certificates:Default:Path", "node.pfx")]).Build();
         Assert.Empty(OptionsReader.Read(configuration).Faults);
@@ -322,7 +322,7 @@ public sealed class OptionsTests
 
     [Fact]
     public void Two_keys_do_not_share_a_name() =>
-        Assert.StartsWith("Webhook:ApiKeys:1:Name is taken", Assert.Single(Faults(
+        Assert.StartsWith("Webhook:ApiKeys:1:Name is already used", Assert.Single(Faults(
             ("ApiKeys:0:Name", "a"), ("ApiKeys:0:Key", LongKey), ("ApiKeys:0:Role", "sender"),
             ("ApiKeys:1:Name", "A"), ("ApiKeys:1:Key", LongKey + "2"), ("ApiKeys:1:Role", "sender"))), StringComparison.Ordinal);
 

@@ -13,9 +13,9 @@ public sealed class SettingArgumentsTests
     [Theory]
     [InlineData("--Webhook:Delivery:AllowHttp has no value", "--Webhook:Delivery:AllowHttp")]
     [InlineData("--Webhook:Delivery:AllowHttp has no value", "--Webhook:Delivery:AllowHttp", "--Webhook:Http:Url=http://secret")]
-    [InlineData("Argument 2 is no setting", "--Webhook:Delivery:Interval=5m", "secret")]
-    [InlineData("Argument 2 is no setting", "--Webhook:Delivery:Interval=5m", "Webhook:ApiKeys:0:Key=secret")]
-    [InlineData("--Webhok:ApiKeys:0:Key is unknown; write --Webhook:ApiKeys:0:Key=", "--Webhok:ApiKeys:0:Key=secret")]
+    [InlineData("Argument 2 is not a setting", "--Webhook:Delivery:Interval=5m", "secret")]
+    [InlineData("Argument 2 is not a setting", "--Webhook:Delivery:Interval=5m", "Webhook:ApiKeys:0:Key=secret")]
+    [InlineData("--Webhok:ApiKeys:0:Key is unknown. Use --Webhook:ApiKeys:0:Key=", "--Webhok:ApiKeys:0:Key=secret")]
     public void Ignored_argument_is_reported_without_its_value(string fault, params string[] args)
     {
         var told = Assert.Single(SettingArguments.Validate(args));

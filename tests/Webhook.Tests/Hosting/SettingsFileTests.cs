@@ -48,7 +48,7 @@ public sealed class SettingsFileTests : IDisposable
         var old = Path.Combine(_folder.Path, "data", "webhook.db");
         await File.WriteAllTextAsync(old, "");
         var error = await FailsAsync("""{ "Webhook": { "Persistence": { "ConnectionString": "Data Source=other.db" } } }""");
-        Assert.StartsWith($"Webhook:Persistence:ConnectionString leads to {Path.Combine(_folder.Path, "other.db")}, but version 0.3.0 read the same settings as {old}", error, StringComparison.Ordinal);
+        Assert.StartsWith($"Webhook:Persistence:ConnectionString points to {Path.Combine(_folder.Path, "other.db")}, but version 0.3.0 resolved the same settings to {old}", error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public sealed class SettingsFileTests : IDisposable
         var old = Path.Combine(_folder.Path, "~", "webhook.db");
         await File.WriteAllTextAsync(old, "");
         var error = await FailsAsync("{}", "--Webhook:Persistence:ConnectionString=Data Source=~/webhook.db");
-        Assert.Contains($"leads to {Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "webhook.db")}, ", error, StringComparison.Ordinal);
+        Assert.Contains($"points to {Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), "webhook.db")}, ", error, StringComparison.Ordinal);
         Assert.Contains(old, error, StringComparison.Ordinal);
     }
 

@@ -26,31 +26,31 @@ public sealed class StartupErrorTests : IDisposable
 
     [Fact]
     public async Task Remoting_port_in_use_is_reported_and_not_shared() =>
-        await FailsAsync("Webhook:Remoting:HostName and Port cannot be listened on", $"--Webhook:Remoting:Port={TakenPort}");
+        await FailsAsync("Cannot listen on Webhook:Remoting:HostName and Port", $"--Webhook:Remoting:Port={TakenPort}");
 
     [Fact]
     public async Task Non_local_bind_address_is_reported() =>
-        await FailsAsync("Webhook:Remoting:HostName and Port cannot be listened on", "--Webhook:Remoting:HostName=192.0.2.1", "--Webhook:Remoting:PublicHostName=127.0.0.1");
+        await FailsAsync("Cannot listen on Webhook:Remoting:HostName and Port", "--Webhook:Remoting:HostName=192.0.2.1", "--Webhook:Remoting:PublicHostName=127.0.0.1");
 
     [Fact]
     public async Task HTTP_port_in_use_is_reported() =>
-        await FailsAsync($"Webhook:Http:Url cannot be listened on: Failed to bind to address http://127.0.0.1:{TakenPort}", $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
+        await FailsAsync($"Cannot listen on Webhook:Http:Url: Failed to bind to address http://127.0.0.1:{TakenPort}", $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
 
     [Fact]
     public async Task Invalid_database_file_is_reported()
     {
         await File.WriteAllTextAsync(_folder.File, new string('x', 4_096));
-        await FailsAsync("Webhook:Persistence:ConnectionString names a database that cannot be used");
+        await FailsAsync("Cannot open the database in Webhook:Persistence:ConnectionString");
     }
 
     [Fact]
     public async Task Missing_certificate_or_wrong_password_is_reported()
     {
         string[] settings = ["--Webhook:Http:Url=https://127.0.0.1:0", $"--Kestrel:Certificates:Default:Path={_folder.Path}/node.pfx"];
-        await FailsAsync("Kestrel:Certificates:Default names a certificate that cannot be used: Could not find file", settings);
+        await FailsAsync("Cannot load the certificate in Kestrel:Certificates:Default: Could not find file", settings);
         using var authority = ShortKeys.Open(_folder.Path, "trial");
         authority.Issue("node");
-        await FailsAsync("Kestrel:Certificates:Default names a certificate that cannot be used: ", settings);
+        await FailsAsync("Cannot load the certificate in Kestrel:Certificates:Default: ", settings);
     }
 
     private async Task FailsAsync(string sentence, params string[] settings)

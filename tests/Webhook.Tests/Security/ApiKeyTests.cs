@@ -4,6 +4,8 @@ using System.Security.Cryptography;
 using System.Text;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Testing;
+using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
@@ -82,10 +84,28 @@ public sealed class ApiKeyTests
         Assert.Equal(
             [
                 "Key ops called PUT /v1/subscriptions/keys-1: 201",
-                "Key ops called POST /v1/subscriptions/keys-1/events: 202",
                 "Key ops called POST /v1/subscriptions/a%0Ab/pause: 404",
             ],
             lines.Where(l => l.StartsWith("Key ", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task Accepted_events_are_logged_at_debug_level_and_rejected_events_as_information()
+    {
+        await using var node = await ApiNode.StartAsync($"--Logging:LogLevel:{AuditLog.Category}=Debug");
+        await node.CreateAsync("keys-1", "http://127.0.0.1:9/hook");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/keys-1/pause");
+        using var logs = new FakeLoggerProvider();
+        node.Services.GetRequiredService<ILoggerFactory>().AddProvider(logs);
+
+        await node.SendAsync("keys-1", "event-1");
+        await node.CallAsync(HttpMethod.Post, "/v1/subscriptions/keys-1/events", "{}");
+
+        var records = logs.Collector.GetSnapshot().Where(r => r.Category == AuditLog.Category).ToList();
+        Assert.Equal([LogLevel.Debug, LogLevel.Information], records.Select(r => r.Level));
+        string[] fields = ["Key", "Method", "Path", "Status"];
+        Assert.Equal(["loopback", "POST", "/v1/subscriptions/keys-1/events", "202"], fields.Select(records[0].GetStructuredStateValue));
+        Assert.Equal("422", records[1].GetStructuredStateValue("Status"));
     }
 
     [Fact]

@@ -51,7 +51,7 @@ public sealed class SecretsAtRestTests
         string[] files = [.. Directory.GetFiles(node.Folder, "*", SearchOption.AllDirectories), log];
         var output = await File.ReadAllTextAsync(log);
         Assert.Contains("trce: ", output, StringComparison.Ordinal);
-        Assert.Contains("lie in clear in", output, StringComparison.Ordinal);
+        Assert.Contains("stored unencrypted in", output, StringComparison.Ordinal);
         Assert.Contains(files, f => Path.GetFileName(f).StartsWith("key-", StringComparison.Ordinal));
         var database = files.Where(f => Path.GetFileName(f).StartsWith("webhook.db", StringComparison.Ordinal)).Select(File.ReadAllBytes).ToList();
         Assert.True(database.Exists(f => f.AsSpan().IndexOf(Encoding.UTF8.GetBytes(JournalRecords.SnapshotWithNumbers)) >= 0), "a snapshot was stored");

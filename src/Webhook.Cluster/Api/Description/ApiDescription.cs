@@ -24,34 +24,34 @@ internal static class ApiDescription
           "post": {
             "tags": ["Deliveries"],
             "operationId": "LessonCompleted",
-            "summary": "A learner completed a lesson; sent to the subscription's callback URL",
-            "description": "The page /docs of every node says how to receive it.",
+            "summary": "A learner completed a lesson",
+            "description": "Sent to the subscription's callback URL. Every node serves a guide to receiving it at /docs.",
             "security": [{ "authorization": [] }, {}],
             "parameters": [
               { "name": "webhook-id", "in": "header", "required": true, "schema": { "type": "string" },
-                "description": "The event's id, the same in every attempt." },
+                "description": "The event id. Identical in every attempt, so use it to deduplicate." },
               { "name": "webhook-timestamp", "in": "header", "required": true, "schema": { "type": "integer", "format": "int64" },
-                "description": "When the request was sent, in seconds since 1970." },
+                "description": "When the request was sent, in Unix seconds." },
               { "name": "webhook-sequence", "in": "header", "required": true,
                 "schema": { "type": "integer", "format": "int64" },
-                "description": "The event's number, counted from 1 without gaps for each subscription; 0 in a test." },
+                "description": "The event's sequence number in the subscription, from 1 without gaps. 0 in a test." },
               { "name": "webhook-complete-until", "in": "header", "required": true,
                 "schema": { "type": "integer", "format": "int64" },
                 "description":
-                  "Each event up to this number was once delivered, parked, dropped or erased." },
+                  "A watermark: every event up to this sequence number has been delivered, parked, dropped or erased." },
               { "name": "webhook-signature", "in": "header", "schema": { "type": "string" },
                 "description":
-                  "Signatures as in Standard Webhooks 1.0, separated by spaces. Missing if the subscription has no secret." },
+                  "Space-separated Standard Webhooks 1.0 signatures. Omitted if the subscription has no signing secret." },
               { "name": "webhook-test", "in": "header", "schema": { "type": "string", "enum": ["true"] },
-                "description": "Only in a test." }
+                "description": "Present only in test deliveries." }
             ],
             "responses": {
               "2XX": { "description": "Delivered." },
-              "429": { "description": "The next request comes later, at the earliest after Retry-After." },
+              "429": { "description": "Throttled. The next request is delayed, at least until Retry-After has passed." },
               "4XX": {
                 "description":
-                  "Refused: others are sent, this event comes again later. 401, 407, 408, 421 and 425 are failures." },
-              "default": { "description": "Failed: the event is sent again later." }
+                  "Refused. The event is retried later while other events continue. 401, 407, 408, 421 and 425 are failures." },
+              "default": { "description": "Failed. The event is retried later." }
             }
           }
         }
@@ -73,12 +73,12 @@ internal static class ApiDescription
 
     private static readonly Dictionary<string, string> Tags = new()
     {
-        ["Events"] = "Hand over events, see what became of them, send them again, erase them.",
-        ["Subscriptions"] = "Customers' webhooks: settings, state, tests.",
-        ["Audit"] = "Who changed what and when.",
-        ["Cluster"] = "Members and shards.",
-        ["Mail"] = "The mail server by which customers are told that they get no data.",
-        ["Deliveries"] = "What customers receive.",
+        ["Events"] = "Send, inspect, replay and erase events.",
+        ["Subscriptions"] = "Create, inspect, test and manage customers' subscriptions.",
+        ["Audit"] = "The audit log: who changed what and when.",
+        ["Cluster"] = "Cluster members and shards.",
+        ["Mail"] = "The SMTP server that sends outage emails to customers.",
+        ["Deliveries"] = "The webhook requests that customers receive.",
     };
 
     public static void Describe(OpenApiOptions api)
@@ -115,8 +115,8 @@ internal static class ApiDescription
             Title = "Webhook.Actors",
             Version = "v1",
             Description =
-                "Delivers webhooks. Fields that a request leaves out stay as they are; null removes. So a client must not write "
-                    + "null for what was not set.",
+                "Send events and manage webhook subscriptions. In updates, omitted fields are unchanged and null removes a "
+                    + "value, so clients must not serialize unset fields as null.",
         };
         document.Tags = Tags.Select(t => new OpenApiTag { Name = t.Key, Description = t.Value }).ToHashSet();
         var lesson = Parse<OpenApiSchema>(LessonFiles.Read(LessonFiles.Schema), document);
@@ -132,16 +132,15 @@ internal static class ApiDescription
                 Type = SecuritySchemeType.Http,
                 Scheme = "bearer",
                 Description =
-                    "An API key. Events are handed over with the role sender, states and attempts read with reader, and "
-                        + "learners' data with support; operator may do everything. A node without configured keys asks for "
-                        + "none.",
+                    "An API key. The role `sender` can send events, `reader` can read status and attempts, `support` can also "
+                        + "read learners' data, and `operator` has full access. A node without API keys requires none.",
             });
         document.AddComponent("authorization", new OpenApiSecurityScheme
         {
             Type = SecuritySchemeType.ApiKey,
             In = ParameterLocation.Header,
             Name = "Authorization",
-            Description = "The value that the subscription has for this header.",
+            Description = "The subscription's configured Authorization header value.",
         });
         document.Security = [new OpenApiSecurityRequirement { [new OpenApiSecuritySchemeReference(Key, document)] = [] }];
 
@@ -165,7 +164,7 @@ internal static class ApiDescription
             "default",
             new OpenApiResponse
             {
-                Description = "Any other problem, such as 401 without a key, or 503, which is worth repeating.",
+                Description = "Any other error, such as 401 for a missing API key. A 503 can be retried.",
                 Content = new Dictionary<string, OpenApiMediaType>
                 {
                     ["application/problem+json"] = new OpenApiMediaType
@@ -181,7 +180,7 @@ internal static class ApiDescription
             {
                 ["Retry-After"] = new OpenApiHeader
                 {
-                    Description = "After how many seconds to repeat the call. Missing if that would not help.",
+                    Description = "The number of seconds to wait before retrying. Omitted if a retry would not help.",
                     Schema = new OpenApiSchema { Type = JsonSchemaType.Integer, Format = "int32" },
                 },
             };
@@ -203,8 +202,8 @@ internal static class ApiDescription
                         In = ParameterLocation.Header,
                         Required = true,
                         Description =
-                            "The event's id, chosen by the sender. Sending an event again under its id is safe; another event "
-                                + "needs another id.",
+                            "The event id, chosen by the sender. Retrying with the same id is safe; each new event needs a "
+                                + "new id.",
                         Schema = new OpenApiSchema { Type = JsonSchemaType.String, Pattern = "^[A-Za-z0-9_:-]{1,128}$" },
                         Example = "event-1",
                     });
@@ -261,5 +260,5 @@ internal static class ApiDescription
     private static T Parse<T>(string json, OpenApiDocument document)
         where T : IOpenApiElement =>
         new OpenApiJsonReader().ReadFragment<T>(JsonNode.Parse(json)!, OpenApiSpecVersion.OpenApi3_1, document, out _)
-        ?? throw new InvalidOperationException($"This is no {typeof(T).Name}: {json}");
+        ?? throw new InvalidOperationException($"Not a valid {typeof(T).Name}: {json}");
 }

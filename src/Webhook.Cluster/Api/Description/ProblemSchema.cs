@@ -19,13 +19,13 @@ internal static class ProblemSchema
                 Type = JsonSchemaType.String,
                 Format = "uri",
                 Description =
-                    "Tells problems apart; more types may be "
-                        + $"added.\n\n{string.Join('\n', ProblemType.Descriptions.Select(t => $"- `{t.Key}`: {t.Value}"))}",
+                    "Identifies the kind of error. More types may be added.\n\n"
+                        + string.Join('\n', ProblemType.Descriptions.Select(t => $"- `{t.Key}`: {t.Value}")),
             };
             schema.Properties["field"] = new OpenApiSchema
             {
                 Type = JsonSchemaType.String,
-                Description = "The field, parameter or header that is wrong; left out where none is.",
+                Description = "The invalid field, parameter or header. Omitted if the error is not about a specific field.",
             };
         }
 

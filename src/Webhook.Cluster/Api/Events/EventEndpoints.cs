@@ -24,7 +24,8 @@ internal static class EventEndpoints
 
     public static void MapSending(IEndpointRouteBuilder routes) =>
         routes.MapPost("/{id}/events", AcceptAsync)
-            .WithName("HandOverEvent").Audited("").WithSummary("Hand over an event; its id in the Idempotency-Key header")
+            .WithName("HandOverEvent").Audited("", successLevel: LogLevel.Debug).WithSummary("Send an event")
+            .WithDescription("Queues an event for at-least-once delivery. Put the event id in the `Idempotency-Key` header.")
             .Accepts<object>("application/json").Produces<ReceiptBody>(StatusCodes.Status202Accepted)
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
@@ -35,18 +36,22 @@ internal static class EventEndpoints
     {
         routes.MapGet("/{id}/events", ListAsync)
             .WithName("ListEvents")
-            .WithSummary("What is held or was delivered, paged; search looks in ids, and in learners' names and e-mail addresses")
+            .WithSummary("List events")
+            .WithDescription("Returns a page of queued, parked or delivered events, optionally filtered by text and time.")
             .Produces<EventList>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.Seeing);
         routes.MapGet("/{id}/events/{eventId}", GetAsync)
-            .WithName("GetEvent").WithSummary("Payload, attempts, and commands for curl and PowerShell that send it")
+            .WithName("GetEvent").WithSummary("Get an event")
+            .WithDescription("Returns the payload, the attempts, and curl and PowerShell commands that reproduce the request.")
             .Produces<EventDetail>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.Seeing);
         routes.MapGet("/{id}/comparison", CompareAsync)
             .WithName("CompareEvents")
-            .WithSummary("What only refused events have in common, by comparison with the latest accepted ones")
+            .WithSummary("Compare refused and delivered events")
+            .WithDescription("Shows what refused events have in common that the most recently delivered events do not.")
             .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.Seeing);
         routes.MapDelete("/{id}/events/{eventId}", DropAsync)
-            .WithName("DropEvent").Audited("drop").WithSummary("Drop a held event for good").Produces<EventView>()
+            .WithName("DropEvent").Audited("drop").WithSummary("Drop an event")
+            .WithDescription("Permanently deletes a queued or parked event.").Produces<EventView>()
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
@@ -55,7 +60,7 @@ internal static class EventEndpoints
         var keys = context.Request.Headers[IdHeader];
         if (keys.Count > 1)
         {
-            return Problem.Invalid(IdHeader, "The event's id is given twice; send this header once.");
+            return Problem.Invalid(IdHeader, "Duplicate header. Send the event id only once.");
         }
 
         // The header is a structured field (RFC 8941), so its value should be quoted, but most senders omit the quotes.
@@ -86,13 +91,13 @@ internal static class EventEndpoints
         EventSearch events,
         CancellationToken cancellation,
         string state = EventFilter.Undelivered,
-        [Description("Goes on where a page ended: the value of its next.")] long? after = null,
+        [Description("Pagination cursor: the `next` value of the previous page.")] long? after = null,
         int limit = 100,
-        [Description("Only events with this text in their id, or in the learner's name or e-mail address.")]
+        [Description("Only events that contain this text in their id, or in the learner's name or email address.")]
             string? search = null,
         // Strings rather than DateTimeOffset: clients generated from a date-time format may omit the UTC offset.
-        [Description("Only events from this time on: ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.")] string? since =
-            null,
+        [Description("Only events at or after this time, in ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.")]
+            string? since = null,
         [Description("Only events before this time.")] string? until = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
@@ -102,7 +107,7 @@ internal static class EventEndpoints
 
         if (EventFilter.States.FirstOrDefault(name => name.Equals(state, StringComparison.OrdinalIgnoreCase)) is not { } wanted)
         {
-            return Problem.Invalid("state", $"There is no such state; give one of {string.Join(", ", EventFilter.States)}.");
+            return Problem.Invalid("state", $"Unknown state. Use one of: {string.Join(", ", EventFilter.States)}.");
         }
 
         if (TimeField.ReadRange(since, until, out var from, out var to) is { } invalid)

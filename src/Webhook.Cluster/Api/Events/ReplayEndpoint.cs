@@ -15,9 +15,10 @@ internal static class ReplayEndpoint
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/{id}/replay", ReplayAsync)
             .WithName("ReplayEvents").Audited("replay")
-            .WithSummary(
-                "Queue events again: {\"events\":[…]}, {\"all\":true} (all parked) or {\"since\",\"until\"} (delivered ones too; "
-                    + "with \"dry_run\":true they are only counted)")
+            .WithSummary("Replay events")
+            .WithDescription(
+                "Queues events again. Select them by id with `events`, all parked events with `\"all\": true`, or a time range "
+                    + "with `since` and `until`. A time range includes delivered events; add `dry_run` to only count them.")
             .Accepts<ReplayBody>("application/json").Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
 
@@ -31,7 +32,7 @@ internal static class ReplayEndpoint
 
         if (!JsonBody.TryReadFlag(body, "dry_run", out var isDryRun))
         {
-            return Problem.Invalid("dry_run", "It is neither true nor false; write one of them.");
+            return Problem.Invalid("dry_run", "Expected true or false.");
         }
 
         var (since, until) = (GetField(body, "since"), GetField(body, "until"));
@@ -40,8 +41,7 @@ internal static class ReplayEndpoint
             AuditLog.Skip(context);
             if (since is null)
             {
-                return Problem.Invalid(
-                    "dry_run", "Only a time range can be counted before; give since with it, or leave it out.");
+                return Problem.Invalid("dry_run", "A dry run requires a time range. Add since, or remove dry_run.");
             }
         }
 
@@ -51,11 +51,11 @@ internal static class ReplayEndpoint
             (null, { ValueKind: JsonValueKind.True }, null, null) => ApiResults.From(
                 await replayer.AllParkedAsync(id, context.RequestAborted)),
             (null, not null, null, null) => Problem.Invalid(
-                "all", "It must be true; to replay single events give their ids in events."),
+                "all", "Expected true. To replay specific events, list their ids in events."),
             (null, null, { } from, _) => await ReplayRangeAsync(
                 id, from, until, isDryRun ? replayer.CountBetweenAsync : replayer.BetweenAsync, context.RequestAborted),
-            (null, null, null, not null) => Problem.Invalid("since", "It is missing; a time range needs a start."),
-            _ => Problem.Invalid("events", "Give exactly one of events, all, or since with until."),
+            (null, null, null, not null) => Problem.Invalid("since", "Required when until is given."),
+            _ => Problem.Invalid("events", "Expected exactly one of events, all, or a time range (since and until)."),
         };
     }
 
@@ -74,7 +74,7 @@ internal static class ReplayEndpoint
                 .EnumerateArray()
                 .Any(e => e.ValueKind != JsonValueKind.String || e.GetRawText().Contains('\\', StringComparison.Ordinal)))
         {
-            return Problem.Invalid("events", $"It must be an array of 1 to {MaxIds} event ids, written without escapes.");
+            return Problem.Invalid("events", $"Expected an array of 1 to {MaxIds} event ids, without escape sequences.");
         }
 
         return ApiResults.From(
@@ -92,7 +92,7 @@ internal static class ReplayEndpoint
 
         var until = to is { } end ? ReadTime(end) : DateTimeOffset.MaxValue;
         return until is null ? TimeField.Invalid("until")
-            : until <= since ? Problem.Invalid("until", "It is not after since; swap them.")
+            : until <= since ? Problem.Invalid("until", "Must be later than since.")
             : ApiResults.From(await replay(id, since, until.Value, cancellation));
     }
 

@@ -10,7 +10,8 @@ internal static class StatementEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/{id}/statement", GetAsync)
-            .WithName("GetStatement").WithSummary("Each event of a time range by its number, with what became of it, as CSV")
+            .WithName("GetStatement").WithSummary("Download a delivery statement")
+            .WithDescription("Returns a CSV file with the sequence number and outcome of each event in a time range.")
             .Produces<Stream>(StatusCodes.Status200OK, "text/csv").ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.Seeing);
 
@@ -18,9 +19,9 @@ internal static class StatementEndpoint
         string id,
         StatementReader statements,
         CancellationToken cancellation,
-        [Description("Only events accepted from this time on: ISO 8601 with an offset. By default a month before until.")]
+        [Description("Only events accepted at or after this time (ISO 8601 with an offset). Default: a month before `until`.")]
             string? since = null,
-        [Description("Only events accepted before this time; by default now.")] string? until = null) =>
+        [Description("Only events accepted before this time. Default: now.")] string? until = null) =>
         TimeField.ReadRange(since, until, out var from, out var to)
         ?? await statements.OpenAsync(id, from, to, cancellation) switch
         {

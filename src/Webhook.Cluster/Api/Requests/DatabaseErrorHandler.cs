@@ -19,9 +19,9 @@ internal sealed class DatabaseErrorHandler(ILogger<DatabaseErrorHandler> log) : 
         }
 
         log.LogWarning(
-            "The database failed while {Method} {Path} was answered: {Fault}", httpContext.Request.Method,
+            "Database error during {Method} {Path}; returning 503: {Fault}", httpContext.Request.Method,
             httpContext.Request.Path.ToUriComponent(), exception.Message);
-        await Problem.Create(StatusCodes.Status503ServiceUnavailable, null, "The database does not answer; try again.")
+        await Problem.Create(StatusCodes.Status503ServiceUnavailable, null, "The database is unavailable. Retry shortly.")
             .ExecuteAsync(httpContext);
         return true;
     }

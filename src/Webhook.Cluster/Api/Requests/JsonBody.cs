@@ -63,11 +63,7 @@ internal static class JsonBody
             // The parser accepts invalid UTF-8 inside a string and throws only when that string is read.
             if (!Utf8.IsValid(bytes))
             {
-                return (
-                    default,
-                    Problem.Create(
-                        StatusCodes.Status400BadRequest, null,
-                        "The body is not whole UTF-8; encode it as UTF-8 and send it again."));
+                return (default, Problem.Create(StatusCodes.Status400BadRequest, null, "The request body is not valid UTF-8."));
             }
 
             // Windows editors and shells start files with a byte order mark.
@@ -79,23 +75,19 @@ internal static class JsonBody
                 return (
                     default,
                     Problem.Create(
-                        StatusCodes.Status400BadRequest, null, "The body is not a JSON object; write {\"field\": value, …}."));
+                        StatusCodes.Status400BadRequest, null, "The request body must be a JSON object: {\"field\": value, …}."));
             }
 
             var unknown = root.EnumerateObject().Select(p => p.Name)
                 .FirstOrDefault(name => !known.Contains(name, StringComparer.Ordinal));
             return unknown is null
                 ? (root, null)
-                : (default, Problem.Invalid(unknown, $"This field is not known here; known are {string.Join(", ", known)}."));
+                : (default, Problem.Invalid(unknown, $"Unknown field. Valid fields: {string.Join(", ", known)}."));
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
             var place = e is JsonException json ? $" near line {json.LineNumber + 1}, byte {json.BytePositionInLine + 1}" : "";
-            return (
-                default,
-                Problem.Create(
-                    StatusCodes.Status400BadRequest, null,
-                    $"The body is not well-formed JSON{place}; fix it and send it again."));
+            return (default, Problem.Create(StatusCodes.Status400BadRequest, null, $"Invalid JSON in the request body{place}."));
         }
     }
 

@@ -70,8 +70,8 @@ internal static partial class RequestErrors
             if (BindingError.Match(e.Message) is { Success: true } value)
             {
                 var detail = value.Groups["type"].Value.Contains("bool", StringComparison.Ordinal)
-                    ? "It is neither true nor false; write one of them."
-                    : "It is not a whole number, or too large; write digits only.";
+                    ? "Expected true or false."
+                    : "Not an integer, or too large. Use digits only.";
                 await Problem.Create(e.StatusCode, value.Groups["name"].Value, detail).ExecuteAsync(context);
             }
         }

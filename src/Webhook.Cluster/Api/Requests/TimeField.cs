@@ -13,7 +13,7 @@ internal static class TimeField
 {
     /// <summary>The 422 response for an invalid timestamp.</summary>
     public static IResult Invalid(string field) =>
-        Problem.Invalid(field, "It is not a time; write ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.");
+        Problem.Invalid(field, "Invalid timestamp. Use ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.");
 
     /// <summary>Parses the <c>since</c> and <c>until</c> query parameters.</summary>
     /// <returns>An error response if either is invalid; otherwise null.</returns>

@@ -16,13 +16,15 @@ internal static class ContactEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/{id}/contact", GetAsync)
-            .WithName("GetContact").WithSummary("The contact address and its status: none, unverified, verified or declined")
+            .WithName("GetContact").WithSummary("Get the contact address")
+            .WithDescription("Returns the address and its status: `none`, `unverified`, `verified` or `declined`.")
             .Produces<ContactView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapPost("/{id}/contact/verify", VerifyAsync)
             .WithName("VerifyContact").Audited("verify contact")
-            .WithSummary(
-                "Mark the contact address as verified, so that links emailed to it open the customer portal; email must match "
-                    + "contact_email, and force overrides the recipient's opt-out")
+            .WithSummary("Verify the contact address")
+            .WithDescription(
+                "Marks the address as verified, so that links emailed to it open the customer portal. `email` must match "
+                    + "`contact_email`. `force` overrides the recipient's opt-out.")
             .Accepts<VerifyContactBody>("application/json").Produces<ContactView>()
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);

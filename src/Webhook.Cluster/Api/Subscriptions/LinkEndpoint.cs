@@ -21,13 +21,15 @@ internal static class LinkEndpoint
     {
         routes.MapPost("/{id}/link", CreateAsync)
             .WithName("CreateLink").Audited("new link")
-            .WithSummary(
-                "A link that opens this one subscription to its customer; valid_for as [days.]hours:minutes:seconds, 7 days by "
-                    + "default")
+            .WithSummary("Create a customer portal link")
+            .WithDescription(
+                "Returns a link that gives the customer access to this subscription only. The link expires after 7 days unless "
+                    + "you set `valid_for` (`[days.]hours:minutes:seconds`).")
             .Accepts<LinkBody>("application/json").Produces<LinkView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapDelete("/{id}/links", RevokeAsync).WithName("RevokeLinks").Audited("revoke links")
-            .WithSummary("Revoke all links that were made until now, and end the sessions that customers opened with them")
+            .WithSummary("Revoke customer portal links")
+            .WithDescription("Revokes all existing links for the subscription and ends the sessions opened with them.")
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
     }
 
@@ -71,13 +73,13 @@ internal static class LinkEndpoint
     {
         var (min, max) = CustomerLinks.Range;
         return !JsonBody.TryReadText(value, out var text) || !TimeSpanText.TryParse(text, out var span, out var reading)
-                ? (default, Problem.Invalid(Field, $"It is not a time span; write it as {TimeSpanText.Form}."))
+                ? (default, Problem.Invalid(Field, $"Invalid duration. Use the format {TimeSpanText.Form}."))
             : span < min || span > max
                 ? (
                     default,
                     Problem.Invalid(
                         Field,
-                        $"It is {(reading is null ? "" : $"read as {reading}, which is ")}out of range; give {min} to {max}."))
+                        $"Out of range{(reading is null ? "" : $" (interpreted as {reading})")}. Must be from {min} to {max}."))
             : (span, null);
     }
 

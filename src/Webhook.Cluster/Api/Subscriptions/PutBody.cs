@@ -34,6 +34,8 @@ internal sealed record PutBody(
     string? ContactEmail = null,
     [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null)
 {
+    private const string ExpectedString = "Expected a valid Unicode string, or null.";
+
     /// <summary>For each field name, a function that applies the field's value to a settings change.</summary>
     private static readonly Dictionary<string, Func<SettingsChange, JsonElement, SettingsChange>> Readers = new()
     {
@@ -72,20 +74,18 @@ internal sealed record PutBody(
     }
 
     /// <summary>Reads a string. Returns null for JSON null and for a blank string.</summary>
-    private static string? ReadText(
-        JsonElement value, string error = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
+    private static string? ReadText(JsonElement value, string error = ExpectedString) =>
         value.ValueKind == JsonValueKind.Null ? null
         : !JsonBody.TryReadText(value, out var text) ? throw new FormatException(error)
         : string.IsNullOrWhiteSpace(text) ? null
         : text;
 
-    private static Secret? ReadSecret(
-        JsonElement value, string error = "It is not text; give a JSON string of whole Unicode characters, or null.") =>
+    private static Secret? ReadSecret(JsonElement value, string error = ExpectedString) =>
         ReadText(value, error) is { } text ? new Secret(text) : null;
 
     private static int? ReadNumber(JsonElement value)
     {
-        const string error = "It is not a whole number; give 1 (keeps order) to 32, or null.";
+        const string error = "Expected an integer from 1 (in order) to 32, or null.";
         return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) ? number
             : ReadText(value, error) is null ? null
             : throw new FormatException(error);
@@ -93,7 +93,7 @@ internal sealed record PutBody(
 
     private static HeaderCollection? ReadHeaders(JsonElement value)
     {
-        const string error = "It is not an object; write {\"X-Api-Key\": \"value\"}, or null to remove all.";
+        const string error = "Expected an object such as {\"X-Api-Key\": \"value\"}, or null to remove all headers.";
         if (value.ValueKind != JsonValueKind.Object)
         {
             return ReadText(value, error) is null ? null : throw new FormatException(error);
@@ -104,12 +104,10 @@ internal sealed record PutBody(
         {
             if (headers.Contains(header.Name))
             {
-                throw new FormatException($"{header.Name} stands there twice, in other letter cases; give it once.");
+                throw new FormatException($"{header.Name} appears twice. Header names are case-insensitive.");
             }
 
-            var text = ReadText(
-                header.Value,
-                $"{header.Name}: It is not text; give a JSON string of whole Unicode characters, or null to remove this header.");
+            var text = ReadText(header.Value, $"{header.Name}: Expected a valid Unicode string, or null to remove the header.");
             headers = headers.With(header.Name, text is null ? null : new Secret(text));
         }
 
@@ -119,8 +117,8 @@ internal sealed record PutBody(
     private static OAuthChange? ReadOAuth(JsonElement value)
     {
         const string error =
-            "It is not an object; write {\"token_url\": …, \"client_id\": …, \"client_secret\": …, \"scope\": …}, or null to "
-                + "remove it.";
+            "Expected an object such as {\"token_url\": …, \"client_id\": …, \"client_secret\": …, \"scope\": …}, or null to "
+                + "turn off OAuth.";
         if (value.ValueKind != JsonValueKind.Object)
         {
             return ReadText(value, error) is null ? null : throw new FormatException(error);
@@ -129,7 +127,7 @@ internal sealed record PutBody(
         var change = OAuthChange.None;
         foreach (var field in value.EnumerateObject())
         {
-            var typeError = $"{field.Name}: It is not text; give a JSON string of whole Unicode characters.";
+            var typeError = $"{field.Name}: Expected a valid Unicode string.";
             change = field.Name switch
             {
                 "token_url" => change with { TokenUrl = ReadText(field.Value, error) },
@@ -137,7 +135,7 @@ internal sealed record PutBody(
                 "client_secret" => change with { ClientSecret = ReadSecret(field.Value, error) },
                 "scope" => change with { Scope = ReadText(field.Value, error) },
                 _ => throw new FormatException(
-                    $"{field.Name} is not known here; known are token_url, client_id, client_secret, scope."),
+                    $"{field.Name}: Unknown field. Valid fields: token_url, client_id, client_secret, scope."),
             };
         }
 

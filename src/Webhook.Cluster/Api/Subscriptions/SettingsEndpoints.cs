@@ -16,13 +16,16 @@ internal static class SettingsEndpoints
     {
         routes.MapPost("/{id}/secret", CreateSecretAsync)
             .WithName("CreateSecret").Audited("new signing secret")
-            .WithSummary("Make a signing secret and show it once; the one before it signs too for 24 hours")
+            .WithSummary("Rotate the signing secret")
+            .WithDescription(
+                "Generates a new secret and returns it once. For 24 hours, requests are also signed with the previous secret.")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/preview", PreviewAsync)
             .WithName("PreviewTransformation").Audited("")
-            .WithSummary(
-                "Show what a transformation makes of the sample, or of one of the subscription's events; saves and sends nothing")
+            .WithSummary("Preview a payload transformation")
+            .WithDescription(
+                "Applies a transformation to the sample payload or one of the subscription's events. Nothing is saved or sent.")
             .Accepts<PreviewBody>("application/json").Produces<Preview>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
@@ -39,9 +42,9 @@ internal static class SettingsEndpoints
         }
 
         return !TryRead(body, TransformationField, out var expression)
-                ? Problem.Invalid(TransformationField, "It is not text; give a JMESPath expression as a JSON string.")
+                ? Problem.Invalid(TransformationField, "Expected a JMESPath expression as a string.")
             : !TryRead(body, EventField, out var eventId)
-                ? Problem.Invalid(EventField, "It is not text; give an event's id, or leave it out for the sample.")
+                ? Problem.Invalid(EventField, "Expected an event id as a string. Omit it to use the sample payload.")
             : ApiResults.From(
                 await preview.ShowAsync(id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted));
     }

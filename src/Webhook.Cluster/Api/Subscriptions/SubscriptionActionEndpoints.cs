@@ -14,21 +14,25 @@ internal static class SubscriptionActionEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/pause", PauseAsync)
-            .WithName("PauseSubscription").Audited("pause").WithSummary("Pause: accept and queue events, send nothing")
+            .WithName("PauseSubscription").Audited("pause").WithSummary("Pause a subscription")
+            .WithDescription("Stops deliveries. Events are still accepted and queued.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/resume", ResumeAsync)
-            .WithName("ResumeSubscription").Audited("resume").WithSummary("Try now; all retries are available again")
+            .WithName("ResumeSubscription").Audited("resume").WithSummary("Resume a subscription")
+            .WithDescription("Ends a pause or a suspension, retries immediately, and resets the retry count.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/test", TestAsync)
             .WithName("TestSubscription").Audited("test")
-            .WithSummary(
-                "POST a sample payload and report the outcome, with the request as it was sent and the answer as it came; "
-                    + "secrets are masked")
+            .WithSummary("Send a test event")
+            .WithDescription(
+                "POSTs the sample payload to the endpoint and returns the outcome, the request and the response. Secrets are "
+                    + "redacted.")
             .Produces<TestReport>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapGet("/{id}/attempts", AttemptsAsync)
-            .WithName("ListAttempts").WithSummary("The latest 20 attempts, newest first").Produces<AttemptList>()
+            .WithName("ListAttempts").WithSummary("List recent attempts")
+            .WithDescription("Returns the 20 most recent delivery attempts, newest first.").Produces<AttemptList>()
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 

@@ -18,18 +18,23 @@ internal static class SubscriptionEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPut("/{id}", PutAsync)
-            .WithName("PutSubscription").Audited("change of settings").WithSummary("Create a subscription or change its settings")
+            .WithName("PutSubscription").Audited("change of settings").WithSummary("Create or update a subscription")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").WithSummary("Settings, phase, counts and retry state")
+        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").WithSummary("Get a subscription")
+            .WithDescription("Returns the settings, phase, event counts and retry state.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
             .WithName("CancelSubscription").Audited("cancel")
-            .WithSummary("Cancel; what is held stays for Persistence:Retention, in which a PUT continues with it")
+            .WithSummary("Cancel a subscription")
+            .WithDescription(
+                "Stops accepting and delivering events. Queued and parked events are kept for `Persistence:Retention` (3 days "
+                    + "by default); a `PUT` within that time restores them.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
-            .WithName("ListSubscriptions").WithSummary("List by id, paged; Idle stands for Idle and Delivering")
+            .WithName("ListSubscriptions").WithSummary("List subscriptions")
+            .WithDescription("Returns a page of subscriptions, sorted by id. In this list, `Idle` includes `Delivering`.")
             .Produces<SubscriptionPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
 
@@ -39,12 +44,12 @@ internal static class SubscriptionEndpoints
         SettingsWriter settings,
         [
             FromHeader(Name = "If-None-Match"),
-            Description("* creates a subscription and never changes one that is in use: the answer is 412 then.")
+            Description("Set to * to create only. If the subscription exists and is not cancelled, the response is 412.")
         ]
             string? ifNoneMatch = null,
         [Description(
-            "Needed to create a cancelled subscription again under another URL while it holds events: true loses them, false has "
-                + "them sent to the new URL."
+            "Required to recreate a cancelled subscription with a different URL while it still has events: true discards them, "
+                + "and false delivers them to the new URL."
         )]
             bool? discard = null)
     {
@@ -107,7 +112,7 @@ internal static class SubscriptionEndpoints
         var wanted = phase is null ? null : SubscriptionListFilter.PhaseNamed(phase);
         if (phase is not null && wanted is null)
         {
-            return Problem.Invalid("phase", $"There is no such phase; give one of {string.Join(", ", Enum.GetNames<Phase>())}.");
+            return Problem.Invalid("phase", $"Unknown phase. Use one of: {string.Join(", ", Enum.GetNames<Phase>())}.");
         }
 
         var rows = await search.PageAsync(new SubscriptionListFilter(wanted), after, before: null, limit + 1, cancellation);

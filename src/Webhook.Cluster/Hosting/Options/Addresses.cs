@@ -12,24 +12,24 @@ internal static class Addresses
     {
         if (!IsHost(options.HostName))
         {
-            yield return "Webhook:Remoting:HostName is not a host name or address; write one without scheme and port, such as "
+            yield return "Webhook:Remoting:HostName is invalid. Use a host name or IP address without a scheme or port, such as "
                 + "127.0.0.1.";
         }
 
         if (options.Port is < 0 or > 65535)
         {
-            yield return "Webhook:Remoting:Port is not a port; write a whole number from 0 to 65535.";
+            yield return "Webhook:Remoting:Port is out of range. Use an integer from 0 to 65535.";
         }
 
         if (!string.IsNullOrEmpty(options.PublicHostName) && !IsHost(options.PublicHostName))
         {
-            yield return "Webhook:Remoting:PublicHostName is not a host name or address; write one without scheme and port.";
+            yield return "Webhook:Remoting:PublicHostName is invalid. Use a host name or IP address without a scheme or port.";
         }
 
         if (string.IsNullOrEmpty(options.PublicHostName) && options.HostName is "0.0.0.0" or "::")
         {
-            yield return "Webhook:Remoting:PublicHostName is missing; HostName binds to all addresses, so write the one that "
-                + "others use.";
+            yield return "Webhook:Remoting:PublicHostName is missing, but HostName binds to all interfaces. Set it to the "
+                + "address that other nodes and senders connect to.";
         }
     }
 
@@ -40,8 +40,8 @@ internal static class Addresses
         {
             if (!IsNode(options.SeedNodes[i], protocol))
             {
-                yield return $"Webhook:Cluster:SeedNodes:{i} is not a node's address; write it "
-                    + $"as {protocol}://{NetworkSetup.SystemName}@host:port.";
+                yield return $"Webhook:Cluster:SeedNodes:{i} is not a valid node address. Use the format "
+                    + $"{protocol}://{NetworkSetup.SystemName}@host:port.";
             }
         }
 
@@ -50,13 +50,13 @@ internal static class Addresses
             var role = options.Roles[i];
             if (role.Length is 0 or > 64 || !role.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             {
-                yield return $"Webhook:Cluster:Roles:{i} is not a role; write 1 to 64 letters, digits, '-', '_' or '.'.";
+                yield return $"Webhook:Cluster:Roles:{i} is invalid. Use 1 to 64 letters, digits, '-', '_' or '.'.";
             }
         }
 
         if (options.PassivateAfter < TimeSpan.FromMilliseconds(10) || options.PassivateAfter > TimeSpan.FromDays(1))
         {
-            yield return "Webhook:Cluster:PassivateAfter is out of range; write a time span from 00:00:00.010 to 1.00:00:00.";
+            yield return "Webhook:Cluster:PassivateAfter is out of range. Use a duration from 00:00:00.010 to 1.00:00:00.";
         }
     }
 

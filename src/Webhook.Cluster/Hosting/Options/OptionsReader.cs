@@ -28,35 +28,35 @@ public static class OptionsReader
         if (configuration.GetSection(KestrelEndpoints).GetChildren().Any())
         {
             errors.Add(
-                $"{KestrelEndpoints} cannot be used: it would open ports that Webhook:ApiKeys does not guard; write the one "
-                    + "address to listen on as Webhook:Http:Url.");
+                $"{KestrelEndpoints} is not supported, because it could open ports that bypass the Webhook:ApiKeys check. "
+                    + "Set the listen address in Webhook:Http:Url.");
         }
 
         if (HttpOptions.Parse(options.Http.Url) is { Scheme: "https" }
             && !configuration.GetSection(KestrelCertificate).GetChildren().Any())
         {
             errors.Add(
-                $"Webhook:Http:Url is https, but there is no certificate; name one as {KestrelCertificate}:Path with its "
-                    + "Password, or let a reverse proxy speak https and write http here.");
+                $"Webhook:Http:Url uses HTTPS, but no certificate is configured. Set {KestrelCertificate}:Path and Password, "
+                    + "or use HTTP behind a reverse proxy that terminates TLS.");
         }
 
         warnings.AddRange(
             options.ApiKeys.Index().Where(k => k.Item.Key is ['"', .., '"'] or ['\'', .., '\''])
                 .Select(k =>
-                    $"{WebhookOptions.Section}:ApiKeys:{k.Index}:Key stands in quotes, which are part of the key; remove them "
-                        + "unless callers send them too."));
+                    $"{WebhookOptions.Section}:ApiKeys:{k.Index}:Key is enclosed in quotes, which are treated as part of the "
+                        + "key. Remove them unless clients also send them."));
         warnings.AddRange(ApiKeyRules.WarningsFor(options.ApiKeys));
         if (options.Delivery.ProxyLooksUpNames)
         {
             warnings.Add(
-                "Webhook:Delivery:ProxyLooksUpNames is on, so only the proxy's own rules keep callback URLs from leading into "
-                    + "your network.");
+                "Webhook:Delivery:ProxyLooksUpNames is enabled, so SSRF protection depends on the proxy. Make sure that the "
+                    + "proxy blocks requests to your internal network.");
         }
 
         if (errors.Count == 0 && ConnectionStrings.MissingTlsOptions(options.Persistence) is { } tlsOptions)
         {
             warnings.Add(
-                "Webhook:Persistence:ConnectionString leads to another machine, and nothing checks that it is the right one; add "
+                "Webhook:Persistence:ConnectionString points to a remote server but does not verify its certificate. Add "
                     + $"{tlsOptions}.");
         }
 

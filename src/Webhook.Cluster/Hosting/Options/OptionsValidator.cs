@@ -32,8 +32,7 @@ internal static class OptionsValidator
     {
         if (!string.IsNullOrEmpty(path) && !Directory.Exists(path))
         {
-            yield return "Webhook:SettingsPath is no folder that this user can read; write the path of one, with a file for each "
-                + "setting.";
+            yield return "Webhook:SettingsPath is not a readable directory. Use a directory with one file per setting.";
         }
     }
 
@@ -42,18 +41,18 @@ internal static class OptionsValidator
         const string Key = "Webhook:Http:Url";
         if (HttpOptions.Parse(options.Http.Url) is not { } url)
         {
-            yield return $"{Key} is not a URL to listen on; write scheme, host and port only, such as http://127.0.0.1:8080.";
+            yield return $"{Key} is not a valid listen URL. Use only a scheme, host and port, such as http://127.0.0.1:8080.";
         }
         else if (options.ApiKeys.Length == 0 && !LoopbackHost.Is(url.Host))
         {
-            yield return $"{Key} lets other machines in, but no key is configured; add one under Webhook:ApiKeys, or listen on "
-                + "127.0.0.1.";
+            yield return $"{Key} accepts remote connections, but no API key is configured. Add a key to Webhook:ApiKeys, or "
+                + "listen on 127.0.0.1.";
         }
 
         if (options.Http.PublicUrl is { Length: > 0 } publicUrl && HttpOptions.ParseWithPath(publicUrl) is null)
         {
-            yield return "Webhook:Http:PublicUrl is not a URL that a customer can open; write it as "
-                + "https://webhooks.example.com, with a path where your reverse proxy serves the node below one.";
+            yield return "Webhook:Http:PublicUrl is not a valid URL. Use the URL that customers open, such as "
+                + "https://webhooks.example.com, including your reverse proxy's path prefix if it has one.";
         }
 
         foreach (var error in Networks("Webhook:Http:TrustedProxies", options.Http.TrustedProxies))
@@ -67,8 +66,8 @@ internal static class OptionsValidator
         if (!DatabaseProvider.All.Contains(options.Provider, StringComparer.Ordinal))
         {
             var isSqlServer = options.Provider.StartsWith("SqlServer", StringComparison.OrdinalIgnoreCase);
-            yield return $"Webhook:Persistence:Provider is {(isSqlServer ? "SQL Server, on which no node runs" : "not known")}; "
-                + $"write one of {string.Join(", ", DatabaseProvider.All)}.";
+            yield return $"Webhook:Persistence:Provider is {(isSqlServer ? "SQL Server, which is not supported" : "invalid")}. "
+                + $"Use one of: {string.Join(", ", DatabaseProvider.All)}.";
         }
         else if (ConnectionStrings.Validate(options) is { } error)
         {
@@ -77,17 +76,17 @@ internal static class OptionsValidator
 
         if (options.Retention < TimeSpan.FromHours(1) || options.Retention > TimeSpan.FromDays(3650))
         {
-            yield return "Webhook:Persistence:Retention is out of range; write a time span from 01:00:00 to 3650.00:00:00.";
+            yield return "Webhook:Persistence:Retention is out of range. Use a duration from 01:00:00 to 3650.00:00:00.";
         }
 
         if (options.Statement < TimeSpan.FromDays(1) || options.Statement > TimeSpan.FromDays(3650))
         {
-            yield return "Webhook:Persistence:Statement is out of range; write a time span from 1.00:00:00 to 3650.00:00:00.";
+            yield return "Webhook:Persistence:Statement is out of range. Use a duration from 1.00:00:00 to 3650.00:00:00.";
         }
 
         if (options.Audit < TimeSpan.FromDays(1) || options.Audit > TimeSpan.FromDays(3650))
         {
-            yield return "Webhook:Persistence:Audit is out of range; write a time span from 1.00:00:00 to 3650.00:00:00.";
+            yield return "Webhook:Persistence:Audit is out of range. Use a duration from 1.00:00:00 to 3650.00:00:00.";
         }
     }
 
@@ -100,9 +99,9 @@ internal static class OptionsValidator
         var remoteSeed = Array.FindIndex(options.Cluster.SeedNodes, seed => Addresses.IsRemoteHost(seed, options.Remoting));
         if (options.Persistence.Provider == DatabaseProvider.Sqlite && remoteSeed >= 0)
         {
-            yield return $"Webhook:Persistence:Provider is {DatabaseProvider.Sqlite}, a file of this machine, but "
-                + $"Webhook:Cluster:SeedNodes:{remoteSeed} is on another one; "
-                + $"all nodes need the same database: write {DatabaseProvider.PostgreSql} and its connection string.";
+            yield return $"Webhook:Persistence:Provider is {DatabaseProvider.Sqlite}, which uses a local file, but "
+                + $"Webhook:Cluster:SeedNodes:{remoteSeed} is on another machine. "
+                + $"All nodes must share one database: use {DatabaseProvider.PostgreSql} and set its connection string.";
         }
     }
 
@@ -110,12 +109,12 @@ internal static class OptionsValidator
     {
         if (options.Interval <= TimeSpan.Zero || options.Interval > TimeSpan.FromDays(1))
         {
-            yield return "Webhook:Delivery:Interval is out of range; write a time span above 00:00:00 and up to 1.00:00:00.";
+            yield return "Webhook:Delivery:Interval is out of range. Use a duration above 00:00:00 and up to 1.00:00:00.";
         }
 
         if (options.Timeout < TimeSpan.FromMilliseconds(100) || options.Timeout > TimeSpan.FromMinutes(5))
         {
-            yield return "Webhook:Delivery:Timeout is out of range; write a time span from 00:00:00.1 to 00:05:00.";
+            yield return "Webhook:Delivery:Timeout is out of range. Use a duration from 00:00:00.1 to 00:05:00.";
         }
 
         (string Name, int Value, int Min, int Max)[] numbers =
@@ -127,17 +126,17 @@ internal static class OptionsValidator
         ];
         foreach (var (name, _, min, max) in numbers.Where(n => n.Value < n.Min || n.Value > n.Max))
         {
-            yield return $"Webhook:Delivery:{name} is out of range; write a whole number from {min} to {max}.";
+            yield return $"Webhook:Delivery:{name} is out of range. Use an integer from {min} to {max}.";
         }
 
         if (options.Proxy is { Length: > 0 } proxy && ForwardProxy.Parse(proxy) is null)
         {
-            yield return "Webhook:Delivery:Proxy is not the address of an HTTP proxy; write scheme, host and port only, such as "
+            yield return "Webhook:Delivery:Proxy is not a valid HTTP proxy URL. Use only a scheme, host and port, such as "
                 + "http://proxy.example.com:3128.";
         }
         else if (options.ProxyLooksUpNames && string.IsNullOrEmpty(options.Proxy))
         {
-            yield return "Webhook:Delivery:ProxyLooksUpNames needs a proxy; name it as Webhook:Delivery:Proxy.";
+            yield return "Webhook:Delivery:ProxyLooksUpNames requires a proxy. Set Webhook:Delivery:Proxy.";
         }
 
         foreach (var error in Networks("Webhook:Delivery:AllowedNetworks", options.AllowedNetworks)
@@ -150,6 +149,6 @@ internal static class OptionsValidator
     private static IEnumerable<string> Networks(string key, string[] networks) =>
         networks.Index().Where(n => !Addresses.IsNetwork(n.Item))
             .Select(n =>
-                $"{key}:{n.Index} is neither a network nor an address; write address/length with all parts of "
-                    + "the address, such as 10.1.0.0/16, or a single address.");
+                $"{key}:{n.Index} is not a valid network or IP address. Use CIDR notation with a complete address, such as "
+                    + "10.1.0.0/16, or a single IP address.");
 }

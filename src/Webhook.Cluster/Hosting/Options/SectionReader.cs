@@ -21,7 +21,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
         var properties = target.GetType().GetProperties(BindingFlags.Public | BindingFlags.Instance);
         if (!string.IsNullOrEmpty(section.Value))
         {
-            errors.Add($"{section.Path} has a value of its own; it takes only the settings {Names(properties)} below it.");
+            errors.Add($"{section.Path} is a section and cannot have a value. Its settings are: {Names(properties)}.");
         }
 
         foreach (var child in section.GetChildren())
@@ -29,7 +29,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
             var property = properties.FirstOrDefault(p => p.Name.Equals(child.Key, StringComparison.OrdinalIgnoreCase));
             if (property is null)
             {
-                errors.Add($"{child.Path} is unknown; {section.Path} takes {Names(properties)}.");
+                errors.Add($"{child.Path} is unknown. Valid settings in {section.Path}: {Names(properties)}.");
             }
             else if (child.Value is not null
                 && string.IsNullOrWhiteSpace(child.Value)
@@ -62,7 +62,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
 
         foreach (var child in section.GetChildren())
         {
-            errors.Add($"{child.Path} is unknown; {section.Path} takes a single value.");
+            errors.Add($"{child.Path} is unknown. {section.Path} takes a single value.");
         }
 
         return section.Value is null ? null : Parse(Nullable.GetUnderlyingType(type) ?? type, section);
@@ -72,7 +72,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
     {
         if (!string.IsNullOrEmpty(section.Value))
         {
-            errors.Add($"{section.Path} is a list; write its entries as {section.Path}:0, {section.Path}:1 and so on.");
+            errors.Add($"{section.Path} is a list. Set its entries as {section.Path}:0, {section.Path}:1 and so on.");
             return null;
         }
 
@@ -81,7 +81,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
         {
             if (!int.TryParse(child.Key, NumberStyles.None, CultureInfo.InvariantCulture, out _))
             {
-                errors.Add($"{child.Path} is unknown; {section.Path} is a list, whose entries are numbered from 0.");
+                errors.Add($"{child.Path} is unknown. {section.Path} is a list with entries numbered from 0.");
             }
             else if (Read(element, null, child) is { } entry)
             {
@@ -110,7 +110,7 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
             {
                 if (reading is not null)
                 {
-                    warnings.Add($"{section.Path} is read as {reading}; write {span:c} if that is meant.");
+                    warnings.Add($"{section.Path} is interpreted as {reading}. If that is intended, use {span:c}.");
                 }
 
                 return span;
@@ -154,10 +154,10 @@ internal sealed class SectionReader(ICollection<string> errors, ICollection<stri
             : section.Value!.Trim().Trim('\ufeff', '\u200b').Trim();
 
     private static string Expected(Type type) =>
-        type == typeof(TimeSpan) ? $"a time span; write it as {TimeSpanText.Form}"
-        : type == typeof(bool) ? "a yes or no; write true or false"
-        : type.IsEnum ? $"one of its values; write {string.Join(" or ", type.GetEnumNames()).ToLowerInvariant()}"
-        : "a whole number; write digits only, such as 8080";
+        type == typeof(TimeSpan) ? $"a valid duration. Use the format {TimeSpanText.Form}"
+        : type == typeof(bool) ? "a Boolean. Use true or false"
+        : type.IsEnum ? $"a valid value. Use one of: {string.Join(", ", type.GetEnumNames()).ToLowerInvariant()}"
+        : "an integer. Use digits only, such as 8080";
 
     private static string Names(PropertyInfo[] properties) => string.Join(", ", properties.Select(p => p.Name));
 }

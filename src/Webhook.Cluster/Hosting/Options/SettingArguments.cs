@@ -22,18 +22,17 @@ internal static class SettingArguments
             var name = GetName(args[i]);
             if (!CommandLine.IsSetting(args[i]))
             {
-                yield return $"Argument {i + 1} is no setting; write each as --Section:Key=value, in quotes where the value "
-                    + "holds blanks.";
+                yield return $"Argument {i + 1} is not a setting. Use --Section:Key=value, and quote values that contain spaces.";
             }
             else if (name.Split(':') is [var section, var key, ..]
                 && !section[2..].Equals(WebhookOptions.Section, StringComparison.OrdinalIgnoreCase)
                 && IsSection(key))
             {
-                yield return $"{name} is unknown; write --{WebhookOptions.Section}{name[section.Length..]}=….";
+                yield return $"{name} is unknown. Use --{WebhookOptions.Section}{name[section.Length..]}=….";
             }
             else if (name.Length == args[i].Length && (i + 1 == args.Length || CommandLine.IsSetting(args[i + 1])))
             {
-                yield return $"{name} has no value; write {name}=….";
+                yield return $"{name} has no value. Use {name}=….";
             }
             else if (name.Length == args[i].Length)
             {
@@ -54,8 +53,8 @@ internal static class SettingArguments
                 && !name.StartsWith($"{Prefix}_", StringComparison.OrdinalIgnoreCase)
                 && names.Length > 2 && IsSection(names[1]) && !IsFromKubernetes(name, value))
             {
-                yield return $"The environment variable {name} is ignored; write two underscores between "
-                    + $"names: {string.Join("__", names)}.";
+                yield return $"The environment variable {name} would be ignored. Separate its parts with double "
+                    + $"underscores: {string.Join("__", names)}.";
             }
         }
     }

@@ -90,11 +90,11 @@ internal static class SettingsFiles
         {
             if (e is JsonException { LineNumber: { } line })
             {
-                return $"{file}, line {line + 1}: this is no valid JSON; look for a comma, quote or bracket that is missing or "
-                    + "too much there or just before.";
+                return $"{file}, line {line + 1}: invalid JSON. Check for a missing or extra comma, quote or bracket on or just "
+                    + "before this line.";
             }
         }
 
-        return $"{file} cannot be read: {failure.InnerException?.Message ?? "it is no valid JSON."}";
+        return $"{file} cannot be read: {failure.InnerException?.Message ?? "invalid JSON."}";
     }
 }

@@ -56,8 +56,8 @@ internal static class CertificateRules
         }
         else if (options.Previous.Length > 0)
         {
-            yield return "Webhook:Secrets:CertificatePath is missing; Previous holds certificates that one replaced, so name the "
-                + "one that is used now.";
+            yield return "Webhook:Secrets:CertificatePath is missing, but Previous lists replaced certificates. Set it to the "
+                + "current certificate.";
         }
 
         for (var i = 0; i < options.Previous.Length; i++)
@@ -84,7 +84,7 @@ internal static class CertificateRules
     {
         if (string.IsNullOrEmpty(options.CertificatePath))
         {
-            yield return $"{path}:CertificatePath is missing; write the path of a PKCS#12 file.";
+            yield return $"{path}:CertificatePath is missing. Set it to the path of a PKCS#12 file.";
         }
         else if (CheckRsaKey(options) is { } error)
         {
@@ -98,11 +98,11 @@ internal static class CertificateRules
         {
             using var certificate = options.Load();
             using var key = certificate.GetRSAPrivateKey();
-            return key is null ? "holds no RSA private key; keys are encrypted with RSA, so use such a certificate." : null;
+            return key is null ? "has no RSA private key. Use an RSA certificate that includes its private key." : null;
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {
-            return "cannot be read; write the path of a PKCS#12 file that this user can read, and its password beside it.";
+            return "cannot be read. Check that it is a PKCS#12 file that the node's user can read, and that Password is correct.";
         }
     }
 }

@@ -89,7 +89,7 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
             DatabaseProvider.Sqlite => ("TEXT", "TEXT"),
             DatabaseProvider.PostgreSql => ("varchar(200)", "text"),
             DatabaseProvider.MySql => ("varchar(200)", "mediumtext"),
-            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "No definition for this database."),
+            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
         };
         return $"name {name} NOT NULL PRIMARY KEY, xml {xml} NOT NULL, added_at bigint NOT NULL";
     }

@@ -75,8 +75,8 @@ internal sealed partial class HttpsCertificate
         {
             var all = X509CertificateLoader.LoadPkcs12Collection(file, password);
             return SslStreamCertificateContext.Create(
-                all.FirstOrDefault(c => c.HasPrivateKey) ?? throw new CryptographicException("It has no private key."), all,
-                offline: true);
+                all.FirstOrDefault(c => c.HasPrivateKey) ?? throw new CryptographicException("The file has no private key."),
+                all, offline: true);
         }
 
         var (certificate, key) = (Encoding.UTF8.GetString(contents[0]), Encoding.UTF8.GetString(contents[1]));
@@ -88,9 +88,9 @@ internal sealed partial class HttpsCertificate
         return SslStreamCertificateContext.Create(own, chain, offline: true);
     }
 
-    [LoggerMessage(LogLevel.Information, "HTTPS uses a certificate that ends on {End:yyyy-MM-dd}")]
+    [LoggerMessage(LogLevel.Information, "Loaded the HTTPS certificate, which expires on {End:yyyy-MM-dd}")]
     private partial void LogLoaded(DateTimeOffset end);
 
-    [LoggerMessage(LogLevel.Warning, "HTTPS goes on with the earlier certificate, because {Path} cannot be used: {Fault}")]
+    [LoggerMessage(LogLevel.Warning, "Failed to reload the HTTPS certificate from {Path}; keeping the previous one: {Fault}")]
     private partial void LogReloadFailed(string path, string fault);
 }

@@ -10,12 +10,12 @@ internal sealed class KeyRingStart(KeyRing keys, SecretVault vault, ILoggerFacto
     public Task StartAsync(CancellationToken cancellationToken)
     {
         var log = logs.CreateLogger<KeyRingStart>();
-        var location = keys.Folder ?? $"the table {DatabaseKeyRepository.Name}, beside what they seal";
+        var location = keys.Folder ?? $"the table {DatabaseKeyRepository.Name}, in the same database as the secrets";
         if (!keys.IsProtected)
         {
             log.LogWarning(
-                "The keys that seal header values and signing secrets lie in clear in {Place}: whoever can read both reads the "
-                    + "secrets. Set Webhook:Secrets:CertificatePath",
+                "Encryption keys are stored unencrypted in {Place}. Anyone who can read the keys and the database can decrypt "
+                    + "header values and signing secrets. Set Webhook:Secrets:CertificatePath",
                 location);
         }
 
@@ -25,15 +25,15 @@ internal sealed class KeyRingStart(KeyRing keys, SecretVault vault, ILoggerFacto
             if (keys.IsProtected && keys.HasUnencryptedKeys(logs))
             {
                 log.LogWarning(
-                    "Keys from before Webhook:Secrets:CertificatePath was set still lie in clear in {Place}: whoever can read "
-                        + "both reads the secrets that they seal. Let nobody else read them",
+                    "Encryption keys created before Webhook:Secrets:CertificatePath was set are still unencrypted in {Place}. "
+                        + "Anyone who can read them and the database can decrypt the secrets that they protect. Restrict access",
                     location);
             }
         }
         catch (Exception e) when (e is CryptographicException or IOException || Database.IsFault(e))
         {
             log.LogError(
-                e, "The key ring cannot be read: secrets cannot be set, and subscriptions that have some fail until it can");
+                e, "Failed to read the encryption keys. Until they are readable, setting or delivering with secrets will fail");
         }
 
         return Task.CompletedTask;

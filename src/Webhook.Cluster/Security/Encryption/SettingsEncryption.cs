@@ -23,7 +23,7 @@ public static class SettingsEncryption
         {
             return (
                 change,
-                new CommandRejected(CommandFault.Unavailable, null, "Secrets cannot be encrypted just now; try again.")
+                new CommandRejected(CommandFault.Unavailable, null, "Secret encryption is unavailable. Retry shortly.")
                 {
                     ErrorKind = ErrorKind.UnreadableKeyRing,
                 });

@@ -48,7 +48,7 @@ public sealed class HttpsCertificateTests : IDisposable
         Assert.Equal("CN=first", Shown(certificate));
         Assert.DoesNotContain(_log, line => line.Contains(path, StringComparison.Ordinal));
         Assert.Equal("CN=first", Shown(certificate));
-        Assert.Contains(_log, line => line.StartsWith($"HTTPS goes on with the earlier certificate, because {path} cannot be used", StringComparison.Ordinal));
+        Assert.Contains(_log, line => line.StartsWith($"Failed to reload the HTTPS certificate from {path}", StringComparison.Ordinal));
 
         File.WriteAllText(key, second.GetRSAPrivateKey()!.ExportPkcs8PrivateKeyPem());
         Assert.Equal("CN=second", Shown(certificate));

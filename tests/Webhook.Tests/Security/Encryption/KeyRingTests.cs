@@ -39,7 +39,7 @@ public sealed class KeyRingTests : IDisposable
         var key = File.ReadAllText(Assert.Single(KeyFiles()));
         Assert.Contains("<masterKey", key, StringComparison.Ordinal);
         Assert.Contains("Set Webhook:Secrets:CertificatePath", Assert.Single(WarningsOfAStart(Options())), StringComparison.Ordinal);
-        Assert.Contains("still lie in clear in", Assert.Single(WarningsOfAStart(Options(first))), StringComparison.Ordinal);
+        Assert.Contains("still unencrypted in", Assert.Single(WarningsOfAStart(Options(first))), StringComparison.Ordinal);
 
         Directory.Delete(Path.Combine(_folder.Path, KeyRing.FolderName), recursive: true);
         var secret = Vault(Options(first)).Seal(Clear);

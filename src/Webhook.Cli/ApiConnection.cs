@@ -7,10 +7,10 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Cli;
 
-/// <summary>Calls a node's HTTP API for a command and prints what went wrong.</summary>
+/// <summary>Calls a node's HTTP API for a command, and prints the response or the error.</summary>
 internal sealed class ApiConnection(Uri url, string? key) : IDisposable
 {
-    /// <summary>How the answer is printed; for the commands that call the API.</summary>
+    /// <summary>The output format of the commands that call the API.</summary>
     public static readonly Option<OutputFormat> Output = new("--output")
     {
         Description = "text, or json: the API's own answer and nothing else",
@@ -22,14 +22,17 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
     };
 
-    /// <summary>A reverse proxy may serve the node below a path. A redirect would be followed without the key.</summary>
+    /// <summary>
+    /// The base address keeps its path, since a reverse proxy may serve the node under one. Redirects are not followed, because
+    /// the redirected request would lose the API key.
+    /// </summary>
     private readonly HttpClient _http = new(new SocketsHttpHandler { AllowAutoRedirect = false })
     {
         BaseAddress = new Uri($"{url.GetLeftPart(UriPartial.Path).TrimEnd('/')}/"),
         Timeout = TimeSpan.FromMinutes(2),
     };
 
-    /// <summary>Whether the key is withheld until the server has asked for it the way a node does.</summary>
+    /// <summary>True while the API key is withheld, until the server responds with a node's authentication challenge.</summary>
     private bool _awaitsChallenge;
 
     public void Dispose() => _http.Dispose();
@@ -41,22 +44,22 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     /// <exception cref="ApiException">The key is malformed.</exception>
     public static ApiConnection From(ParseResult parsed)
     {
-        var apiKey = CommandLine.KeyOf(parsed);
+        var apiKey = CommandLine.GetApiKey(parsed);
         return new(parsed.GetRequiredValue(CommandLine.Url), apiKey)
         {
             _awaitsChallenge = apiKey is not null && parsed.GetResult(CommandLine.Url) is { Implicit: false },
         };
     }
 
-    /// <summary>Whether the API's own JSON is wanted.</summary>
+    /// <summary>Whether the command was run with <c>--output json</c>.</summary>
     public static bool PrintsJson(ParseResult parsed) => parsed.GetValue(Output) == OutputFormat.Json;
 
-    /// <summary>Makes one call and prints the answer.</summary>
-    /// <param name="parsed">The command.</param>
-    /// <param name="call">Makes the call; <c>default</c> when all is printed.</param>
-    /// <param name="show">Prints the answer for people.</param>
-    /// <param name="succeeded">Whether the answer tells of a success; if not given, each does.</param>
-    /// <returns>The exit code: 0 when it succeeded, else 1.</returns>
+    /// <summary>Calls the API and prints the response.</summary>
+    /// <param name="parsed">The parsed command line.</param>
+    /// <param name="call">Sends the request. Returns <c>default</c> if it has already printed its output.</param>
+    /// <param name="show">Prints the response as text.</param>
+    /// <param name="succeeded">Decides whether the response means success. By default, every 2xx response does.</param>
+    /// <returns>The exit code: 0 on success, otherwise 1.</returns>
     public static async Task<int> RunAsync(
         ParseResult parsed, Func<ApiConnection, Task<JsonElement>> call, Action<JsonElement> show,
         Predicate<JsonElement>? succeeded = null)
@@ -64,13 +67,13 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         try
         {
             using var api = From(parsed);
-            var answer = await call(api);
-            if (answer.ValueKind != JsonValueKind.Undefined)
+            var json = await call(api);
+            if (json.ValueKind != JsonValueKind.Undefined)
             {
-                (PrintsJson(parsed) ? ConsoleOutput.Json : show)(answer);
+                (PrintsJson(parsed) ? ConsoleOutput.Json : show)(json);
             }
 
-            return succeeded?.Invoke(answer) == false ? 1 : 0;
+            return succeeded?.Invoke(json) == false ? 1 : 0;
         }
         catch (Exception e) when (e is ApiException or DeclinedException or HttpRequestException or TaskCanceledException)
         {
@@ -84,7 +87,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         }
         catch (Exception e) when (e is KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            // The JSON has no such field, or another value there.
+            // The JSON lacks an expected field, or the field has an unexpected type.
             Console.Error.WriteLine(
                 $"{parsed.GetValue(CommandLine.Url)} answered, but not as a node of this version does. Check the address, and "
                     + $"that node and command have the same version. {CommandLine.UrlHint}");
@@ -94,18 +97,18 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
 
     public Task<JsonElement> GetAsync(string path) => SendAsync(HttpMethod.Get, path, null);
 
-    /// <summary>Posts <paramref name="body"/> without its fields that are null.</summary>
+    /// <summary>POSTs <paramref name="body"/>, omitting null properties.</summary>
     public Task<JsonElement> PostAsync(string path, object? body = null) =>
         SendAsync(HttpMethod.Post, path, body is null ? null : JsonContent.Create(body, options: WithoutNulls));
 
-    /// <summary>Puts <paramref name="body"/> without its fields that are null; those of a dictionary in it are kept.</summary>
+    /// <summary>PUTs <paramref name="body"/>, omitting null properties. Null values in dictionaries are kept.</summary>
     public Task<JsonElement> PutAsync(string path, object body, params IEnumerable<(string Name, string Value)> headers) =>
         SendAsync(HttpMethod.Put, path, JsonContent.Create(body, options: WithoutNulls), headers);
 
     public Task<JsonElement> DeleteAsync(string path) => SendAsync(HttpMethod.Delete, path, null);
 
-    /// <summary>Copies an answer that is a file.</summary>
-    /// <exception cref="ApiException">The node said no.</exception>
+    /// <summary>Streams the response body to <paramref name="to"/>.</summary>
+    /// <exception cref="ApiException">The node returned an error.</exception>
     public async Task DownloadAsync(string path, Stream to)
     {
         using var response = await RequestAsync(HttpMethod.Get, path, null, [], HttpCompletionOption.ResponseHeadersRead);
@@ -119,8 +122,8 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         }
     }
 
-    /// <summary>The answer's body.</summary>
-    /// <exception cref="ApiException">The node said no.</exception>
+    /// <summary>Sends a request and returns the JSON response body.</summary>
+    /// <exception cref="ApiException">The node returned an error.</exception>
     public async Task<JsonElement> SendAsync(
         HttpMethod method, string path, HttpContent? content, params IEnumerable<(string Name, string Value)> headers)
     {
@@ -132,7 +135,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers,
         HttpCompletionOption completion)
     {
-        using var request = RequestOf(method, path, content, headers);
+        using var request = CreateRequest(method, path, content, headers);
         var response = await _http.SendAsync(request, completion);
         if (!_awaitsChallenge)
         {
@@ -157,15 +160,17 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         return response;
     }
 
-    /// <summary>Whether a node rejected a request for lack of a key, or by its rate limit for requests without one.</summary>
+    /// <summary>
+    /// Whether a node rejected the request for lack of an API key: with 401, or under its rate limit for anonymous requests.
+    /// </summary>
     private static async Task<bool> IsChallengeAsync(HttpResponseMessage response) =>
         !response.IsSuccessStatusCode
         && Parse(await response.Content.ReadAsByteArrayAsync()) is { } problem
         && (response.StatusCode is HttpStatusCode.Unauthorized
-            ? TextOf(problem, "field") == "Authorization"
-            : TextOf(problem, "type") == "urn:webhook-actors:problem:too-many-calls");
+            ? GetString(problem, "field") == "Authorization"
+            : GetString(problem, "type") == "urn:webhook-actors:problem:too-many-calls");
 
-    private HttpRequestMessage RequestOf(
+    private HttpRequestMessage CreateRequest(
         HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers)
     {
         var request = new HttpRequestMessage(method, path.TrimStart('/')) { Content = content };
@@ -190,29 +195,29 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         }
 
         var bytes = await response.Content.ReadAsByteArrayAsync();
-        // Proxies answer 502 and 504 while the node behind them restarts.
+        // Proxies return 502 or 504 while the node behind them restarts.
         var isTemporary =
             response.StatusCode
             is HttpStatusCode.ServiceUnavailable
                 or HttpStatusCode.TooManyRequests
                 or HttpStatusCode.BadGateway
                 or HttpStatusCode.GatewayTimeout;
-        var answer = (response.StatusCode is HttpStatusCode.NoContent ? JsonElement.Parse("{}"u8) : Parse(bytes))
+        var json = (response.StatusCode is HttpStatusCode.NoContent ? JsonElement.Parse("{}"u8) : Parse(bytes))
             ?? throw new ApiException(
                 $"{(int)response.StatusCode}, and not as a node answers. Look whether {url} leads to a node, and whether the "
                     + $"node behind it runs. {CommandLine.UrlHint}",
                 isTemporary);
         return response.IsSuccessStatusCode
-            ? answer
-            : throw new ApiException($"{(int)response.StatusCode} {Describe(answer)}", isTemporary);
+            ? json
+            : throw new ApiException($"{(int)response.StatusCode} {Describe(json)}", isTemporary);
     }
 
-    /// <summary>The answer, which is an object; null for what a proxy or another program answers.</summary>
-    private static JsonElement? Parse(byte[] answer)
+    /// <summary>Parses the body as a JSON object. Returns null for anything else, such as a proxy's error page.</summary>
+    private static JsonElement? Parse(byte[] json)
     {
         try
         {
-            var element = JsonElement.Parse(answer);
+            var element = JsonElement.Parse(json);
             return element.ValueKind == JsonValueKind.Object ? element : null;
         }
         catch (JsonException)
@@ -223,32 +228,31 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
 
     private static string Describe(JsonElement problem)
     {
-        var (field, detail) = (TextOf(problem, "field"), TextOf(problem, "detail"));
-        // A detail that names several fields begins with this one.
+        var (field, detail) = (GetString(problem, "field"), GetString(problem, "detail"));
+        // A detail that lists several fields already starts with the first field's name.
         return field is { Length: > 0 } && detail?.StartsWith($"{field}: ", StringComparison.Ordinal) == false
             ? $"{field}: {detail}"
             : detail ?? problem.GetRawText();
     }
 
-    private static string? TextOf(JsonElement problem, string name) =>
+    private static string? GetString(JsonElement problem, string name) =>
         problem.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 }
 
-/// <summary>How a command prints the API's answer.</summary>
+/// <summary>How a command prints the API's response.</summary>
 internal enum OutputFormat
 {
-    /// <summary>For people.</summary>
+    /// <summary>Human-readable text.</summary>
     Text,
 
-    /// <summary>As it came.</summary>
+    /// <summary>The response body, unchanged.</summary>
     Json,
 }
 
-/// <summary>A node answered with a problem.</summary>
-/// <param name="message">Status, field and detail.</param>
-/// <param name="isTemporary">Whether the same call may succeed later.</param>
+/// <summary>An API request failed.</summary>
+/// <param name="message">The status code, field and detail.</param>
+/// <param name="isTemporary">Whether a retry may succeed.</param>
 internal sealed class ApiException(string message, bool isTemporary = false) : Exception(message)
 {
-    /// <summary>Whether the same call may succeed later.</summary>
     public bool IsTemporary => isTemporary;
 }

@@ -6,32 +6,29 @@ using Webhook.Messages;
 namespace Webhook.Cli;
 
 /// <summary>
-/// Paths of the API with ids from the command line. The command line refuses what is no id, since an empty one or ".." makes the
-/// path of another call: dropping such an event would cancel its subscription.
+/// Builds API paths from ids on the command line. Ids are validated first, because an empty id or ".." would produce another
+/// route's path: dropping such an event would cancel its subscription.
 /// </summary>
 internal static class ApiPath
 {
-    /// <summary>The path of a subscription.</summary>
-    public static string OfSubscription(string id) => $"/v1/subscriptions/{Part(id, Ids.CheckAnySubscriptionId(id))}";
+    public static string ForSubscription(string id) => $"/v1/subscriptions/{Segment(id, Ids.CheckAnySubscriptionId(id))}";
 
-    /// <summary>The path of a subscription's event.</summary>
-    public static string OfEvent(string subscription, string id) =>
-        $"{OfSubscription(subscription)}/events/{Part(id, Ids.CheckEventId(id))}";
+    public static string ForEvent(string subscription, string id) =>
+        $"{ForSubscription(subscription)}/events/{Segment(id, Ids.CheckEventId(id))}";
 
-    /// <summary>An argument that takes the id of a subscription, the operators' own included.</summary>
+    /// <summary>An argument for a subscription id. The built-in operations subscription is accepted too.</summary>
     public static Argument<string> SubscriptionArgument() => Argument("The subscription's id", Ids.CheckAnySubscriptionId);
 
-    /// <summary>An argument that takes the id of an event.</summary>
     public static Argument<string> EventArgument() => Argument("The event's id", Ids.CheckEventId);
 
-    /// <summary>Has an option take only what <paramref name="faultOf"/> finds no fault with.</summary>
-    public static Option<T> Checked<T>(this Option<T> id, Func<string, string?> faultOf)
+    /// <summary>Adds a validator that rejects values for which <paramref name="validate"/> returns an error.</summary>
+    public static Option<T> Checked<T>(this Option<T> id, Func<string, string?> validate)
     {
-        id.Validators.Add(given => Check(given, id.Name, faultOf));
+        id.Validators.Add(result => Check(result, id.Name, validate));
         return id;
     }
 
-    /// <summary>A query of the options that have a value. Each is named as its parameter in the API.</summary>
+    /// <summary>Builds a query string from the options that have a value. Option names match the API's parameter names.</summary>
     public static QueryString Query(ParseResult parsed, params Option[] options) =>
         QueryString.Create(
             from option in options
@@ -39,21 +36,21 @@ internal static class ApiPath
             where value is not null
             select KeyValuePair.Create(option.Name.TrimStart('-'), Convert.ToString(value, CultureInfo.InvariantCulture)));
 
-    private static Argument<string> Argument(string description, Func<string, string?> faultOf)
+    private static Argument<string> Argument(string description, Func<string, string?> validate)
     {
         var id = new Argument<string>("id") { Description = description };
-        id.Validators.Add(given => Check(given, id.Name, faultOf));
+        id.Validators.Add(result => Check(result, id.Name, validate));
         return id;
     }
 
-    private static void Check(SymbolResult given, string name, Func<string, string?> faultOf)
+    private static void Check(SymbolResult result, string name, Func<string, string?> validate)
     {
-        foreach (var fault in given.Tokens.Select(token => faultOf(token.Value)).OfType<string>())
+        foreach (var error in result.Tokens.Select(token => validate(token.Value)).OfType<string>())
         {
-            given.AddError($"{name}: {fault}");
+            result.AddError($"{name}: {error}");
         }
     }
 
-    private static string Part(string id, string? fault) =>
-        fault is null ? Uri.EscapeDataString(id) : throw new ArgumentException(fault, nameof(id));
+    private static string Segment(string id, string? error) =>
+        error is null ? Uri.EscapeDataString(id) : throw new ArgumentException(error, nameof(id));
 }

@@ -3,10 +3,10 @@ using System.Text.Json;
 
 namespace Webhook.Cli;
 
-/// <summary><c>subscription attempts ID</c>: the latest attempts, and with <c>--follow</c> each one as it ends.</summary>
+/// <summary><c>subscription attempts ID</c>: lists recent attempts. <c>--follow</c> keeps polling for new attempts.</summary>
 internal static class AttemptsCommand
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
 
     public static Command Create()
     {
@@ -18,26 +18,25 @@ internal static class AttemptsCommand
         var command = new Command("attempts", "List the latest attempts, the newest last") { id, follow };
         command.SetAction((parsed, cancellation) =>
         {
-            var path = $"{ApiPath.OfSubscription(parsed.GetRequiredValue(id))}/attempts";
+            var path = $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}/attempts";
             Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : ConsoleOutput.Attempt;
             return ApiConnection.RunAsync(
                 parsed,
                 async api =>
                     parsed.GetValue(follow) ? await FollowAsync(api, path, print, cancellation) : await api.GetAsync(path),
-                answer => OldestFirst(answer).ForEach(print));
+                response => OldestFirst(response).ForEach(print));
         });
         return command;
     }
 
     /// <summary>
-    /// Prints attempts until it is cancelled; nothing is left to print then. Once a node has answered, a lost connection only
-    /// means that it restarts.
+    /// Prints new attempts until cancelled. After the first response, a lost connection is treated as a node restart.
     /// </summary>
     private static async Task<JsonElement> FollowAsync(
         ApiConnection api, string path, Action<JsonElement> print, CancellationToken cancellation)
     {
         var known = new HashSet<string>();
-        var (hasAnswered, isLost) = (false, false);
+        var (hasConnected, isDisconnected) = (false, false);
         while (!cancellation.IsCancellationRequested)
         {
             try
@@ -50,30 +49,30 @@ internal static class AttemptsCommand
 
                 latest.FindAll(attempt => !known.Contains(KeyOf(attempt))).ForEach(print);
                 known = [.. latest.Select(KeyOf)];
-                (hasAnswered, isLost) = (true, false);
+                (hasConnected, isDisconnected) = (true, false);
             }
             catch (ApiException e) when (e.IsTemporary)
             {
-                // The subscription moves to another node.
+                // The subscription is moving to another node.
             }
-            catch (Exception e) when (hasAnswered && e is HttpRequestException or TaskCanceledException)
+            catch (Exception e) when (hasConnected && e is HttpRequestException or TaskCanceledException)
             {
-                if (!isLost)
+                if (!isDisconnected)
                 {
                     Console.Error.WriteLine("The node does not answer any more; waiting until it does.");
                 }
 
-                isLost = true;
+                isDisconnected = true;
             }
 
-            await Task.Delay(Pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.Delay(PollInterval, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         return default;
     }
 
-    private static List<JsonElement> OldestFirst(JsonElement answer) =>
-        [.. answer.GetProperty("attempts").EnumerateArray().Reverse()];
+    private static List<JsonElement> OldestFirst(JsonElement response) =>
+        [.. response.GetProperty("attempts").EnumerateArray().Reverse()];
 
     private static string KeyOf(JsonElement attempt) => $"{attempt.GetProperty("started_at")} {attempt.GetProperty("event_id")}";
 }

@@ -3,12 +3,13 @@ using System.Security.Cryptography;
 
 namespace Webhook.Cli;
 
-/// <summary><c>certificates create FOLDER</c>: an authority and certificates for remoting and for sealed keys.</summary>
+/// <summary><c>certificates create FOLDER</c>: creates a CA, and certificates for remoting and key encryption.</summary>
 internal static class CertificateCommands
 {
-    public static Command Create() => new("certificates", "Certificates for remoting, and for the keys of secrets") { Make() };
+    public static Command Create() =>
+        new("certificates", "Certificates for remoting, and for the keys of secrets") { CreateCommand() };
 
-    private static Command Make()
+    private static Command CreateCommand()
     {
         var folder = new Argument<string>("folder")
         {
@@ -35,8 +36,8 @@ internal static class CertificateCommands
             Confirmation.Yes,
         };
         command.SetAction(parsed =>
-            StdinSecret.TryRead(parsed, password, out var hidden)
-                ? Run(parsed, parsed.GetRequiredValue(folder), parsed.GetValue(names)!, hidden)
+            StdinSecret.TryRead(parsed, password, out var secret)
+                ? Run(parsed, parsed.GetRequiredValue(folder), parsed.GetValue(names)!, secret)
                 : 1);
         return command;
     }
@@ -48,10 +49,10 @@ internal static class CertificateCommands
                 || n == DevelopmentCertificates.Name
                 || !n.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-')
             ) is
-            { } wrong)
+            { } invalid)
         {
             Console.Error.WriteLine(
-                $"name: '{wrong}' cannot be used; write letters, digits, '.', '_' or '-', and not {DevelopmentCertificates.Name}."
+                $"name: '{invalid}' cannot be used; write letters, digits, '.', '_' or '-', and not {DevelopmentCertificates.Name}."
             );
             return 1;
         }

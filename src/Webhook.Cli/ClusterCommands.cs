@@ -6,7 +6,9 @@ namespace Webhook.Cli;
 /// <summary><c>cluster show | status | leader | leave | down</c> and <c>cluster-sharding region-stats</c>.</summary>
 internal static class ClusterCommands
 {
-    /// <summary>Members only: they are known at once, also while a dead node's region keeps the others waiting.</summary>
+    /// <summary>
+    /// Skips region statistics, which can time out while a node is unreachable. Membership is always available.
+    /// </summary>
     private const string MembersPath = "/v1/cluster?regions=false";
 
     private static readonly Argument<string> Address = new("address")
@@ -18,13 +20,13 @@ internal static class ClusterCommands
         new("cluster", "Look at the cluster and move its members")
         {
             ApiConnection.Output,
-            Look("show", "All members", ClusterScreen.Members),
-            Look("status", "The node at --url", ClusterScreen.Self),
-            Look("leader", "Address of the leader", ClusterScreen.Leader),
-            Move(
+            QueryCommand("show", "All members", ClusterScreen.Members),
+            QueryCommand("status", "The node at --url", ClusterScreen.Self),
+            QueryCommand("leader", "Address of the leader", ClusterScreen.Leader),
+            MemberCommand(
                 "leave", "Have a member hand over and leave",
                 "hands its subscriptions over and stops; it comes back when it is started again.", "was told to leave"),
-            Move(
+            MemberCommand(
                 "down", "Declare a member dead; only for one that does not come back",
                 "is declared dead, and other nodes take its subscriptions over; if it still runs, it ends.", "was declared dead"),
         };
@@ -39,14 +41,14 @@ internal static class ClusterCommands
         return new Command("cluster-sharding", "Look at the shards") { ApiConnection.Output, stats };
     }
 
-    private static Command Look(string verb, string description, Action<JsonElement> show)
+    private static Command QueryCommand(string verb, string description, Action<JsonElement> show)
     {
         var command = new Command(verb, description);
         command.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync(MembersPath), show));
         return command;
     }
 
-    private static Command Move(string verb, string description, string effect, string done)
+    private static Command MemberCommand(string verb, string description, string effect, string done)
     {
         var command = new Command(verb, description) { Address, Confirmation.Yes };
         command.SetAction(parsed => ApiConnection.RunAsync(
@@ -57,7 +59,7 @@ internal static class ClusterCommands
                 Confirmation.Ask(parsed, $"{address} {effect}");
                 return api.PostAsync($"/v1/cluster/{verb}", new { address });
             },
-            answer => Console.WriteLine($"{answer.GetProperty("address").GetString()} {done}")));
+            response => Console.WriteLine($"{response.GetProperty("address").GetString()} {done}")));
         return command;
     }
 }

@@ -3,12 +3,11 @@ using System.Text.Json;
 namespace Webhook.Cli;
 
 /// <summary>
-/// Prints the cluster in the lines of <c>pbm</c>: address, roles, status, reachability, version. Never wrapped, since
-/// operators' scripts cut them at the bars.
+/// Prints cluster state in the format of <c>pbm</c>: address, roles, status, reachability, version. Lines are never wrapped,
+/// because scripts split them on "|".
 /// </summary>
 internal static class ClusterScreen
 {
-    /// <summary>A line for each member.</summary>
     public static void Members(JsonElement cluster)
     {
         var members = MembersOf(cluster);
@@ -16,7 +15,7 @@ internal static class ClusterScreen
         Console.WriteLine($"Count: {members.Count} nodes");
     }
 
-    /// <summary>The line of the node that answered.</summary>
+    /// <summary>Prints the member that handled the request.</summary>
     public static void Self(JsonElement cluster)
     {
         var self = cluster.GetProperty("self").GetString();
@@ -24,15 +23,14 @@ internal static class ClusterScreen
         Console.WriteLine(member.ValueKind == JsonValueKind.Object ? LineOf(member) : $"{self} | [] | not a member | |");
     }
 
-    /// <summary>The leader's address.</summary>
     public static void Leader(JsonElement cluster)
     {
         var leader = MembersOf(cluster).Find(m => m.GetProperty("leader").GetBoolean());
         Console.WriteLine(leader.ValueKind == JsonValueKind.Object ? leader.GetProperty("address").GetString() : "none");
     }
 
-    /// <summary>A line for each region: address, shards, entities.</summary>
-    /// <exception cref="ApiException">They are not known just now.</exception>
+    /// <summary>Prints one line per shard region: address, shards, entities.</summary>
+    /// <exception cref="ApiException">Region statistics are currently unavailable.</exception>
     public static void Regions(JsonElement cluster)
     {
         var regions = cluster.GetProperty("regions");

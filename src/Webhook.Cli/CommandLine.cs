@@ -7,14 +7,14 @@ using Webhook.Domain;
 
 namespace Webhook.Cli;
 
-/// <summary>Every command but starting a node, which needs none.</summary>
+/// <summary>Defines and runs the CLI's commands. Without a command, the program starts a node instead.</summary>
 internal static class CommandLine
 {
     public const string UrlHint = "--url is the URL of a node; to set a subscription's endpoint, use --callback-url.";
 
     public const string UrlVariable = "WEBHOOK_URL";
 
-    /// <summary>The node's HTTP address that commands talk to.</summary>
+    /// <summary>The URL of the node that commands connect to.</summary>
     public static readonly Option<Uri> Url = new("--url")
     {
         Description = $"URL of a node, not of an endpoint; by default the environment variable {UrlVariable}",
@@ -22,11 +22,11 @@ internal static class CommandLine
         DefaultValueFactory = result => Environment.GetEnvironmentVariable(UrlVariable) is { Length: > 0 } text
             ? ParseUrl(result, text, $"The environment variable {UrlVariable}")
             : new Uri("http://127.0.0.1:8080"),
-        // The library knows no conversion to Uri.
+        // System.CommandLine has no built-in conversion to Uri.
         CustomParser = result => ParseUrl(result, result.Tokens.Single().Value, "--url"),
     };
 
-    /// <summary>The API key. Its default is not the option's own, since help prints those.</summary>
+    /// <summary>The API key. The environment variable is not the option's default value, because help prints defaults.</summary>
     public static readonly Option<string?> Key = new("--key")
     {
         Description =
@@ -37,13 +37,13 @@ internal static class CommandLine
 
     private const string KeyVariable = "WEBHOOK_KEY";
 
-    /// <summary>Whether these arguments start a node: none at all, or settings as <c>--Section:Key=value</c>.</summary>
+    /// <summary>Whether the arguments start a node: they are empty, or begin with a <c>--Section:Key=value</c> setting.</summary>
     public static bool StartsNode(string[] args) =>
         args is [] || (IsSetting(args[0]) && !IsOption(args[0], Url) && !IsOption(args[0], Key));
 
-    /// <summary>The API key of a call; null for none.</summary>
-    /// <exception cref="ApiException">It cannot be one.</exception>
-    public static string? KeyOf(ParseResult parsed)
+    /// <summary>The API key from <c>--key</c> or the environment; null if neither is set.</summary>
+    /// <exception cref="ApiException">The key contains invalid characters.</exception>
+    public static string? GetApiKey(ParseResult parsed)
     {
         var key = InvisibleCharacters.Trim(parsed.GetValue(Key) ?? Environment.GetEnvironmentVariable(KeyVariable) ?? "");
         return key.Length == 0 ? null
@@ -54,24 +54,24 @@ internal static class CommandLine
                     + PastedKey.FaultOf(key)).TrimEnd());
     }
 
-    /// <summary>Whether <paramref name="argument"/> is a setting, which begins like <c>--Section:Key</c>.</summary>
+    /// <summary>Whether <paramref name="argument"/> has the form of a setting: <c>--Section:Key</c>.</summary>
     public static bool IsSetting(string argument) =>
         argument.StartsWith("--", StringComparison.Ordinal) && argument.Split('=')[0].Contains(':', StringComparison.Ordinal);
 
-    /// <summary>Runs the command and gives the exit code.</summary>
-    /// <param name="args">The command with its arguments.</param>
-    /// <param name="createNode">For commands that need a node of their own.</param>
+    /// <summary>Runs the command and returns its exit code.</summary>
+    /// <param name="args">The command and its arguments.</param>
+    /// <param name="createNode">Creates a node for the commands that need an in-process node.</param>
     public static async Task<int> RunAsync(string[] args, NodeFactory createNode)
     {
         ConsoleOutput.Prepare();
-        // A value that begins with @ is a value, not the name of a file to read.
+        // Disable response files, so that values may start with @.
         var parsed = Create(createNode).Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is not ParseErrorAction)
         {
             return await parsed.InvokeAsync();
         }
 
-        foreach (var line in UsageErrors.Of(parsed))
+        foreach (var line in UsageErrors.Format(parsed))
         {
             Console.Error.WriteLine(line);
         }
@@ -79,7 +79,6 @@ internal static class CommandLine
         return 1;
     }
 
-    /// <summary>All commands.</summary>
     public static RootCommand Create(NodeFactory createNode) =>
         new("Webhook.Actors: without a command, starts a node; settings follow as --Webhook:Section:Key=value")
         {
@@ -111,13 +110,14 @@ internal static class CommandLine
         return null!;
     }
 
-    /// <summary>Whether <paramref name="argument"/> is <paramref name="option"/> with its value behind a colon.</summary>
+    /// <summary>Whether <paramref name="argument"/> is <paramref name="option"/> in the form <c>--option:value</c>.</summary>
     private static bool IsOption(string argument, Option option) =>
         argument.StartsWith($"{option.Name}:", StringComparison.Ordinal);
 }
 
-/// <summary>Makes a node.</summary>
-/// <param name="settings">Its settings, as arguments.</param>
-/// <param name="areAll">Whether those in files and environment variables, which are for this machine's own nodes, do not
-/// count.</param>
-internal delegate WebApplication NodeFactory(string[] settings, bool areAll);
+/// <summary>Creates a node without starting it.</summary>
+/// <param name="settings">Settings in command-line form.</param>
+/// <param name="argumentsOnly">
+/// Whether to ignore configuration files and environment variables, which are meant for the machine's real nodes.
+/// </param>
+internal delegate WebApplication NodeFactory(string[] settings, bool argumentsOnly);

@@ -2,23 +2,22 @@ using System.CommandLine;
 
 namespace Webhook.Cli;
 
-/// <summary>The question that a destructive command asks on a terminal before it does anything. A script is not asked.</summary>
+/// <summary>The confirmation prompt of destructive commands. It appears only on a terminal, never in scripts.</summary>
 internal static class Confirmation
 {
-    /// <summary>Skips the question.</summary>
     public static readonly Option<bool> Yes = new("--yes")
     {
         Description = "Do it without asking; where there is no terminal, nothing is asked anyway",
     };
 
-    /// <summary>Whether somebody is there to answer, and has not answered yet.</summary>
+    /// <summary>Whether the command is running on a terminal without <c>--yes</c>.</summary>
     public static bool IsNeeded(ParseResult parsed) =>
         !parsed.GetValue(Yes) && !Console.IsInputRedirected && !Console.IsErrorRedirected;
 
-    /// <summary>Asks, where that is needed.</summary>
-    /// <param name="parsed">The command.</param>
-    /// <param name="effect">What it will do, in sentences.</param>
-    /// <exception cref="DeclinedException">The answer was not yes.</exception>
+    /// <summary>Prompts for confirmation if <see cref="IsNeeded"/>.</summary>
+    /// <param name="parsed">The parsed command line.</param>
+    /// <param name="effect">What the command will do, in full sentences.</param>
+    /// <exception cref="DeclinedException">The user did not confirm.</exception>
     public static void Ask(ParseResult parsed, string effect)
     {
         if (!IsNeeded(parsed))
@@ -26,7 +25,7 @@ internal static class Confirmation
             return;
         }
 
-        // Not to standard output, which may go into a file.
+        // Prompt on standard error, since standard output may be redirected to a file.
         Console.Error.Write($"{TerminalText.Escape(effect)} Go on? [y/N] ");
         if (Console.ReadLine()?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
         {
@@ -35,5 +34,5 @@ internal static class Confirmation
     }
 }
 
-/// <summary>The user said no.</summary>
+/// <summary>The user declined a confirmation prompt.</summary>
 internal sealed class DeclinedException() : Exception("Nothing was done.");

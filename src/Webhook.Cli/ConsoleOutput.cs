@@ -7,20 +7,20 @@ using Webhook.Domain;
 
 namespace Webhook.Cli;
 
-/// <summary>Prints the API's answers for people.</summary>
+/// <summary>Prints API responses as human-readable text.</summary>
 internal static class ConsoleOutput
 {
-    /// <summary>Wider than any cell: a program that reads lines finds each value in one.</summary>
+    /// <summary>Wider than any table, so that values in redirected output are never wrapped.</summary>
     private const int WidthWithoutTerminal = 10_000;
 
-    /// <summary>Escapes control characters, which a terminal would obey.</summary>
+    /// <summary>The relaxed encoder still escapes control characters, which a terminal would interpret.</summary>
     private static readonly JsonSerializerOptions Indented = new()
     {
         WriteIndented = true,
         Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
     };
 
-    /// <summary>Sees to it that lines are not broken where nobody looks at a terminal, as in a file or a pipe.</summary>
+    /// <summary>Disables line wrapping when output is redirected to a file or a pipe.</summary>
     public static void Prepare()
     {
         if (Console.IsOutputRedirected)
@@ -30,23 +30,22 @@ internal static class ConsoleOutput
     }
 
     /// <summary>
-    /// The API's own JSON in one line. A character that a terminal would obey is escaped, which is the same to a reader of JSON.
+    /// Prints the response on one line. Control characters are escaped, which does not change the JSON's meaning.
     /// </summary>
-    public static void Json(JsonElement answer) => Console.WriteLine(TerminalText.Escape(answer.GetRawText()));
+    public static void Json(JsonElement response) => Console.WriteLine(TerminalText.Escape(response.GetRawText()));
 
-    /// <summary><c>1 event is</c>, <c>2 events are</c>.</summary>
-    public static string Events(long count, string one, string many) =>
-        count == 1 ? $"1 event {one}" : string.Create(CultureInfo.InvariantCulture, $"{count} events {many}");
+    /// <summary>Formats a count with its verb: <c>1 event is</c>, <c>2 events are</c>.</summary>
+    public static string Events(long count, string singular, string plural) =>
+        count == 1 ? $"1 event {singular}" : string.Create(CultureInfo.InvariantCulture, $"{count} events {plural}");
 
-    /// <summary>A page of the list.</summary>
     public static void SubscriptionList(JsonElement page)
     {
         var rows = page.GetProperty("subscriptions").EnumerateArray().ToList();
         Rows(rows, "id", "host", "phase", "undelivered", "parked", "due_at", "last_error");
-        More(page, "--after");
+        NextPageHint(page, "--after");
     }
 
-    /// <summary>One subscription, the retry state in a sentence.</summary>
+    /// <summary>Prints a subscription, with its retry state summarized on one line.</summary>
     public static void Subscription(JsonElement subscription)
     {
         var grid = GridOf(subscription, except: ["retry", "oauth"]);
@@ -59,7 +58,7 @@ internal static class ConsoleOutput
         var retry = subscription.GetProperty("retry");
         if (retry.ValueKind == JsonValueKind.Object)
         {
-            var due = Exact("due_at", retry.GetProperty("due_at"));
+            var due = FormatValue("due_at", retry.GetProperty("due_at"));
             Add(
                 grid,
                 "retry",
@@ -71,7 +70,7 @@ internal static class ConsoleOutput
         AnsiConsole.Write(grid);
     }
 
-    /// <summary>The latest attempts: a table, or in a terminal that is too narrow for it a line for each.</summary>
+    /// <summary>Prints recent attempts as a table, or one per line if the terminal is too narrow.</summary>
     public static void Attempts(JsonElement list)
     {
         var attempts = list.GetProperty("attempts").EnumerateArray().ToList();
@@ -90,13 +89,13 @@ internal static class ConsoleOutput
         AnsiConsole.WriteLine($"{attempts.Count} shown");
     }
 
-    /// <summary>One attempt in a line, as in a log.</summary>
+    /// <summary>Prints an attempt as a single log-style line.</summary>
     public static void Attempt(JsonElement attempt)
     {
         var problem = Text(attempt.GetProperty("error")) is { Length: > 0 } error ? error : Text(attempt.GetProperty("excerpt"));
         string?[] parts =
         [
-            TimeIn("started_at", attempt.GetProperty("started_at")) is { } time ? Utc(time) : null,
+            ParseTimestamp("started_at", attempt.GetProperty("started_at")) is { } time ? Utc(time) : null,
             Text(attempt.GetProperty("event_id")),
             Text(attempt.GetProperty("outcome")),
             Text(attempt.GetProperty("status")),
@@ -106,7 +105,6 @@ internal static class ConsoleOutput
         Console.WriteLine(string.Join("  ", parts.Where(part => !string.IsNullOrEmpty(part))));
     }
 
-    /// <summary>A page of events.</summary>
     public static void EventList(JsonElement page)
     {
         var rows = page.GetProperty("events").EnumerateArray().ToList();
@@ -116,13 +114,13 @@ internal static class ConsoleOutput
         AnsiConsole.WriteLine($"{rows.Count} shown");
         if (page.TryGetProperty("searched_back_to", out var searched))
         {
-            AnsiConsole.WriteLine($"Searched back to {Exact("searched_back_to", searched)} so far");
+            AnsiConsole.WriteLine($"Searched back to {FormatValue("searched_back_to", searched)} so far");
         }
 
-        More(page, "--after");
+        NextPageHint(page, "--after");
     }
 
-    /// <summary>What only refused events have in common, a line for each difference.</summary>
+    /// <summary>Prints how refused events differ from accepted events, one difference per line.</summary>
     public static void Comparison(JsonElement compared)
     {
         foreach (var difference in compared.GetProperty("differences").EnumerateArray())
@@ -135,7 +133,7 @@ internal static class ConsoleOutput
                 + $"compared{(compared.GetProperty("differences").GetArrayLength() == 0 ? "; no difference stands out" : "")}");
     }
 
-    /// <summary>What was erased of a learner.</summary>
+    /// <summary>Prints the events that an erasure request removed.</summary>
     public static void Erased(JsonElement page)
     {
         if (page.GetProperty("events").GetArrayLength() > 0)
@@ -143,22 +141,21 @@ internal static class ConsoleOutput
             Rows(page.GetProperty("events").EnumerateArray().ToList(), "subscription", "event_id", "state", "at");
         }
 
-        if (page.GetProperty("unanswered") is var unanswered && unanswered.GetArrayLength() > 0)
+        if (page.GetProperty("unanswered") is var timedOut && timedOut.GetArrayLength() > 0)
         {
             AnsiConsole.WriteLine(
                 "Not all subscriptions answered in time, and there may be more; repeat the command. No "
-                    + $"answer: {Text(unanswered)}");
+                    + $"answer: {Text(timedOut)}");
         }
     }
 
-    /// <summary>A page of the audit log.</summary>
     public static void AuditList(JsonElement page)
     {
         Rows(page.GetProperty("changes").EnumerateArray().ToList(), "at", "by", "change", "subscription", "detail", "result");
-        More(page, "--before");
+        NextPageHint(page, "--before");
     }
 
-    /// <summary>One event with its payload, its attempts and the commands, which no table may break over lines.</summary>
+    /// <summary>Prints an event with its payload and attempts. The curl and PowerShell commands are never wrapped.</summary>
     public static void Event(JsonElement detail)
     {
         AnsiConsole.Write(GridOf(detail, except: ["payload", "attempts", "curl", "powershell"]));
@@ -166,7 +163,7 @@ internal static class ConsoleOutput
         Block("", JsonSerializer.Serialize(detail.GetProperty("payload"), Indented));
         foreach (var command in new[] { "curl", "powershell" })
         {
-            // Nodes before 0.5 have none for PowerShell.
+            // Nodes older than 0.5 do not return a PowerShell command.
             if (detail.TryGetProperty(command, out var text))
             {
                 Console.WriteLine();
@@ -175,7 +172,7 @@ internal static class ConsoleOutput
         }
     }
 
-    /// <summary>The outcome of a test, and what went over the connection as <c>curl -v</c> shows it.</summary>
+    /// <summary>Prints a test's outcome, then its request and response in the style of <c>curl -v</c>.</summary>
     public static void Test(JsonElement report)
     {
         AnsiConsole.Write(GridOf(report, except: ["request", "response"]));
@@ -183,35 +180,33 @@ internal static class ConsoleOutput
         Message("< ", report.GetProperty("response"));
     }
 
-    /// <summary>A flat answer, a line for each field.</summary>
-    public static void Fields(JsonElement answer) => AnsiConsole.Write(GridOf(answer));
+    /// <summary>Prints a flat JSON object, one field per line.</summary>
+    public static void Fields(JsonElement response) => AnsiConsole.Write(GridOf(response));
 
-    /// <summary>A flat answer with values to be copied, which no table may break over lines.</summary>
-    public static void Lines(JsonElement answer)
+    /// <summary>Prints a flat JSON object without wrapping, so that its values can be copied.</summary>
+    public static void Lines(JsonElement response)
     {
-        foreach (var field in answer.EnumerateObject())
+        foreach (var field in response.EnumerateObject())
         {
-            Console.WriteLine($"{field.Name}  {Exact(field.Name, field.Value)}");
+            Console.WriteLine($"{field.Name}  {FormatValue(field.Name, field.Value)}");
         }
     }
 
-    /// <summary>
-    /// What a transformation makes of an event, as JSON that other programs can read; an error goes to standard error.
-    /// </summary>
-    public static void Preview(JsonElement answer)
+    /// <summary>Prints a transformation's result as JSON, or its error to standard error.</summary>
+    public static void Preview(JsonElement response)
     {
-        if (answer.GetProperty("error").GetString() is not { } error)
+        if (response.GetProperty("error").GetString() is not { } error)
         {
-            Console.WriteLine(JsonSerializer.Serialize(answer.GetProperty("result"), Indented));
+            Console.WriteLine(JsonSerializer.Serialize(response.GetProperty("result"), Indented));
             return;
         }
 
-        var position = answer.GetProperty("position");
+        var position = response.GetProperty("position");
         Console.Error.WriteLine(
             TerminalText.Escape(position.ValueKind == JsonValueKind.Null ? error : $"Character {position}: {error}"));
     }
 
-    private static void Message(string mark, JsonElement message)
+    private static void Message(string prefix, JsonElement message)
     {
         if (message.ValueKind != JsonValueKind.Object)
         {
@@ -219,27 +214,29 @@ internal static class ConsoleOutput
         }
 
         Console.WriteLine();
-        Block(mark, message.GetProperty("start_line").GetString()!);
+        Block(prefix, message.GetProperty("start_line").GetString()!);
         foreach (var header in message.GetProperty("headers").EnumerateArray())
         {
-            Block(mark, $"{header.GetProperty("name").GetString()}: {header.GetProperty("value").GetString()}");
+            Block(prefix, $"{header.GetProperty("name").GetString()}: {header.GetProperty("value").GetString()}");
         }
 
-        Block(mark, "");
-        Block(mark, message.GetProperty("body").GetString()!);
+        Block(prefix, "");
+        Block(prefix, message.GetProperty("body").GetString()!);
     }
 
-    /// <summary>Text in its own lines, each behind a mark.</summary>
-    private static void Block(string mark, string text)
+    /// <summary>Prints multi-line text, starting each line with <paramref name="prefix"/>.</summary>
+    private static void Block(string prefix, string text)
     {
         foreach (var line in text.ReplaceLineEndings("\n").Split('\n'))
         {
-            Console.WriteLine(mark + TerminalText.Escape(line));
+            Console.WriteLine(prefix + TerminalText.Escape(line));
         }
     }
 
-    /// <summary>How to get the next page, if there is one. The value is to be copied, so the line must not be broken.</summary>
-    private static void More(JsonElement page, string option)
+    /// <summary>
+    /// Prints the option that fetches the next page, if any. The line is not wrapped, so the cursor can be copied.
+    /// </summary>
+    private static void NextPageHint(JsonElement page, string option)
     {
         if (Text(page.GetProperty("next")) is { Length: > 0 } next)
         {
@@ -248,8 +245,8 @@ internal static class ConsoleOutput
     }
 
     /// <summary>
-    /// Only what tells events apart, and the time that matters: of the delivery, of the next attempt, or else of the acceptance.
-    /// Nothing but the name is broken over lines.
+    /// A compact event table for narrow terminals. It shows the first available of delivery time, next attempt and acceptance
+    /// time. Only the learner column may wrap.
     /// </summary>
     private static Table NarrowEventTable(List<JsonElement> rows)
     {
@@ -273,7 +270,7 @@ internal static class ConsoleOutput
     private static void AddRow(Table table, params string?[] cells) =>
         table.AddRow([.. cells.Select(cell => Markup.Escape(cell ?? ""))]);
 
-    /// <summary>Whether no column of <paramref name="table"/> has to be broken over lines.</summary>
+    /// <summary>Whether <paramref name="table"/> fits the terminal without wrapping.</summary>
     private static bool Fits(Table table) =>
         ((IRenderable)table).Measure(RenderOptions.Create(AnsiConsole.Console), WidthWithoutTerminal).Max
         <= AnsiConsole.Profile.Width;
@@ -296,13 +293,13 @@ internal static class ConsoleOutput
         return table;
     }
 
-    /// <summary>The fields of an answer, a line for each.</summary>
-    private static Grid GridOf(JsonElement answer, params string[] except)
+    /// <summary>Lays out a JSON object as a grid of names and values.</summary>
+    private static Grid GridOf(JsonElement response, params string[] except)
     {
         var grid = new Grid().AddColumn(new GridColumn().NoWrap()).AddColumn();
-        foreach (var field in answer.EnumerateObject().Where(field => !except.Contains(field.Name)))
+        foreach (var field in response.EnumerateObject().Where(field => !except.Contains(field.Name)))
         {
-            Add(grid, field.Name, Exact(field.Name, field.Value));
+            Add(grid, field.Name, FormatValue(field.Name, field.Value));
         }
 
         return grid;
@@ -310,28 +307,30 @@ internal static class ConsoleOutput
 
     private static void Add(Grid grid, string name, string value) => grid.AddRow(Markup.Escape(name), Markup.Escape(value));
 
-    /// <summary>A field's value; of a time also how long ago or ahead it is.</summary>
-    private static string Exact(string name, JsonElement value) =>
-        TimeIn(name, value) is { } time ? $"{Utc(time)} ({TimeText.Of(time, DateTimeOffset.UtcNow)})" : Text(value);
+    /// <summary>Formats a field's value. Timestamps are shown both in UTC and relative to now.</summary>
+    private static string FormatValue(string name, JsonElement value) =>
+        ParseTimestamp(name, value) is { } time ? $"{Utc(time)} ({TimeText.Of(time, DateTimeOffset.UtcNow)})" : Text(value);
 
     /// <summary>
-    /// The same for a column, whose field may be one of the row's learner. A terminal has little room, so there a time is only
-    /// how long ago or ahead it is. Empty where an older node does not send the field.
+    /// Formats a table cell from a field of the row or of its learner. On a terminal, timestamps are only relative, to save
+    /// space. The cell is empty if an older node omits the field.
     /// </summary>
     private static string Column(JsonElement row, string name) =>
         !row.TryGetProperty(name, out var value)
             ? row.TryGetProperty("learner", out var learner) && learner.ValueKind == JsonValueKind.Object
                 ? Column(learner, name)
                 : ""
-        : AnsiConsole.Profile.Width < WidthWithoutTerminal && TimeIn(name, value) is { } time
+        : AnsiConsole.Profile.Width < WidthWithoutTerminal && ParseTimestamp(name, value) is { } time
             ? TimeText.Of(time, DateTimeOffset.UtcNow)
-        : Exact(name, value);
+        : FormatValue(name, value);
 
     private static string Utc(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
 
-    /// <summary>The time in a field, told by its name: an event's id may look like one.</summary>
-    private static DateTimeOffset? TimeIn(string name, JsonElement value) =>
+    /// <summary>
+    /// Parses a timestamp field. Such fields are recognized by name, because an event id may look like a timestamp.
+    /// </summary>
+    private static DateTimeOffset? ParseTimestamp(string name, JsonElement value) =>
         name.Split('_')[^1] is "at" or "since" or "until" or "to"
         && value.ValueKind == JsonValueKind.String
         && value.TryGetDateTimeOffset(out var time)

@@ -33,5 +33,5 @@ internal static class ContactCommands
         return command;
     }
 
-    private static string PathOf(ParseResult parsed) => $"{ApiPath.OfSubscription(parsed.GetRequiredValue(Id))}/contact";
+    private static string PathOf(ParseResult parsed) => $"{ApiPath.ForSubscription(parsed.GetRequiredValue(Id))}/contact";
 }

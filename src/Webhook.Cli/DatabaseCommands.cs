@@ -12,7 +12,7 @@ internal static class DatabaseCommands
             "migrate",
             "Create the tables that are missing, with a node's settings, and end; for a role that may do what nodes may not")
         {
-            // They are settings, as a node takes them.
+            // Unmatched tokens are passed to the node as settings.
             TreatUnmatchedTokensAsErrors = false,
         };
         migrate.SetAction((parsed, cancellation) => MigrateAsync(createNode, [.. parsed.UnmatchedTokens], cancellation));
@@ -24,15 +24,15 @@ internal static class DatabaseCommands
     {
         try
         {
-            // Only made, not started.
-            await using var node = createNode(settings, areAll: false);
+            // The node is built for its services, but never started.
+            await using var node = createNode(settings, argumentsOnly: false);
             await node.Services.GetRequiredService<ITableCreation>().CreateAsync(cancellation);
             Console.WriteLine("The database has all tables.");
             return 0;
         }
-        catch (WrongSettingsException wrong)
+        catch (WrongSettingsException invalid)
         {
-            Console.Error.WriteLine(wrong.Message);
+            Console.Error.WriteLine(invalid.Message);
             return 1;
         }
         catch (Exception e) when (Database.IsFault(e))

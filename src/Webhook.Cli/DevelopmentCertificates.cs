@@ -5,12 +5,12 @@ using System.Security.Cryptography.X509Certificates;
 namespace Webhook.Cli;
 
 /// <summary>
-/// A certificate authority in a folder: its key lies beside what it issues, so the folder is not for nodes. Any other authority
-/// may issue the same kind of certificates.
+/// A CA stored in a folder. Its private key is kept next to the certificates that it issues, so the folder must not be copied to
+/// nodes. Equivalent certificates from any other CA work too.
 /// </summary>
 internal sealed class DevelopmentCertificates : IDisposable
 {
-    /// <summary>Name of the authority's own files.</summary>
+    /// <summary>The base name of the CA's own files.</summary>
     public const string Name = "authority";
 
     private const int SerialBytes = 16;
@@ -29,15 +29,15 @@ internal sealed class DevelopmentCertificates : IDisposable
         _certificate = certificate;
     }
 
-    /// <summary>The authority's certificate, without its key: what every node and sender is given.</summary>
+    /// <summary>The path of the CA's public certificate, which every node and sender needs.</summary>
     public string CertificatePath => Path.Combine(_folder, $"{Name}.pem");
 
-    /// <summary>The file of a certificate and its key.</summary>
+    /// <summary>The path of the PKCS #12 file that holds a certificate and its private key.</summary>
     public static string PathOf(string folder, string name) => Path.Combine(folder, $"{name}.pfx");
 
-    /// <summary>The authority in <paramref name="folder"/>, made there if it is not.</summary>
-    /// <exception cref="IOException">The folder cannot be used.</exception>
-    /// <exception cref="CryptographicException">The authority that is there has another password.</exception>
+    /// <summary>Opens the CA in <paramref name="folder"/>, creating it if necessary.</summary>
+    /// <exception cref="IOException">The folder is not accessible.</exception>
+    /// <exception cref="CryptographicException">The password does not match the existing CA.</exception>
     public static DevelopmentCertificates Open(string folder, string? password = null, int keyBits = 3072)
     {
         Directory.CreateDirectory(folder);
@@ -49,23 +49,25 @@ internal sealed class DevelopmentCertificates : IDisposable
         }
 
         using var rsa = RSA.Create(keyBits);
-        var request = RequestOf($"CN=Webhook authority {Guid.NewGuid():N}", rsa);
+        var request = CreateRequest($"CN=Webhook authority {Guid.NewGuid():N}", rsa);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
         var now = DateTimeOffset.UtcNow;
         var authority = new DevelopmentCertificates(
             folder, password, keyBits, request.CreateSelfSigned(now.AddHours(-1), now.AddYears(2)));
-        WriteHidden(key, authority._certificate.Export(X509ContentType.Pkcs12, password));
+        WritePrivateFile(key, authority._certificate.Export(X509ContentType.Pkcs12, password));
         File.WriteAllText(authority.CertificatePath, authority._certificate.ExportCertificatePem());
         return authority;
     }
 
-    /// <summary>Issues a certificate and gives the path of its file.</summary>
-    /// <param name="name">Its subject and file name.</param>
-    /// <exception cref="CryptographicException">The authority has ended.</exception>
+    /// <summary>Issues a certificate and returns the path of its file.</summary>
+    /// <param name="name">The subject and file name.</param>
+    /// <exception cref="CryptographicException">The CA has expired.</exception>
     public string Issue(string name) => Issue(name, DateTimeOffset.UtcNow);
 
-    /// <summary>The same at another time. It is valid for a year, and no longer than the authority.</summary>
+    /// <summary>
+    /// Issues a certificate that expires a year after <paramref name="now"/>, or with the CA if that is sooner.
+    /// </summary>
     internal string Issue(string name, DateTimeOffset now)
     {
         var end = new DateTimeOffset(_certificate.NotAfter);
@@ -75,7 +77,7 @@ internal sealed class DevelopmentCertificates : IDisposable
         }
 
         using var rsa = RSA.Create(_keyBits);
-        var request = RequestOf($"CN={name}", rsa);
+        var request = CreateRequest($"CN={name}", rsa);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(
             new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature | X509KeyUsageFlags.KeyEncipherment, true));
@@ -88,20 +90,19 @@ internal sealed class DevelopmentCertificates : IDisposable
         using var issued = request.Create(
             _certificate, now.AddHours(-1), now.AddYears(1) < end ? now.AddYears(1) : end,
             RandomNumberGenerator.GetBytes(SerialBytes));
-        using var whole = issued.CopyWithPrivateKey(rsa);
+        using var withKey = issued.CopyWithPrivateKey(rsa);
         var path = PathOf(_folder, name);
-        WriteHidden(path, whole.Export(X509ContentType.Pkcs12, _password));
+        WritePrivateFile(path, withKey.Export(X509ContentType.Pkcs12, _password));
         return path;
     }
 
-    /// <inheritdoc />
     public void Dispose() => _certificate.Dispose();
 
-    private static CertificateRequest RequestOf(string subject, RSA key) =>
+    private static CertificateRequest CreateRequest(string subject, RSA key) =>
         new(subject, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
 
-    /// <summary>Writes a private key so that only its owner can read it.</summary>
-    private static void WriteHidden(string path, byte[] content)
+    /// <summary>Writes a private key to a file that only its owner can read.</summary>
+    private static void WritePrivateFile(string path, byte[] content)
     {
         File.Delete(path);
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };

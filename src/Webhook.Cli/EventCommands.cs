@@ -44,7 +44,7 @@ internal static class EventCommands
                 return 1;
             }
 
-            // Of the event as it is sent, so that another spelling of it is the same event.
+            // Hash the canonical payload, so that differently formatted copies of an event get the same id.
             LessonPayload.Parse(payload, out var canonical);
             var eventId = parsed.GetValue(id)
                 ?? $"sha256-{Convert.ToHexStringLower(SHA256.HashData(canonical ?? payload))[..32]}";
@@ -112,7 +112,7 @@ internal static class EventCommands
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
                 parsed,
-                api => api.GetAsync($"{ApiPath.OfSubscription(parsed.GetRequiredValue(Subscription))}/comparison"),
+                api => api.GetAsync($"{ApiPath.ForSubscription(parsed.GetRequiredValue(Subscription))}/comparison"),
                 ConsoleOutput.Comparison));
         return command;
     }
@@ -156,7 +156,7 @@ internal static class EventCommands
                 {
                     await using var output = Console.OpenStandardOutput();
                     await api.DownloadAsync(
-                        $"{ApiPath.OfSubscription(parsed.GetRequiredValue(Subscription))}/statement"
+                        $"{ApiPath.ForSubscription(parsed.GetRequiredValue(Subscription))}/statement"
                             + ApiPath.Query(parsed, since, until),
                         output);
                     return default;
@@ -165,10 +165,11 @@ internal static class EventCommands
         return command;
     }
 
-    private static string PathOf(ParseResult parsed) => $"{ApiPath.OfSubscription(parsed.GetRequiredValue(Subscription))}/events";
+    private static string PathOf(ParseResult parsed) =>
+        $"{ApiPath.ForSubscription(parsed.GetRequiredValue(Subscription))}/events";
 
     private static string EventPathOf(ParseResult parsed) =>
-        ApiPath.OfEvent(parsed.GetRequiredValue(Subscription), parsed.GetRequiredValue(Id));
+        ApiPath.ForEvent(parsed.GetRequiredValue(Subscription), parsed.GetRequiredValue(Id));
 
     private static async Task<byte[]> ReadInputAsync(CancellationToken cancellation)
     {

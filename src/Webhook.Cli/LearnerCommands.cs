@@ -18,11 +18,11 @@ internal static class LearnerCommands
             dryRun,
             Confirmation.Yes,
         };
-        erase.Validators.Add(given =>
+        erase.Validators.Add(result =>
         {
-            if (string.IsNullOrWhiteSpace(given.GetValue(email)) == string.IsNullOrWhiteSpace(given.GetValue(id)))
+            if (string.IsNullOrWhiteSpace(result.GetValue(email)) == string.IsNullOrWhiteSpace(result.GetValue(id)))
             {
-                given.AddError("Name the learner with either --email or --id.");
+                result.AddError("Name the learner with either --email or --id.");
             }
         });
         erase.SetAction(parsed =>
@@ -39,7 +39,7 @@ internal static class LearnerCommands
                             parsed, "All events of this learner are deleted for good, also those that were not delivered yet.");
                     }
 
-                    // A call ends after a while, and says where the next one goes on.
+                    // Each request is time-limited, and returns a cursor for the next request.
                     string? after = null;
                     do
                     {

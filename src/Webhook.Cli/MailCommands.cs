@@ -17,7 +17,7 @@ internal static class MailCommands
             parsed,
             api => api.PostAsync("/v1/mail/test", new { to = parsed.GetRequiredValue(To) }),
             ConsoleOutput.Fields,
-            answer => answer.GetProperty("sent").GetBoolean()));
+            response => response.GetProperty("sent").GetBoolean()));
         return new Command("mail", "Try the settings for mails to customers") { ApiConnection.Output, test };
     }
 }

@@ -4,22 +4,21 @@ using Webhook.Domain;
 
 namespace Webhook.Cli;
 
-/// <summary>What the value of an option must be, and the error message otherwise.</summary>
+/// <summary>Validation and parsing helpers for option values.</summary>
 internal static class OptionRules
 {
     /// <summary>
-    /// Refuses a value for which <paramref name="holds"/> is false, and one that cannot be read; an option that is left out keeps
-    /// its default, whatever that is.
+    /// Rejects values that cannot be parsed or that fail <paramref name="isValid"/>. An omitted option is not validated.
     /// </summary>
-    /// <param name="option">The option.</param>
-    /// <param name="holds">Whether a value will do.</param>
-    /// <param name="fault">What one that will not do is, after the option's name.</param>
-    /// <param name="remedy">What to give instead.</param>
-    public static Option<T> Demand<T>(this Option<T> option, Predicate<T> holds, string fault, string remedy)
+    /// <param name="option">The option to validate.</param>
+    /// <param name="isValid">Whether a value is valid.</param>
+    /// <param name="problem">The problem, worded to follow the option's name.</param>
+    /// <param name="fix">How to fix the value.</param>
+    public static Option<T> Demand<T>(this Option<T> option, Predicate<T> isValid, string problem, string fix)
     {
         option.Validators.Add(result =>
         {
-            // The library shows the default of one that is left out as an empty value.
+            // System.CommandLine reports an omitted option's default as an empty value.
             if (result.Implicit)
             {
                 return;
@@ -27,20 +26,20 @@ internal static class OptionRules
 
             try
             {
-                if (!holds(result.GetValueOrDefault<T>()!))
+                if (!isValid(result.GetValueOrDefault<T>()!))
                 {
-                    result.AddError($"{option.Name} {fault}; {remedy}.");
+                    result.AddError($"{option.Name} {problem}; {fix}.");
                 }
             }
             catch (InvalidOperationException)
             {
-                result.AddError($"{option.Name} cannot be read; {remedy}.");
+                result.AddError($"{option.Name} cannot be read; {fix}.");
             }
         });
         return option;
     }
 
-    /// <summary>Reads a time span as settings do.</summary>
+    /// <summary>Parses a duration in the format that settings use.</summary>
     public static TimeSpan ReadTimeSpan(ArgumentResult result)
     {
         if (!TimeSpanText.TryParse(result.Tokens.Single().Value, out var span, out _))

@@ -3,14 +3,14 @@ using Webhook.Domain;
 
 namespace Webhook.Cli;
 
-/// <summary>A value that <c>-</c> has read from standard input, so that no process list shows it.</summary>
+/// <summary>Reads an option's value from standard input when it is <c>-</c>, which keeps secrets out of process lists.</summary>
 internal static class StdinSecret
 {
     private const string FromInput = "-";
 
     /// <summary>
-    /// The value of <paramref name="option"/>, null when it was not given; false, and a sentence on standard error, when standard
-    /// input has none.
+    /// Gets the value of <paramref name="option"/>, or null if it was omitted. Prints an error and returns false if the value
+    /// should come from standard input and the input is empty.
     /// </summary>
     public static bool TryRead(ParseResult parsed, Option<string?> option, out string? value)
     {
@@ -23,7 +23,7 @@ internal static class StdinSecret
         return TryReadLine(option.Name, $"{option.Name} \"\"", out value);
     }
 
-    /// <summary>The same for a text of several lines: all of standard input.</summary>
+    /// <summary>Like <see cref="TryRead"/>, but reads all of standard input instead of one line.</summary>
     public static bool TryReadAll(ParseResult parsed, Option<string?> option, out string? value)
     {
         value = parsed.GetValue(option);
@@ -31,19 +31,19 @@ internal static class StdinSecret
     }
 
     /// <summary>
-    /// Headers as curl takes them, <c>Name: value</c> or <c>Name:</c> for none; of a name alone the value is read from standard
-    /// input.
+    /// Parses curl-style headers: <c>Name: value</c> sets a header, <c>Name:</c> removes it, and a bare <c>Name</c> reads the
+    /// value from standard input.
     /// </summary>
     public static bool TryReadHeaders(
         ParseResult parsed, Option<string[]> option, out IReadOnlyDictionary<string, string?> headers)
     {
         var read = new Dictionary<string, string?>(StringComparer.OrdinalIgnoreCase);
         headers = read;
-        foreach (var given in parsed.GetValue(option) ?? [])
+        foreach (var header in parsed.GetValue(option) ?? [])
         {
-            var parts = given.Split(':', 2);
+            var parts = header.Split(':', 2);
             var value = parts.ElementAtOrDefault(1);
-            if (value is null && !TryReadLine($"{option.Name} {given}", $"{option.Name} \"{given}:\"", out value))
+            if (value is null && !TryReadLine($"{option.Name} {header}", $"{option.Name} \"{header}:\"", out value))
             {
                 return false;
             }
@@ -54,10 +54,10 @@ internal static class StdinSecret
         return true;
     }
 
-    private static bool TryReadLine(string option, string none, out string? value) =>
-        TryTake(Console.In.ReadLine(), option, none, out value);
+    private static bool TryReadLine(string option, string removalSyntax, out string? value) =>
+        TryTake(Console.In.ReadLine(), option, removalSyntax, out value);
 
-    private static bool TryTake(string? input, string option, string none, out string? value)
+    private static bool TryTake(string? input, string option, string removalSyntax, out string? value)
     {
         value = InvisibleCharacters.Trim(input ?? "");
         if (value.Length > 0)
@@ -65,9 +65,9 @@ internal static class StdinSecret
             return true;
         }
 
-        // What was to write it may have failed; nothing may be removed for that.
+        // The upstream command in the pipe may have failed, so empty input must not remove the setting.
         Console.Error.WriteLine(
-            $"{option}: standard input gave no value, so nothing was done; give one line, or write {none} for none.");
+            $"{option}: standard input gave no value, so nothing was done; give one line, or write {removalSyntax} for none.");
         return false;
     }
 }

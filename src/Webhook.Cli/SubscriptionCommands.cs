@@ -15,8 +15,8 @@ internal static class SubscriptionCommands
     {
         ApiConnection.Output,
         List(), Show(), AttemptsCommand.Create(), SubscriptionSetCommand.Create(), Cancel(),
-        Steer("pause", "Pause: accept and queue events, send nothing"),
-        Steer("resume", "Try now; all retries are available again"),
+        ActionCommand("pause", "Pause: accept and queue events, send nothing"),
+        ActionCommand("resume", "Try now; all retries are available again"),
         Replay(), Test(), Secret(), Preview(), Link(), Unlink(), ContactCommands.Show(), ContactCommands.Verify(),
     };
 
@@ -86,7 +86,7 @@ internal static class SubscriptionCommands
         return command;
     }
 
-    private static Command Steer(string verb, string description)
+    private static Command ActionCommand(string verb, string description)
     {
         var command = new Command(verb, description) { Id };
         command.SetAction(parsed =>
@@ -152,7 +152,7 @@ internal static class SubscriptionCommands
                 parsed,
                 api => api.PostAsync($"{PathOf(parsed)}/test"),
                 ConsoleOutput.Test,
-                answer => answer.GetProperty("outcome").GetString() == "Delivered"));
+                response => response.GetProperty("outcome").GetString() == "Delivered"));
         return command;
     }
 
@@ -206,7 +206,7 @@ internal static class SubscriptionCommands
                         api.PostAsync(
                             $"{PathOf(parsed)}/preview", new { transformation = expression, @event = parsed.GetValue(eventId) }),
                     ConsoleOutput.Preview,
-                    answer => answer.GetProperty("error").ValueKind == JsonValueKind.Null));
+                    response => response.GetProperty("error").ValueKind == JsonValueKind.Null));
         return command;
     }
 
@@ -253,5 +253,5 @@ internal static class SubscriptionCommands
         return command;
     }
 
-    private static string PathOf(ParseResult parsed) => ApiPath.OfSubscription(parsed.GetRequiredValue(Id));
+    private static string PathOf(ParseResult parsed) => ApiPath.ForSubscription(parsed.GetRequiredValue(Id));
 }

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Webhook.Cli;
 
-/// <summary><c>subscription set ID</c>: create a subscription or change its settings.</summary>
+/// <summary><c>subscription set ID</c>: creates a subscription or updates its settings.</summary>
 internal static class SubscriptionSetCommand
 {
     public static Command Create()
@@ -15,7 +15,7 @@ internal static class SubscriptionSetCommand
                 "Value of the Authorization header; \"\" removes it, - reads it from standard input, so that no process list "
                     + "shows it",
         };
-        var width = new Option<int?>("--max-in-flight")
+        var maxInFlight = new Option<int?>("--max-in-flight")
         {
             Description = "1 keeps the order; with 2 to 32, only the events of each learner keep it",
         };
@@ -64,7 +64,7 @@ internal static class SubscriptionSetCommand
             id,
             callback,
             authorization,
-            width,
+            maxInFlight,
             secret,
             headers,
             transformation,
@@ -78,7 +78,7 @@ internal static class SubscriptionSetCommand
         };
         command.SetAction(parsed =>
         {
-            // Not a command validator, whose error would hide those of the id and the options.
+            // Checked here because a command validator's error would hide errors in the id and the options.
             if (!command.Options.Except([discard, isNew]).Any(option => parsed.GetResult(option) is { Implicit: false }))
             {
                 Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
@@ -88,7 +88,7 @@ internal static class SubscriptionSetCommand
             if (!StdinSecret.TryRead(parsed, authorization, out var header)
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)
-                || !StdinSecret.TryReadHeaders(parsed, headers, out var further)
+                || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders)
                 || !StdinSecret.TryReadAll(parsed, transformation, out var expression))
             {
                 return Task.FromResult(1);
@@ -105,21 +105,21 @@ internal static class SubscriptionSetCommand
             {
                 callback_url = parsed.GetValue(callback),
                 authorization = header,
-                max_in_flight = parsed.GetValue(width),
+                max_in_flight = parsed.GetValue(maxInFlight),
                 secret = signing,
-                headers = further.Count == 0 ? null : further,
+                headers = customHeaders.Count == 0 ? null : customHeaders,
                 transformation = expression,
                 contact_email = parsed.GetValue(contact),
                 oauth = oauth is { token_url: null, client_id: null, client_secret: null, scope: null } ? null
                     : oauth.token_url?.Length == 0 ? ""
                     : (object)oauth,
             };
-            var query = parsed.GetValue(discard) is { } loses ? $"?discard={(loses ? "true" : "false")}" : "";
+            var query = parsed.GetValue(discard) is { } discards ? $"?discard={(discards ? "true" : "false")}" : "";
             return ApiConnection.RunAsync(
                 parsed,
                 api =>
                     api.PutAsync(
-                        $"{ApiPath.OfSubscription(parsed.GetRequiredValue(id))}{query}", body,
+                        $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}{query}", body,
                         parsed.GetValue(isNew) ? [("If-None-Match", "*")] : []),
                 ConsoleOutput.Subscription);
         });

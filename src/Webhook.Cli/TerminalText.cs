@@ -3,15 +3,15 @@ using System.Text;
 
 namespace Webhook.Cli;
 
-/// <summary>Makes text of users and endpoints safe to print: a terminal takes escape sequences as commands.</summary>
+/// <summary>Makes untrusted text safe to print, since terminals execute escape sequences.</summary>
 internal static class TerminalText
 {
     /// <summary>
-    /// The text with each control and format character as <c>\uXXXX</c>; the latter can turn a line's order around.
+    /// Escapes control and format characters as <c>\uXXXX</c>. Format characters can reverse the direction of a line.
     /// </summary>
     public static string Escape(string text)
     {
-        if (!text.Any(IsCommand))
+        if (!text.Any(NeedsEscaping))
         {
             return text;
         }
@@ -19,14 +19,14 @@ internal static class TerminalText
         var escaped = new StringBuilder(text.Length + 16);
         foreach (var c in text)
         {
-            _ = IsCommand(c) ? escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}") : escaped.Append(c);
+            _ = NeedsEscaping(c) ? escaped.Append(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}") : escaped.Append(c);
         }
 
         return escaped.ToString();
     }
 
-    // The joiner between emoji is a format character, too, and does no harm.
-    private static bool IsCommand(char c) =>
+    // The zero-width joiner is a format character too, but it is harmless and emoji need it.
+    private static bool NeedsEscaping(char c) =>
         c != '\u200d'
         && char.GetUnicodeCategory(c)
             is UnicodeCategory.Control

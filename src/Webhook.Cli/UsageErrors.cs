@@ -4,26 +4,24 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Cli;
 
-/// <summary>
-/// Says what is wrong with a command line by the names of its options and never by their values, which may be secrets.
-/// </summary>
+/// <summary>Formats command-line errors. Messages name options but never show their values, which may be secrets.</summary>
 internal static partial class UsageErrors
 {
-    /// <summary>A line for each error, and where to read more.</summary>
-    public static IEnumerable<string> Of(ParseResult parsed)
+    /// <summary>Returns one line per error, followed by a pointer to <c>--help</c>.</summary>
+    public static IEnumerable<string> Format(ParseResult parsed)
     {
         var values = parsed.Tokens.Where(t => t.Type == TokenType.Argument).Select(t => t.Value).Concat(parsed.UnmatchedTokens)
             .ToHashSet(StringComparer.Ordinal);
         var messages = parsed.Errors.ToLookup(e => values.Any(v => e.Message.Contains($"'{v}'", StringComparison.Ordinal)));
-        var unmatched = UnmatchedFaults(parsed).ToList();
-        // Of a command that is misspelt the library also says that it is missing.
+        var unmatched = UnmatchedTokenErrors(parsed).ToList();
+        // For a misspelled command, System.CommandLine also reports a missing command. Skip that error.
         foreach (var message in unmatched.Concat(
                 messages[false].Where(e => unmatched.Count == 0 || e.SymbolResult is not CommandResult).Select(e => e.Message)))
         {
             yield return message;
         }
 
-        // Where an option's own rule has spoken, the library's sentence says nothing more.
+        // Skip the generic parse error if the option's validator has already reported a more specific error.
         foreach (var result in messages[true]
                 .Select(e => e.SymbolResult).Distinct()
                 .Where(r => messages[false].All(e => e.SymbolResult != r)))
@@ -34,10 +32,10 @@ internal static partial class UsageErrors
             }
         }
 
-        yield return $"Run '{string.Join(' ', CommandsOf(parsed.CommandResult))} --help' for the usage.";
+        yield return $"Run '{string.Join(' ', CommandPath(parsed.CommandResult))} --help' for the usage.";
     }
 
-    private static IEnumerable<string> UnmatchedFaults(ParseResult parsed)
+    private static IEnumerable<string> UnmatchedTokenErrors(ParseResult parsed)
     {
         if (parsed.UnmatchedTokens is not [var first, ..])
         {
@@ -74,7 +72,7 @@ internal static partial class UsageErrors
         _ => null,
     };
 
-    private static Stack<string> CommandsOf(CommandResult command)
+    private static Stack<string> CommandPath(CommandResult command)
     {
         var names = new Stack<string>();
         for (var at = command; at is not null; at = at.Parent as CommandResult)

@@ -1,6 +1,6 @@
 namespace Webhook.Cli;
 
-/// <summary>The configuration is wrong; nothing was started.</summary>
-/// <param name="faults">A sentence for each fault.</param>
-public sealed class WrongSettingsException(params IEnumerable<string> faults)
-    : Exception(string.Join(Environment.NewLine, faults));
+/// <summary>The configuration is invalid, so the node was not started.</summary>
+/// <param name="errors">One message per error.</param>
+public sealed class WrongSettingsException(params IEnumerable<string> errors)
+    : Exception(string.Join(Environment.NewLine, errors));

@@ -8,19 +8,18 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>The body of an answer as people see it, without the request's secrets.</summary>
-/// <param name="Text">In its own lines. Of an HTML page it is the title and the text.</param>
-/// <param name="Excerpt">The begin in one line, or what tells most: at most 256 bytes.</param>
-/// <param name="IsPage">Whether it is an HTML page.</param>
+/// <summary>A response body prepared for display, with the request's secrets redacted.</summary>
+/// <param name="Text">The text with its line breaks. For an HTML page, the title and the visible text.</param>
+/// <param name="Excerpt">A one-line excerpt of at most 256 bytes: the start of the body, or its error messages.</param>
+/// <param name="IsPage">Whether the body is an HTML page.</param>
 internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
 {
-    /// <summary>No body.</summary>
     public static readonly AnswerBody None = new("", "", false);
 
-    private const int ExcerptBytes = 256;
-    private const int UnpackedBytes = 16 * 1024;
+    private const int MaxExcerptBytes = 256;
+    private const int MaxDecompressedBytes = 16 * 1024;
 
-    /// <summary>Endpoints must not be able to make a match take long.</summary>
+    /// <summary>Matches in linear time, so that an endpoint cannot cause catastrophic backtracking.</summary>
     private const RegexOptions Linear =
         RegexOptions.NonBacktracking | RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.CultureInvariant;
 
@@ -29,26 +28,26 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
         @"(<meta[^>]*charset|<\?xml[^>]*encoding)\s*=\s*[""']?(?<name>[\w-]+)",
         Linear);
     private static readonly Regex Title = new(@"<title\b[^>]*>(.*?)(</title\s*>|\z)", Linear);
-    private static readonly Regex Unseen = new(
+    private static readonly Regex HiddenMarkup = new(
         @"<!--.*?(-->|\z)|<(script|style|template|svg)\b.*?(</(script|style|template|svg)\s*>|\z)",
         Linear);
     private static readonly Regex Tag = new(@"</?[a-z!?][^>]*(>|\z)", Linear);
     private static readonly Regex Spaces = new(@"\s+", Linear);
 
-    /// <summary>Letters that JSON writes by their numbers, some of them as a pair.</summary>
+    /// <summary>Matches a JSON Unicode escape or an escaped surrogate pair.</summary>
     private static readonly Regex Escape = new(
         @"\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}|\\u[0-9a-fA-F]{4}",
         RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
 
-    /// <summary>Names that Java and Python give to charsets, such as <c>Cp1251</c> and <c>ISO8859_5</c>.</summary>
+    /// <summary>Matches Java and Python charset names, such as <c>Cp1251</c> and <c>ISO8859_5</c>.</summary>
     private static readonly Regex CodePage = new(
         @"^((cp|ms|ibm|windows)[-_]?(?<page>[0-9]{2,5})|(iso)?[-_]?8859[-_](?<part>[0-9]{1,2}))$",
         Linear);
 
-    /// <summary>Reads <paramref name="body"/>.</summary>
-    /// <param name="body">As it came; the end may be missing.</param>
-    /// <param name="redactor">Knows the secrets of the request.</param>
-    /// <param name="headers">Say how the body is packed and written; null for plain UTF-8.</param>
+    /// <summary>Decompresses, decodes and redacts <paramref name="body"/>.</summary>
+    /// <param name="body">The raw bytes, possibly truncated.</param>
+    /// <param name="redactor">Redacts the request's secrets.</param>
+    /// <param name="headers">The content encoding and charset; null for uncompressed UTF-8.</param>
     public static AnswerBody Read(ReadOnlySpan<byte> body, SecretRedactor redactor, HttpContentHeaders? headers = null)
     {
         if (body.IsEmpty)
@@ -56,80 +55,83 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
             return None;
         }
 
-        var unpacked = Unpack(body, headers);
-        var raw = Escape.Replace(EncodingOf(unpacked, headers).GetString(unpacked), Unescape).TrimStart('\ufeff');
+        var decompressed = Decompress(body, headers);
+        var raw = Escape.Replace(EncodingOf(decompressed, headers).GetString(decompressed), Unescape).TrimStart('\ufeff');
         var text = redactor.Redact(raw);
-        if (HoldsPage(text, headers))
+        if (IsHtml(text, headers))
         {
-            // Secrets that tags or entities took apart come together only now.
+            // Redact again: removing tags and decoding entities can reassemble a secret.
             text = redactor.Redact(PlainTextOf(text));
-            return new AnswerBody(text, Cut(text), IsPage: true);
+            return new AnswerBody(text, ToExcerpt(text), IsPage: true);
         }
 
-        return new AnswerBody(text, Cut(IsLong(raw) && TextsIn(raw) is { } texts ? redactor.Redact(texts) : text), IsPage: false);
+        return new AnswerBody(
+            text, ToExcerpt(IsLong(raw) && ExtractMessages(raw) is { } texts ? redactor.Redact(texts) : text), IsPage: false);
     }
 
-    private static bool HoldsPage(string text, HttpContentHeaders? headers) =>
+    private static bool IsHtml(string text, HttpContentHeaders? headers) =>
         text.Contains('<', StringComparison.Ordinal)
         && text.AsSpan().TrimStart() is not ['{' or '[', ..]
         && (headers?.ContentType?.MediaType?.EndsWith("html", StringComparison.OrdinalIgnoreCase) == true
             || (text.AsSpan().TrimStart() is ['<', ..] && Page.IsMatch(text)));
 
-    /// <summary>What JSON or XML says to people, since its begin may say nothing; null for anything else.</summary>
-    private static string? TextsIn(string body) => body.AsSpan().TrimStart() switch
+    /// <summary>
+    /// Extracts the messages from a long JSON or XML body, whose start may be uninformative. Null for other formats.
+    /// </summary>
+    private static string? ExtractMessages(string body) => body.AsSpan().TrimStart() switch
     {
-        ['{' or '[', ..] => JsonTexts.Of(body),
-        ['<', ..] => Plain(body) is { Length: > 0 } text ? text : null,
+        ['{' or '[', ..] => JsonTexts.Extract(body),
+        ['<', ..] => StripTags(body) is { Length: > 0 } text ? text : null,
         _ => null,
     };
 
-    /// <summary>Nobody asked for a packed body, but some servers pack every one.</summary>
-    private static ReadOnlySpan<byte> Unpack(ReadOnlySpan<byte> body, HttpContentHeaders? headers)
+    /// <summary>Requests carry no <c>Accept-Encoding</c>, but some servers compress every response anyway.</summary>
+    private static ReadOnlySpan<byte> Decompress(ReadOnlySpan<byte> body, HttpContentHeaders? headers)
     {
-        // Text that is only called packed has no byte beyond ASCII, or hardly any.
-        if (Ascii.IsValid(body) || UnpackerOf(body, headers) is not { } unpacker)
+        // Compressed data almost always has non-ASCII bytes, so an all-ASCII body is mislabelled plain text.
+        if (Ascii.IsValid(body) || FindDecompressor(body, headers) is not { } decompressor)
         {
             return body;
         }
 
-        var unpacked = new byte[UnpackedBytes];
+        var decompressed = new byte[MaxDecompressedBytes];
         var length = 0;
         try
         {
-            using var packed = new MemoryStream(body.ToArray());
-            using var stream = unpacker(packed);
+            using var compressed = new MemoryStream(body.ToArray());
+            using var stream = decompressor(compressed);
             int read;
-            while (length < UnpackedBytes && (read = stream.Read(unpacked, length, UnpackedBytes - length)) > 0)
+            while (length < MaxDecompressedBytes && (read = stream.Read(decompressed, length, MaxDecompressedBytes - length)) > 0)
             {
                 length += read;
             }
         }
         catch (Exception e) when (e is InvalidDataException or IOException or InvalidOperationException)
         {
-            // The end is missing, or it is something else.
+            // The body is truncated or not actually compressed. Keep whatever was decoded.
         }
 
-        return length > 0 ? unpacked.AsSpan(0, length) : body;
+        return length > 0 ? decompressed.AsSpan(0, length) : body;
     }
 
-    private static Func<Stream, Stream>? UnpackerOf(ReadOnlySpan<byte> body, HttpContentHeaders? headers)
+    private static Func<Stream, Stream>? FindDecompressor(ReadOnlySpan<byte> body, HttpContentHeaders? headers)
     {
         if (body is [0x1f, 0x8b, ..])
         {
-            return static packed => new GZipStream(packed, CompressionMode.Decompress);
+            return static compressed => new GZipStream(compressed, CompressionMode.Decompress);
         }
 
         if (headers?.ContentEncoding.Contains("br", StringComparer.OrdinalIgnoreCase) == true)
         {
-            return static packed => new BrotliStream(packed, CompressionMode.Decompress);
+            return static compressed => new BrotliStream(compressed, CompressionMode.Decompress);
         }
 
         return
             headers?.ContentEncoding.Contains("deflate", StringComparer.OrdinalIgnoreCase) != true ? null
-            // Some servers leave out the header that "deflate" has (RFC 1950): its first two bytes are divisible by 31.
+            // Some servers omit the zlib header (RFC 1950), whose first two bytes form a multiple of 31.
             : body.Length > 1 && (body[0] & 0x0f) == 8 && ((body[0] << 8) | body[1]) % 31 == 0
-                ? static packed => new ZLibStream(packed, CompressionMode.Decompress)
-            : static packed => new DeflateStream(packed, CompressionMode.Decompress);
+                ? static compressed => new ZLibStream(compressed, CompressionMode.Decompress)
+            : static compressed => new DeflateStream(compressed, CompressionMode.Decompress);
     }
 
     private static Encoding EncodingOf(ReadOnlySpan<byte> body, HttpContentHeaders? headers)
@@ -173,7 +175,9 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
         }
     }
 
-    /// <summary>The letter that an escape stands for; the escape itself where it is no letter, or would end a text.</summary>
+    /// <summary>
+    /// Decodes a Unicode escape, unless it is invalid or stands for an invisible character, a quote or a backslash.
+    /// </summary>
     private static string Unescape(Match escape)
     {
         var units = escape.Value.Split("\\u", StringSplitOptions.RemoveEmptyEntries)
@@ -187,21 +191,22 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
 
     private static string PlainTextOf(string page)
     {
-        page = Unseen.Replace(page, " ");
-        var title = Plain(Title.Match(page).Groups[1].Value);
-        var text = Plain(Title.Replace(page, " "));
+        page = HiddenMarkup.Replace(page, " ");
+        var title = StripTags(Title.Match(page).Groups[1].Value);
+        var text = StripTags(Title.Replace(page, " "));
         return title.Length == 0 || text.StartsWith(title, StringComparison.OrdinalIgnoreCase) ? text
             : text.Length == 0 ? title
             : $"{title}: {text}";
     }
 
-    private static string Plain(string markup) => Spaces.Replace(WebUtility.HtmlDecode(Tag.Replace(markup, " ")), " ").Trim();
+    private static string StripTags(string markup) => Spaces.Replace(WebUtility.HtmlDecode(Tag.Replace(markup, " ")), " ").Trim();
 
-    private static bool IsLong(string text) => text.Length > ExcerptBytes || Encoding.UTF8.GetByteCount(text) > ExcerptBytes;
+    private static bool IsLong(string text) =>
+        text.Length > MaxExcerptBytes || Encoding.UTF8.GetByteCount(text) > MaxExcerptBytes;
 
-    private static string Cut(string text)
+    private static string ToExcerpt(string text)
     {
-        text = WholeCharacters.Begin(text, Math.Min(text.Length, ExcerptBytes));
+        text = WholeCharacters.Begin(text, Math.Min(text.Length, MaxExcerptBytes));
         while (IsLong(text))
         {
             text = WholeCharacters.Begin(text, text.Length - 1);

@@ -1,20 +1,20 @@
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Runs calls that block on threads of its own, so that none of them holds a thread of the pool, which everything else in the
-/// node needs. Threads are made when there is something to do, and end when there is not.
+/// Runs blocking calls on dedicated threads, so that they cannot starve the thread pool. Threads start on demand and exit when
+/// idle.
 /// </summary>
-/// <param name="atMost">How many calls may block at once; further ones wait, in the order in which they came.</param>
-/// <param name="name">The threads' name.</param>
-/// <param name="idle">How long a thread waits for something to do.</param>
-internal sealed class DedicatedThreadTaskScheduler(int atMost, string name, TimeSpan idle) : TaskScheduler
+/// <param name="maxThreads">The maximum number of threads. Further calls are queued in FIFO order.</param>
+/// <param name="name">The name of the threads.</param>
+/// <param name="idleTimeout">How long an idle thread waits before it exits.</param>
+internal sealed class DedicatedThreadTaskScheduler(int maxThreads, string name, TimeSpan idleTimeout) : TaskScheduler
 {
     private readonly object _gate = new();
     private readonly Queue<Task> _waiting = new();
     private int _threads;
     private int _idle;
 
-    /// <summary>How many threads there are.</summary>
+    /// <summary>The current number of threads.</summary>
     public int Count
     {
         get
@@ -26,7 +26,7 @@ internal sealed class DedicatedThreadTaskScheduler(int atMost, string name, Time
         }
     }
 
-    /// <summary>Runs <paramref name="call"/>; what follows on it runs on the pool.</summary>
+    /// <summary>Runs <paramref name="call"/> on a dedicated thread. Continuations run on the thread pool.</summary>
     public Task<T> RunAsync<T>(Func<T> call) =>
         Task.Factory.StartNew(
             call, CancellationToken.None,
@@ -47,14 +47,14 @@ internal sealed class DedicatedThreadTaskScheduler(int atMost, string name, Time
         lock (_gate)
         {
             _waiting.Enqueue(task);
-            // Those that were woken and have not taken theirs yet still count as idle.
+            // Threads that were woken but have not dequeued a task yet still count as idle.
             if (_idle >= _waiting.Count)
             {
                 Monitor.Pulse(_gate);
                 return;
             }
 
-            if (_threads == atMost)
+            if (_threads == maxThreads)
             {
                 return;
             }
@@ -95,7 +95,7 @@ internal sealed class DedicatedThreadTaskScheduler(int atMost, string name, Time
             while (_waiting.Count == 0)
             {
                 _idle++;
-                var isWoken = Monitor.Wait(_gate, idle);
+                var isWoken = Monitor.Wait(_gate, idleTimeout);
                 _idle--;
                 if (!isWoken && _waiting.Count == 0)
                 {

@@ -1,44 +1,47 @@
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Limits the POSTs in flight per node and per host. Permits go by due time among the hosts that have room. A host without a
-/// limit of its own may have as many as the others leave free, so that there is always room for another host. Slow endpoints
-/// never hold up others: a POST without an answer after half a second gives its permit to the next, and goes on. Subscriptions
-/// whose last attempt timed out share a quarter of the permits.
+/// Limits concurrent POSTs per node and per host. Permits are granted in order of due time, among hosts with spare capacity.
+/// Without a per-host limit, a host gets another permit only while it holds no more than remain free, which leaves room for other
+/// hosts. Slow endpoints never block others: a POST with no response after half a second releases its permit and keeps running.
+/// Subscriptions whose last attempt timed out share a quarter of the permits.
 /// </summary>
 internal sealed class DeliveryLimiter : IDisposable
 {
     /// <summary>
-    /// So many POSTs may be open on the node for each permit, the slow ones included: each costs a socket and some memory.
+    /// Caps the node's open POSTs, including slow POSTs, at this multiple of its permits. Each uses a socket and memory.
     /// </summary>
     private const int OpenPerNodePermit = 4;
 
-    /// <summary>The same for a host. Thousands of customers may share one, such as that of an automation service.</summary>
+    /// <summary>
+    /// Caps a host's open POSTs at this multiple of its permits. Thousands of customers may share a host, such as an automation
+    /// service.
+    /// </summary>
     private const int OpenPerHostPermit = 8;
 
-    /// <summary>Without a limit by an operator, a node makes one POST at a time for so much of its memory.</summary>
+    /// <summary>Without a configured limit, the node allows one concurrent POST per this many bytes of memory.</summary>
     private const long BytesPerPost = 1024 * 1024;
-    private const long LeastByMemory = 1_024;
+    private const long MinDefaultLimit = 1_024;
 
-    /// <summary>Each needs a file handle and a local port, too.</summary>
-    private const long MostByMemory = 10_000;
+    /// <summary>Caps the memory-based limit, since each POST also needs a file handle and a local port.</summary>
+    private const long MaxDefaultLimit = 10_000;
 
     private static readonly TimeSpan SlowAfter = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan Period = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan SlowCheckInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, HostQueue> _hosts = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The first in line of each host that has room; those of subscriptions whose last attempt timed out apart.
+    /// The first waiter of each host that has spare capacity. Subscriptions whose last attempt timed out use a separate set.
     /// </summary>
     private readonly SortedSet<DeliveryPermit> _heads = [];
     private readonly SortedSet<DeliveryPermit> _headsAfterTimeout = [];
 
-    /// <summary>The holders of permits, the oldest first.</summary>
+    /// <summary>The permits currently held, oldest first.</summary>
     private readonly LinkedList<DeliveryPermit> _held = new();
     private readonly int _perNode;
-    private readonly int _mostInFlight;
+    private readonly int _maxInFlight;
     private readonly int? _perHost;
     private readonly TimeProvider _clock;
     private readonly ITimer _timer;
@@ -46,41 +49,42 @@ internal sealed class DeliveryLimiter : IDisposable
     private long _order;
     private int _inFlightAfterTimeout;
 
-    /// <summary>A limiter for one node.</summary>
-    /// <param name="perNode">The most permits; null for what the memory allows.</param>
-    /// <param name="perHost">The most of them for one host; null for what others leave.</param>
-    /// <param name="clock">Says when a POST is slow.</param>
+    /// <summary>Creates the limiter of a node.</summary>
+    /// <param name="perNode">The number of permits; null to derive it from available memory.</param>
+    /// <param name="perHost">The maximum permits per host; null for a dynamic share.</param>
+    /// <param name="clock">Used to detect slow POSTs.</param>
     public DeliveryLimiter(int? perNode, int? perHost, TimeProvider clock)
     {
-        _mostInFlight = MostInFlight(perNode);
-        _perNode = perNode ?? _mostInFlight;
+        _maxInFlight = MaxInFlight(perNode);
+        _perNode = perNode ?? _maxInFlight;
         _perHost = perHost;
         _clock = clock;
         _timer = clock.CreateTimer(
-            static limiter => ((DeliveryLimiter)limiter!).PassOn(), this, Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
+            static limiter => ((DeliveryLimiter)limiter!).ReleaseSlowPermits(), this,
+            Timeout.InfiniteTimeSpan, Timeout.InfiniteTimeSpan);
     }
 
-    /// <summary>POSTs that have begun and not ended.</summary>
+    /// <summary>The number of running POSTs, including slow POSTs that have released their permits.</summary>
     public int InFlight { get; private set; }
 
-    /// <summary>POSTs that wait for a permit.</summary>
+    /// <summary>The number of POSTs waiting for a permit.</summary>
     public int Waiting { get; private set; }
 
-    /// <summary>The most POSTs that can be in flight on a node.</summary>
-    /// <param name="perNode">How many permits it has; null for what the memory allows.</param>
-    public static int MostInFlight(int? perNode) =>
+    /// <summary>The maximum number of POSTs in flight on a node, including slow POSTs.</summary>
+    /// <param name="perNode">The number of permits; null to derive it from available memory.</param>
+    public static int MaxInFlight(int? perNode) =>
         perNode * OpenPerNodePermit
-        ?? (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / BytesPerPost, LeastByMemory, MostByMemory);
+        ?? (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / BytesPerPost, MinDefaultLimit, MaxDefaultLimit);
 
-    /// <summary>Asks for a permit; it is granted at once when there is one.</summary>
-    /// <param name="host">Host of the callback URL.</param>
-    /// <param name="due">Since when the POST could have been made.</param>
+    /// <summary>Requests a permit, which is granted immediately if one is free.</summary>
+    /// <param name="host">The host of the callback URL.</param>
+    /// <param name="due">When the POST became due.</param>
     /// <param name="isAfterTimeout">Whether the subscription's last attempt timed out.</param>
-    /// <param name="granted">Called once, outside the lock, with the permit.</param>
+    /// <param name="granted">Called once with the permit, outside the lock.</param>
     public DeliveryPermit Enter(string host, DateTimeOffset due, bool isAfterTimeout, Action<DeliveryPermit> granted)
     {
         DeliveryPermit permit;
-        List<DeliveryPermit>? given = null;
+        List<DeliveryPermit>? grants = null;
         lock (_lock)
         {
             permit = new DeliveryPermit(QueueOf(host), isAfterTimeout, due, _order++, granted);
@@ -93,24 +97,24 @@ internal sealed class DeliveryLimiter : IDisposable
                 (isAfterTimeout ? permit.Host.WaitingAfterTimeout : permit.Host.Waiting).Add(permit);
                 Waiting++;
                 UpdateHeads(permit.Host);
-                given = Grant();
+                grants = Grant();
                 StartTimer();
             }
         }
 
-        if (given is null)
+        if (grants is null)
         {
             granted(permit);
         }
         else
         {
-            NotifyGranted(given);
+            NotifyGranted(grants);
         }
 
         return permit;
     }
 
-    /// <summary>Takes a request back; false when it was granted already.</summary>
+    /// <summary>Withdraws a permit request. Returns false if the permit was already granted.</summary>
     public bool Withdraw(DeliveryPermit permit)
     {
         lock (_lock)
@@ -120,30 +124,30 @@ internal sealed class DeliveryLimiter : IDisposable
                 return false;
             }
 
-            permit.TakeBack();
+            permit.Cancel();
             Waiting--;
             UpdateHeads(permit.Host);
             return true;
         }
     }
 
-    /// <summary>Tells that the POST has ended. Its permit, if it still has it, goes to the next in line.</summary>
+    /// <summary>Marks the POST as finished. If it still holds its permit, the next waiter gets it.</summary>
     public void Leave(DeliveryPermit permit)
     {
-        List<DeliveryPermit> given;
+        List<DeliveryPermit> grants;
         lock (_lock)
         {
-            if (permit.State is not (PermitState.Held or PermitState.PassedOn))
+            if (permit.State is not (PermitState.Held or PermitState.Released))
             {
                 return;
             }
 
             if (permit.State == PermitState.Held)
             {
-                GiveBack(permit);
+                Release(permit);
             }
 
-            permit.State = PermitState.Over;
+            permit.State = PermitState.Finished;
             InFlight--;
             permit.Host.InFlight--;
             if (permit.IsAfterTimeout)
@@ -158,19 +162,18 @@ internal sealed class DeliveryLimiter : IDisposable
                 return;
             }
 
-            given = Grant();
+            grants = Grant();
         }
 
-        NotifyGranted(given);
+        NotifyGranted(grants);
     }
 
-    /// <inheritdoc />
     public void Dispose() => _timer.Dispose();
 
-    /// <summary>Has POSTs that have become slow pass their permits on to those that wait.</summary>
-    private void PassOn()
+    /// <summary>Reassigns the permits of slow POSTs to waiters.</summary>
+    private void ReleaseSlowPermits()
     {
-        List<DeliveryPermit> given;
+        List<DeliveryPermit> grants;
         lock (_lock)
         {
             _isTimerOn = false;
@@ -183,16 +186,16 @@ internal sealed class DeliveryLimiter : IDisposable
             {
                 var permit = node.Value;
                 node = node.Next;
-                GiveBack(permit);
-                permit.State = PermitState.PassedOn;
+                Release(permit);
+                permit.State = PermitState.Released;
                 UpdateHeads(permit.Host);
             }
 
-            given = Grant();
+            grants = Grant();
             StartTimer();
         }
 
-        NotifyGranted(given);
+        NotifyGranted(grants);
     }
 
     private void StartTimer()
@@ -200,22 +203,22 @@ internal sealed class DeliveryLimiter : IDisposable
         if (!_isTimerOn && Waiting > 0)
         {
             _isTimerOn = true;
-            _timer.Change(Period, Timeout.InfiniteTimeSpan);
+            _timer.Change(SlowCheckInterval, Timeout.InfiniteTimeSpan);
         }
     }
 
     private List<DeliveryPermit> Grant()
     {
-        List<DeliveryPermit> given = [];
+        List<DeliveryPermit> grants = [];
         while (HasRoom() && Next() is { } next)
         {
             Take(next);
             Waiting--;
             UpdateHeads(next.Host);
-            given.Add(next);
+            grants.Add(next);
         }
 
-        return given;
+        return grants;
     }
 
     private DeliveryPermit? Next()
@@ -226,10 +229,12 @@ internal sealed class DeliveryLimiter : IDisposable
             : other;
     }
 
-    /// <summary>Passes over hosts that have as many as are left. There are few of them, since each has that many.</summary>
+    /// <summary>
+    /// The first waiter whose host is within its dynamic share. Few hosts are skipped, since only a few can be that large.
+    /// </summary>
     private DeliveryPermit? First(SortedSet<DeliveryPermit> heads)
     {
-        // Nearly always the first one, and to enumerate the set allocates.
+        // Fast path: the first waiter almost always qualifies, and enumerating the set allocates.
         if (heads.Min is not { } first || LeavesRoom(first.Host))
         {
             return heads.Min;
@@ -253,16 +258,16 @@ internal sealed class DeliveryLimiter : IDisposable
         && (!permit.IsAfterTimeout
             || (_inFlightAfterTimeout < ShareAfterTimeout(_perNode) && HasRoomAfterTimeout(permit.Host)));
 
-    private bool HasRoom() => _held.Count < _perNode && InFlight < _mostInFlight;
+    private bool HasRoom() => _held.Count < _perNode && InFlight < _maxInFlight;
 
     private bool HasRoom(HostQueue host) =>
-        _perHost is not { } most || (host.Held < most && host.InFlight < most * OpenPerHostPermit);
+        _perHost is not { } limit || (host.Held < limit && host.InFlight < limit * OpenPerHostPermit);
 
     private bool HasRoomAfterTimeout(HostQueue host) =>
-        _perHost is not { } most || host.InFlightAfterTimeout < ShareAfterTimeout(most);
+        _perHost is not { } limit || host.InFlightAfterTimeout < ShareAfterTimeout(limit);
 
     private bool LeavesRoom(HostQueue host) =>
-        _perHost is not null || (host.Held <= _perNode - _held.Count && host.InFlight <= _mostInFlight - InFlight);
+        _perHost is not null || (host.Held <= _perNode - _held.Count && host.InFlight <= _maxInFlight - InFlight);
 
     private static int ShareAfterTimeout(int permits) => Math.Max(1, permits / 4);
 
@@ -281,7 +286,7 @@ internal sealed class DeliveryLimiter : IDisposable
         }
     }
 
-    private void GiveBack(DeliveryPermit permit)
+    private void Release(DeliveryPermit permit)
     {
         _held.Remove(permit.Node);
         permit.Host.Held--;
@@ -290,7 +295,9 @@ internal sealed class DeliveryLimiter : IDisposable
     private HostQueue QueueOf(string host) =>
         _hosts.TryGetValue(host, out var queue) ? queue : _hosts[host] = new HostQueue(host);
 
-    /// <summary>After each change of a host: its heads stand among all, and one that has nothing is forgotten.</summary>
+    /// <summary>
+    /// Call after any change to a host. Updates its entries in the sets of first waiters, and removes the host if unused.
+    /// </summary>
     private void UpdateHeads(HostQueue host)
     {
         var hasRoom = HasRoom(host);
@@ -302,9 +309,9 @@ internal sealed class DeliveryLimiter : IDisposable
         }
     }
 
-    private static void NotifyGranted(List<DeliveryPermit> given)
+    private static void NotifyGranted(List<DeliveryPermit> grants)
     {
-        foreach (var permit in given)
+        foreach (var permit in grants)
         {
             permit.Granted!(permit);
         }
@@ -312,7 +319,7 @@ internal sealed class DeliveryLimiter : IDisposable
 }
 
 /// <summary>
-/// A POST's request for a permit, and the permit. Ordered by due time, then by arrival. Used under the limiter's lock.
+/// A POST's permit, from request to release. Ordered by due time, then by arrival. Guarded by the limiter's lock.
 /// </summary>
 internal sealed class DeliveryPermit : IComparable<DeliveryPermit>
 {
@@ -340,17 +347,16 @@ internal sealed class DeliveryPermit : IComparable<DeliveryPermit>
     internal PermitState State { get; set; }
 
     /// <summary>
-    /// What gets the permit; none once the request was taken back, since it would keep a payload for as long as the line is long.
+    /// The callback for the grant. Cleared on withdrawal, or it would keep the payload in memory until the queue drains.
     /// </summary>
     internal Action<DeliveryPermit>? Granted { get; private set; }
 
-    internal void TakeBack()
+    internal void Cancel()
     {
-        State = PermitState.Over;
+        State = PermitState.Finished;
         Granted = null;
     }
 
-    /// <inheritdoc />
     public int CompareTo(DeliveryPermit? other)
     {
         if (other is null)
@@ -363,45 +369,44 @@ internal sealed class DeliveryPermit : IComparable<DeliveryPermit>
     }
 }
 
-/// <summary>Where a POST stands.</summary>
 internal enum PermitState
 {
-    /// <summary>In line.</summary>
+    /// <summary>Waiting for a permit.</summary>
     Waiting,
 
-    /// <summary>Under way with a permit.</summary>
+    /// <summary>In flight and holding a permit.</summary>
     Held,
 
-    /// <summary>Under way, and slow: another has its permit.</summary>
-    PassedOn,
+    /// <summary>Still in flight, but so slow that its permit was released.</summary>
+    Released,
 
-    /// <summary>Ended or withdrawn.</summary>
-    Over,
+    /// <summary>Finished or withdrawn.</summary>
+    Finished,
 }
 
-/// <summary>One host's POSTs in flight, and those that wait.</summary>
-/// <param name="name">The host.</param>
+/// <summary>Tracks one host's in-flight and waiting POSTs.</summary>
+/// <param name="name">The host name.</param>
 internal sealed class HostQueue(string name)
 {
     public string Name => name;
 
-    /// <summary>Permits held.</summary>
+    /// <summary>The number of permits held.</summary>
     public int Held { get; set; }
 
     public int InFlight { get; set; }
 
-    /// <summary>Those in flight of subscriptions whose last attempt timed out.</summary>
+    /// <summary>The number of in-flight POSTs from subscriptions whose last attempt timed out.</summary>
     public int InFlightAfterTimeout { get; set; }
 
     public WaitingPermits Waiting { get; } = new();
 
     public WaitingPermits WaitingAfterTimeout { get; } = new();
 
-    /// <summary>Whether nothing is known of the host that one seen for the first time would not have.</summary>
+    /// <summary>Whether the host has no in-flight or waiting POSTs, so that its entry can be removed.</summary>
     public bool IsUnused => InFlight == 0 && Waiting.Peek() is null && WaitingAfterTimeout.Peek() is null;
 }
 
-/// <summary>Requests in their order. One that was taken back stays until its turn, and is passed over then.</summary>
+/// <summary>A priority queue of permit requests. Withdrawn requests are removed lazily when they reach the front.</summary>
 internal sealed class WaitingPermits
 {
     private PriorityQueue<DeliveryPermit, DeliveryPermit>? _queue;
@@ -409,7 +414,7 @@ internal sealed class WaitingPermits
 
     public void Add(DeliveryPermit permit) => (_queue ??= new()).Enqueue(permit, permit);
 
-    /// <summary>The first that still waits; null for none.</summary>
+    /// <summary>The first request that is still waiting, or null.</summary>
     public DeliveryPermit? Peek()
     {
         while (_queue is not null && _queue.TryPeek(out var first, out _))
@@ -426,7 +431,7 @@ internal sealed class WaitingPermits
     }
 
     /// <summary>
-    /// Keeps the first among <paramref name="heads"/>, the first of all hosts, for as long as there is room for it.
+    /// Keeps this queue's first request in <paramref name="heads"/>, the set for all hosts, while its host has capacity.
     /// </summary>
     public void UpdateHead(SortedSet<DeliveryPermit> heads, bool hasRoom)
     {

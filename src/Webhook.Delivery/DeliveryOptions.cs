@@ -1,53 +1,56 @@
 namespace Webhook.Delivery;
 
-/// <summary>Section <c>Webhook:Delivery</c>.</summary>
+/// <summary>The <c>Webhook:Delivery</c> configuration section.</summary>
 public sealed class DeliveryOptions
 {
-    /// <summary>From the start of a failed attempt to its retry; also how long a refused event is deferred.</summary>
+    /// <summary>
+    /// The time from the start of a failed attempt to its retry. Refused events are deferred for the same time.
+    /// </summary>
     public TimeSpan Interval { get; set; } = TimeSpan.FromMinutes(5);
 
-    /// <summary>How many retries follow a failure.</summary>
+    /// <summary>The number of retries before a subscription is suspended.</summary>
     public int Retries { get; set; } = 3;
 
-    /// <summary>For a whole exchange: name look-up, connect, TLS, request, response and its body.</summary>
+    /// <summary>The timeout for a whole attempt: DNS lookup, connect, TLS handshake, request and response.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(15);
 
-    /// <summary>The most POSTs in flight on one node, beside those that are slow; null for what its memory allows.</summary>
+    /// <summary>
+    /// The maximum concurrent POSTs per node, not counting slow POSTs; null to derive it from available memory.
+    /// </summary>
     public int? MaxInFlightPerNode { get; set; }
 
     /// <summary>
-    /// The most POSTs in flight on one node to one host of callback URLs, beside those that are slow; null for what other hosts
-    /// leave.
+    /// The maximum concurrent POSTs from a node to one host, not counting slow POSTs; null for a dynamic share that leaves room
+    /// for other hosts.
     /// </summary>
     public int? MaxInFlightPerHost { get; set; }
 
-    /// <summary>The most events that one subscription may hold.</summary>
+    /// <summary>The maximum number of events that a subscription can hold.</summary>
     public int OutboxLimit { get; set; } = 10_000;
 
-    /// <summary>Networks in CIDR form that may be reached though they are private, loopback or reserved.</summary>
+    /// <summary>Private, loopback or reserved networks that deliveries may reach, in CIDR notation.</summary>
     public string[] AllowedNetworks { get; set; } = [];
 
-    /// <summary>Whether callback URLs may be plain <c>http</c>.</summary>
+    /// <summary>Whether callback URLs may use plain <c>http</c>.</summary>
     public bool AllowHttp { get; set; }
 
     /// <summary>
-    /// HTTP proxy that all POSTs go through, such as <c>http://proxy.example.com:3128</c>, if need be with name and password.
+    /// The HTTP proxy for all deliveries, such as <c>http://proxy.example.com:3128</c>. May include credentials.
     /// </summary>
     public string? Proxy { get; set; }
 
     /// <summary>
-    /// Whether the proxy looks up host names, since nodes cannot. Then only the proxy's rules keep POSTs out of the own network.
+    /// Whether the proxy resolves host names, for nodes without public DNS. SSRF protection then depends on the proxy's rules.
     /// </summary>
     public bool ProxyLooksUpNames { get; set; }
 
     /// <summary>
-    /// Addresses or networks in CIDR form from which requests reach customers, who are shown them. Nodes choose nothing by it.
+    /// The egress IP addresses or CIDR networks shown to customers. Informational only: routing is not affected.
     /// </summary>
     public string[] SourceAddresses { get; set; } = [];
 
     /// <summary>
-    /// How long to wait for the outcome of a test: it may wait for a permit as long as another attempt takes, and then takes as
-    /// long itself.
+    /// How long to wait for a test's outcome: up to one timeout for a permit, and another for the attempt itself.
     /// </summary>
     internal TimeSpan TestTimeout => (2 * Timeout) + TimeSpan.FromSeconds(5);
 }

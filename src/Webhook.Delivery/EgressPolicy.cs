@@ -6,28 +6,29 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Says which addresses a POST may reach. The list of what is not public is the one that Microsoft.Security.AntiSSRF keeps;
-/// its HTTP handler is not used because it cannot send header values as UTF-8.
+/// SSRF protection: decides which IP addresses a POST may connect to. The list of reserved networks comes from
+/// Microsoft.Security.AntiSSRF. That library's HTTP handler is not used, because it can neither send header values as UTF-8 nor
+/// connect to exactly the addresses that it checked.
 /// </summary>
 public sealed class EgressPolicy
 {
-    /// <summary>The list does not know the deprecated form ::a.b.c.d.</summary>
+    /// <summary>The library's list, plus the deprecated IPv4-compatible range (::a.b.c.d), which it lacks.</summary>
     private static readonly IPNetwork[] Reserved =
     [
         .. new AntiSSRFPolicy(PolicyConfigOptions.ExternalOnlyLatest).DeniedAddresses.Append("::/96")
             .Select(n => IPNetwork.Parse(n)),
     ];
 
-    /// <summary>What is wrong with a reserved address, and what a customer can do about it.</summary>
+    /// <summary>The end of the error message for a reserved address. Customers see it, so it names no setting.</summary>
     private const string Advice = "is private or otherwise reserved; use one that is reachable from the internet";
 
     private readonly IPNetwork[] _allowed;
     private readonly bool _allowHttp;
 
-    /// <summary>A guard that lets through what <paramref name="allowedNetworks"/> name, beside all public addresses.</summary>
-    /// <param name="allowedNetworks">As <see cref="DeliveryOptions.AllowedNetworks"/>.</param>
-    /// <param name="allowHttp">As <see cref="DeliveryOptions.AllowHttp"/>.</param>
-    /// <exception cref="FormatException">An entry is neither a network nor an address.</exception>
+    /// <summary>Creates a policy that allows all public addresses and <paramref name="allowedNetworks"/>.</summary>
+    /// <param name="allowedNetworks">See <see cref="DeliveryOptions.AllowedNetworks"/>.</param>
+    /// <param name="allowHttp">See <see cref="DeliveryOptions.AllowHttp"/>.</param>
+    /// <exception cref="FormatException">An entry is neither a network nor an IP address.</exception>
     public EgressPolicy(IEnumerable<string> allowedNetworks, bool allowHttp = true)
     {
         _allowed =
@@ -39,8 +40,8 @@ public sealed class EgressPolicy
     }
 
     /// <summary>
-    /// Why nothing may be sent to <paramref name="url"/>, whatever its address; null when it may. It may be stored from when that
-    /// was allowed.
+    /// Why the scheme of <paramref name="url"/> is blocked, or null if it is allowed. A stored URL may date from a time when
+    /// plain HTTP was allowed.
     /// </summary>
     public string? Blocks(Uri url)
     {
@@ -49,25 +50,25 @@ public sealed class EgressPolicy
     }
 
     /// <summary>
-    /// Why <paramref name="address"/> must not be reached; null when it may. An IPv4 address inside an IPv6 one is judged by
-    /// itself, whatever is allowed of the networks around it.
+    /// Why <paramref name="address"/> is blocked, or null if it is allowed. An IPv4 address embedded in an IPv6 address is
+    /// checked separately, even if the IPv6 network is allowed.
     /// </summary>
     public string? Blocks(IPAddress address)
     {
         var embedded = EmbeddedIPv4.Of(address);
-        if (embedded.Addresses.FirstOrDefault(a => !MayBeReached(a)) is { } inner)
+        if (embedded.Addresses.FirstOrDefault(a => !IsAllowed(a)) is { } inner)
         {
             return $"the address {address} leads to {inner}, which {Advice}";
         }
 
-        return embedded.IsTranslated || MayBeReached(address)
+        return embedded.IsTranslated || IsAllowed(address)
             ? null
             : $"the address {address} {Advice}";
     }
 
     /// <summary>
-    /// What can be told of <paramref name="url"/> without asking a name server: why every POST to it will be blocked, in a
-    /// sentence; null when its host is a name, or an address that may be reached.
+    /// Checks <paramref name="url"/> without a DNS lookup. Returns a warning if every POST to it is certain to fail, otherwise
+    /// null.
     /// </summary>
     public string? Foresees(Uri url, out ErrorKind kind)
     {
@@ -93,10 +94,10 @@ public sealed class EgressPolicy
         return null;
     }
 
-    /// <summary>The address that <paramref name="host"/> means without a name server; null when it needs one.</summary>
+    /// <summary>The IP address of a literal or localhost name; null if <paramref name="host"/> needs a DNS lookup.</summary>
     internal static IPAddress? AddressOf(string host)
     {
-        // Reserved by RFC 6761: these names mean this machine, whatever a name server says.
+        // RFC 6761 reserves these names for loopback, regardless of DNS.
         var name = host.TrimEnd('.');
         var isLocal =
             name.Equals("localhost", StringComparison.OrdinalIgnoreCase)
@@ -104,16 +105,27 @@ public sealed class EgressPolicy
         return isLocal ? IPAddress.Loopback : IPAddress.TryParse(host, out var literal) ? literal : null;
     }
 
-    private bool MayBeReached(IPAddress address) =>
+    private bool IsAllowed(IPAddress address) =>
         _allowed.Any(n => n.Contains(address))
         || (
             address is not { AddressFamily: AddressFamily.InterNetworkV6, ScopeId: not 0 }
             && !Reserved.Any(n => n.Contains(address)));
 }
 
-/// <summary>The IPv4 addresses that an IPv6 address holds: translators and tunnels send on to them what is sent to it.</summary>
-/// <param name="Addresses">Every address that may be meant; empty when none is.</param>
-/// <param name="IsTranslated">Whether the IPv6 address is only another way to write the IPv4 one.</param>
+/// <summary>The IPv4 addresses embedded in an IPv6 address. Translators and tunnels forward traffic to them.</summary>
+/// <remarks>
+/// A reserved embedded address is always blocked. If the embedded address is public, the form decides:
+/// <list type="bullet">
+/// <item>IPv4-mapped (<c>::ffff:a.b.c.d</c>), IPv4-translated (<c>::ffff:0:a.b.c.d</c>), NAT64 (<c>64:ff9b::/96</c>):
+/// allowed.</item>
+/// <item>Local-use NAT64 (<c>64:ff9b:1::/48</c>): allowed if every position that a translator may read is public.</item>
+/// <item>6to4 (<c>2002::/16</c>), Teredo (<c>2001::/32</c>), IPv4-compatible (<c>::/96</c>): blocked as reserved.</item>
+/// <item>ISATAP (<c>…:0:5efe:a.b.c.d</c>): depends on the IPv6 prefix.</item>
+/// </list>
+/// A network-specific NAT64 prefix looks like any public address, so its translator must block private targets itself.
+/// </remarks>
+/// <param name="Addresses">Every IPv4 address that may be embedded; empty if there is none.</param>
+/// <param name="IsTranslated">Whether the IPv6 address is just another notation for the IPv4 address.</param>
 internal readonly record struct EmbeddedIPv4(IReadOnlyList<IPAddress> Addresses, bool IsTranslated)
 {
     private static readonly IPNetwork Translated = IPNetwork.Parse("::ffff:0:0:0/96");
@@ -123,7 +135,6 @@ internal readonly record struct EmbeddedIPv4(IReadOnlyList<IPAddress> Addresses,
     private static readonly IPNetwork Teredo = IPNetwork.Parse("2001::/32");
     private static readonly IPNetwork Compatible = IPNetwork.Parse("::/96");
 
-    /// <summary>What <paramref name="address"/> holds.</summary>
     public static EmbeddedIPv4 Of(IPAddress address)
     {
         if (address.AddressFamily != AddressFamily.InterNetworkV6
@@ -136,7 +147,7 @@ internal readonly record struct EmbeddedIPv4(IReadOnlyList<IPAddress> Addresses,
         var b = address.GetAddressBytes();
         return address.IsIPv4MappedToIPv6 || Translated.Contains(address) || Nat64.Contains(address)
                 ? new([At(b, 12, 13, 14, 15)], true)
-            : LocalNat64.Contains(address) ? new(OfLocalNat64(b), true)
+            : LocalNat64.Contains(address) ? new(LocalNat64Candidates(b), true)
             : SixToFour.Contains(address) ? new([At(b, 2, 3, 4, 5)], false)
             : Teredo.Contains(address)
                 ? new([At(b, 4, 5, 6, 7), new IPAddress([(byte)~b[12], (byte)~b[13], (byte)~b[14], (byte)~b[15]])], false)
@@ -145,17 +156,17 @@ internal readonly record struct EmbeddedIPv4(IReadOnlyList<IPAddress> Addresses,
     }
 
     /// <summary>
-    /// Which prefix length the network's translator uses is not known here, so each place counts (RFC 6052, section 2.2).
-    /// 0.0.0.0/8 is nobody's address: it is read where the translator does not look.
+    /// The translator's prefix length is unknown, so every possible position is checked (RFC 6052, section 2.2). Candidates in
+    /// 0.0.0.0/8 are ignored if others exist: they come from bytes that the translator does not read.
     /// </summary>
-    private static IPAddress[] OfLocalNat64(byte[] b)
+    private static IPAddress[] LocalNat64Candidates(byte[] b)
     {
-        IPAddress[] places = [At(b, 6, 7, 9, 10), At(b, 7, 9, 10, 11), At(b, 9, 10, 11, 12), At(b, 12, 13, 14, 15)];
-        var meant = Array.FindAll(places, a => a.GetAddressBytes()[0] != 0);
-        return meant.Length > 0 ? meant : places;
+        IPAddress[] candidates = [At(b, 6, 7, 9, 10), At(b, 7, 9, 10, 11), At(b, 9, 10, 11, 12), At(b, 12, 13, 14, 15)];
+        var plausible = Array.FindAll(candidates, a => a.GetAddressBytes()[0] != 0);
+        return plausible.Length > 0 ? plausible : candidates;
     }
 
-    /// <summary>ISATAP writes 0:5efe or 200:5efe before the IPv4 address, under any prefix.</summary>
+    /// <summary>ISATAP addresses have 0:5efe or 200:5efe before the IPv4 address, under any prefix.</summary>
     private static bool IsIsatap(byte[] b) => (b[8] & 0xfd) == 0 && b[9] == 0 && b[10] == 0x5e && b[11] == 0xfe;
 
     private static IPAddress At(byte[] b, int first, int second, int third, int fourth) =>

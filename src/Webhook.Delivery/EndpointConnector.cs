@@ -5,38 +5,40 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Opens connections for the HTTP client: looks the name up itself, checks every address of the answer, and dials exactly
-/// those that it checked, so that no second look-up can give another answer.
+/// Opens connections for the HTTP client. It resolves the host name, checks every IP address, and connects only to those
+/// addresses, which prevents DNS rebinding.
 /// </summary>
-/// <param name="policy">Says which addresses may be reached.</param>
-/// <param name="names">Looks up host names.</param>
-/// <param name="dial">Connects to one of the addresses that it is given.</param>
-/// <param name="proxy">Looks up names itself, if it is set to.</param>
+/// <param name="policy">Decides which IP addresses are allowed.</param>
+/// <param name="names">Resolves host names.</param>
+/// <param name="dial">Connects to one of the given addresses.</param>
+/// <param name="proxy">The forward proxy, which may be configured to resolve host names itself.</param>
 internal sealed class EndpointConnector(
     EgressPolicy policy, INameResolver names, Func<IPAddress[], int, CancellationToken, Task<Stream>> dial,
     ForwardProxy? proxy = null)
 {
-    /// <summary>Until the next address is tried beside those that have not answered, as RFC 8305 recommends.</summary>
+    /// <summary>
+    /// Happy Eyeballs (RFC 8305): if no address has connected after this delay, the next address is tried in parallel.
+    /// </summary>
     private static readonly TimeSpan NextAddressDelay = TimeSpan.FromMilliseconds(250);
 
-    private const int AddressesAtOnce = 8;
+    private const int MaxParallelDials = 8;
     private const int KeepAliveSeconds = 60;
 
     private readonly EndpointTls _tls = new();
 
-    /// <summary>A connector that goes by <paramref name="proxy"/>, or directly if that is null.</summary>
+    /// <summary>Creates a connector that uses <paramref name="proxy"/>, or connects directly if it is null.</summary>
     public EndpointConnector(EgressPolicy policy, INameResolver names, ForwardProxy? proxy)
         : this(
             policy,
             names,
             proxy is null
                 ? DialAsync
-                : (addresses, port, cancellation) => FirstAsync(addresses, port, proxy.ConnectAsync, cancellation),
+                : (addresses, port, cancellation) => RaceAsync(addresses, port, proxy.ConnectAsync, cancellation),
             proxy)
     {
     }
 
-    /// <summary>A connection for the request of <paramref name="context"/>, with TLS where its URL says so.</summary>
+    /// <summary>Opens a connection for the request in <paramref name="context"/>, with TLS for https URLs.</summary>
     public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
     {
         var url = context.InitialRequestMessage.RequestUri!;
@@ -49,31 +51,31 @@ internal sealed class EndpointConnector(
         var (host, port) = (context.DnsEndPoint.Host.Trim('[', ']'), context.DnsEndPoint.Port);
         var addresses = proxy is { LooksUpNames: true } && EgressPolicy.AddressOf(host) is null
             ? null
-            : await CheckedAsync(host, exchange, cancellation);
-        exchange?.NameCheck = addresses is null ? null : later => HasStillAsync(host, addresses, later);
+            : await ResolveAndCheckAsync(host, exchange, cancellation);
+        exchange?.NameCheck = addresses is null ? null : later => StillResolvesToAsync(host, addresses, later);
         return url.Scheme == Uri.UriSchemeHttps
-            ? await _tls.ConnectAsync(context.DnsEndPoint, ReachAsync, cancellation)
-            : await ReachAsync();
+            ? await _tls.ConnectAsync(context.DnsEndPoint, OpenAsync, cancellation)
+            : await OpenAsync();
 
-        Task<Stream> ReachAsync() =>
+        Task<Stream> OpenAsync() =>
             addresses is null ? proxy!.ConnectAsync(host, port, cancellation) : dial(addresses, port, cancellation);
     }
 
-    /// <summary>Whether <paramref name="host"/> still has all these addresses, and each may still be reached.</summary>
-    private async Task<bool> HasStillAsync(string host, IPAddress[] addresses, CancellationToken cancellation)
+    /// <summary>Whether <paramref name="host"/> still resolves to all of these addresses, and none is blocked.</summary>
+    private async Task<bool> StillResolvesToAsync(string host, IPAddress[] addresses, CancellationToken cancellation)
     {
         try
         {
-            return !addresses.Except(await CheckedAsync(host, null, cancellation)).Any();
+            return !addresses.Except(await ResolveAndCheckAsync(host, null, cancellation)).Any();
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            // A new connection meets the same, and its error is told.
+            // The new connection will hit the same error and report it.
             return false;
         }
     }
 
-    private async Task<IPAddress[]> CheckedAsync(string host, HttpExchange? exchange, CancellationToken cancellation)
+    private async Task<IPAddress[]> ResolveAndCheckAsync(string host, HttpExchange? exchange, CancellationToken cancellation)
     {
         var addresses = IPAddress.TryParse(host, out var literal) ? [literal] : await ResolveAsync(host, exchange, cancellation);
         if (addresses.Length == 0)
@@ -81,7 +83,7 @@ internal sealed class EndpointConnector(
             throw new SocketException((int)SocketError.HostNotFound);
         }
 
-        // One bad address makes the whole answer suspect: it may be a name that is made to change its mind.
+        // One blocked address rejects the whole DNS response, since it may be a rebinding attack.
         if (addresses.Select(policy.Blocks).FirstOrDefault(reason => reason is not null) is { } blocked)
         {
             throw new BlockedAddressException(blocked, ErrorKind.ReservedAddress);
@@ -99,23 +101,23 @@ internal sealed class EndpointConnector(
             exchange?.IsResolving = false;
             return addresses;
         }
-        catch (SocketException) when (NodeFaultException.OfSockets() is { } fault)
+        catch (SocketException) when (NodeFaultException.CheckSockets() is { } fault)
         {
-            // The resolver needs a socket, too, and does not say that it got none.
+            // The resolver needs a socket too, but reports the lack of one as an ordinary lookup failure.
             throw fault;
         }
     }
 
     /// <summary>
-    /// A connection to the first of <paramref name="addresses"/> that takes one. One that does not answer holds up the next for a
-    /// moment only.
+    /// Returns the first successful connection to any of <paramref name="addresses"/>. An unresponsive address delays the next by
+    /// only <see cref="NextAddressDelay"/>.
     /// </summary>
-    /// <exception cref="SocketException">None does.</exception>
-    /// <exception cref="NodeFaultException">This node cannot connect to anything.</exception>
+    /// <exception cref="SocketException">No address accepted the connection.</exception>
+    /// <exception cref="NodeFaultException">This node cannot open any connection.</exception>
     public static Task<Stream> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation) =>
-        FirstAsync(addresses, port, DialOneAsync, cancellation);
+        RaceAsync(addresses, port, DialOneAsync, cancellation);
 
-    private static async Task<Stream> FirstAsync(
+    private static async Task<Stream> RaceAsync(
         IPAddress[] addresses, int port, Func<IPAddress, int, CancellationToken, Task<Stream>> dialOne,
         CancellationToken cancellation)
     {
@@ -124,22 +126,22 @@ internal sealed class EndpointConnector(
             return await dialOne(addresses[0], port, cancellation);
         }
 
-        using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var next = new Queue<IPAddress>(InTurns(addresses));
+        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var next = new Queue<IPAddress>(InterleaveFamilies(addresses));
         var attempts = new List<Task<Stream>>();
         try
         {
             while (true)
             {
-                if (attempts.Count < AddressesAtOnce && next.TryDequeue(out var address))
+                if (attempts.Count < MaxParallelDials && next.TryDequeue(out var address))
                 {
-                    attempts.Add(dialOne(address, port, over.Token));
+                    attempts.Add(dialOne(address, port, race.Token));
                 }
 
                 var ended = Task.WhenAny(attempts);
-                if (attempts.Count < AddressesAtOnce
+                if (attempts.Count < MaxParallelDials
                     && next.Count > 0
-                    && await Task.WhenAny(ended, Task.Delay(NextAddressDelay, over.Token)) != ended)
+                    && await Task.WhenAny(ended, Task.Delay(NextAddressDelay, race.Token)) != ended)
                 {
                     cancellation.ThrowIfCancellationRequested();
                     continue;
@@ -157,7 +159,7 @@ internal sealed class EndpointConnector(
         }
         finally
         {
-            await over.CancelAsync();
+            await race.CancelAsync();
             attempts.ForEach(Abandon);
         }
     }
@@ -167,9 +169,9 @@ internal sealed class EndpointConnector(
         Socket? socket = null;
         try
         {
-            // Of both families, since an IPv4 address may be written as an IPv6 one.
+            // A dual-mode socket, since an IPv4 address may be written in IPv6 notation.
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            // Between two POSTs, firewalls forget a connection that is silent for some minutes, and tell nobody.
+            // Firewalls silently drop connections that are idle for a few minutes between POSTs.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, KeepAliveSeconds);
             await socket.ConnectAsync(address, port, cancellation);
@@ -179,7 +181,7 @@ internal sealed class EndpointConnector(
         {
             socket?.Dispose();
             if (e is SocketException { SocketErrorCode: var error }
-                && NodeFaultException.Of(error, address.AddressFamily) is { } fault)
+                && NodeFaultException.From(error, address.AddressFamily) is { } fault)
             {
                 throw fault;
             }
@@ -188,14 +190,14 @@ internal sealed class EndpointConnector(
         }
     }
 
-    /// <summary>IPv6 and IPv4 by turns, since often a whole family is out of reach.</summary>
-    private static IEnumerable<IPAddress> InTurns(IPAddress[] addresses) => addresses
+    /// <summary>Alternates IPv6 and IPv4 addresses, since a whole address family is often unreachable.</summary>
+    private static IEnumerable<IPAddress> InterleaveFamilies(IPAddress[] addresses) => addresses
         .GroupBy(a => a.AddressFamily)
         .SelectMany(family => family.Select((address, turn) => (address, turn)))
         .OrderBy(a => a.turn)
         .Select(a => a.address);
 
-    /// <summary>It may have connected in the moment in which another did.</summary>
+    /// <summary>Closes a losing connection attempt, which may have succeeded at the same time as the winner.</summary>
     private static void Abandon(Task<Stream> attempt) => attempt.ContinueWith(
         static ended =>
         {
@@ -211,7 +213,7 @@ internal sealed class EndpointConnector(
         TaskScheduler.Default);
 }
 
-/// <summary>The callback URL must not be used, or leads to an address that must not be reached.</summary>
+/// <summary>The egress policy blocks the URL's scheme or one of its IP addresses.</summary>
 internal sealed class BlockedAddressException(string reason, ErrorKind kind) : IOException(reason)
 {
     public ErrorKind Kind => kind;

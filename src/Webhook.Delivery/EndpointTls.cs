@@ -10,16 +10,17 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Secures connections to endpoints, and says what is wrong where that fails. Certificates are judged by what endpoints send and
-/// this machine trusts, and nothing that they have it fetch.
+/// Performs TLS handshakes with endpoints and diagnoses failures. Certificates are validated using only the chain that the
+/// endpoint sends and the machine's trust store. Issuers, revocation lists and OCSP responses are never downloaded, because their
+/// URLs could point into the internal network.
 /// </summary>
 internal sealed class EndpointTls
 {
-    private const int MostOlder = 10_000;
+    private const int MaxLegacyServers = 10_000;
 
     /// <summary>
-    /// What current browsers and curl offer. By itself .NET offers on Linux only a few of them, and many servers that are a few
-    /// years old know none of those.
+    /// The cipher suites that current browsers and curl offer. On Linux, .NET offers only a few of them by default, and many
+    /// older servers support none of those.
     /// </summary>
     private static readonly TlsCipherSuite[] Suites =
     [
@@ -55,52 +56,57 @@ internal sealed class EndpointTls
         TlsCipherSuite.TLS_RSA_WITH_AES_256_CBC_SHA,
     ];
 
-    private static readonly CipherSuitesPolicy? Offered = OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy(Suites);
-
-    /// <summary>Servers that were reached only with all <see cref="Suites"/>.</summary>
-    private readonly ConcurrentDictionary<DnsEndPoint, bool> _older = new();
+    private static readonly CipherSuitesPolicy? BrowserSuitesPolicy =
+        OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy(Suites);
 
     /// <summary>
-    /// Makes a secure connection to <paramref name="server"/>. At first with .NET's own cipher suites, because only then it uses
-    /// its TLS context and the server's session again, which halves the cost. If that fails, with all that browsers offer.
+    /// Servers that needed the full list of <see cref="Suites"/>. Later connections to them skip the first handshake.
     /// </summary>
-    /// <param name="server">Its host is the name that its certificate must have.</param>
-    /// <param name="connect">Opens a connection to it.</param>
-    /// <param name="cancellation">Ends all of it.</param>
-    /// <exception cref="TlsException">No secure connection can be made; says why.</exception>
+    private readonly ConcurrentDictionary<DnsEndPoint, bool> _legacyServers = new();
+
+    /// <summary>
+    /// Opens a TLS connection to <paramref name="server"/>. It tries .NET's default cipher suites first, because only then does
+    /// .NET reuse its TLS context and resume sessions, which halves the CPU cost. If that fails, it reconnects with the browsers'
+    /// suites.
+    /// </summary>
+    /// <param name="server">The server. Its certificate must match the host name.</param>
+    /// <param name="connect">Opens a TCP connection to the server.</param>
+    /// <param name="cancellation">Cancels the connection and the handshake.</param>
+    /// <exception cref="TlsException">The handshake failed. The message explains why.</exception>
     public async Task<SslStream> ConnectAsync(DnsEndPoint server, Func<Task<Stream>> connect, CancellationToken cancellation)
     {
         var host = server.Host.Trim('[', ']');
-        if (!_older.ContainsKey(server))
+        if (!_legacyServers.ContainsKey(server))
         {
             try
             {
-                return await AuthenticateAsync(await connect(), host, asBrowsers: false, cancellation);
+                return await AuthenticateAsync(await connect(), host, useBrowserSuites: false, cancellation);
             }
-            catch (TlsException e) when (!e.IsOfCertificate)
+            catch (TlsException e) when (!e.IsCertificateError)
             {
-                // Perhaps for want of a cipher suite. If not, the next connection finds out more.
+                // There may be no shared cipher suite. Otherwise, the second handshake gives a better diagnosis.
             }
         }
 
-        var tls = await AuthenticateAsync(await connect(), host, asBrowsers: true, cancellation);
-        if (tls.SslProtocol == SslProtocols.Tls12 && _older.TryAdd(server, true) && _older.Count > MostOlder)
+        var tls = await AuthenticateAsync(await connect(), host, useBrowserSuites: true, cancellation);
+        if (tls.SslProtocol == SslProtocols.Tls12 && _legacyServers.TryAdd(server, true)
+            && _legacyServers.Count > MaxLegacyServers)
         {
-            _older.Clear();
+            _legacyServers.Clear();
         }
 
         return tls;
     }
 
     private static async Task<SslStream> AuthenticateAsync(
-        Stream stream, string host, bool asBrowsers, CancellationToken cancellation)
+        Stream stream, string host, bool useBrowserSuites, CancellationToken cancellation)
     {
-        string? fault = null;
+        string? certificateError = null;
         var wantsCertificate = false;
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            // An endpoint gets one handshake for each connection.
+            // Allow only one handshake per connection.
             AllowRenegotiation = false,
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             CertificateChainPolicy = new X509ChainPolicy
@@ -109,12 +115,13 @@ internal sealed class EndpointTls
                 RevocationMode = X509RevocationMode.NoCheck,
             },
             RemoteCertificateValidationCallback = (_, _, chain, errors) =>
-                (fault = errors == SslPolicyErrors.None ? null : CertificateFault(errors, chain, host)) is null,
+                (certificateError =
+                    errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain, host)) is null,
         };
-        if (asBrowsers)
+        if (useBrowserSuites)
         {
-            options.CipherSuitesPolicy = Offered;
-            // There is none to send. It is called with the endpoint's certificate when the endpoint asks for one.
+            options.CipherSuitesPolicy = BrowserSuitesPolicy;
+            // Client certificates are not supported. This callback only detects a request for one, in which case remote is set.
             options.LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
             {
                 wantsCertificate |= remote is not null;
@@ -131,13 +138,16 @@ internal sealed class EndpointTls
         catch (Exception e) when (e is AuthenticationException or IOException or CryptographicException)
         {
             await tls.DisposeAsync();
-            if (fault is not null && !TrustsAnybody())
+            if (certificateError is not null && !HasTrustedRoots())
             {
                 throw new NodeFaultException(
                     "This node trusts no certificate authority: its certificate store is empty or cannot be read.");
             }
 
-            throw new TlsException(fault ?? HandshakeFault(e, wantsCertificate), e) { IsOfCertificate = fault is not null };
+            throw new TlsException(certificateError ?? DescribeHandshakeError(e, wantsCertificate), e)
+            {
+                IsCertificateError = certificateError is not null,
+            };
         }
         catch
         {
@@ -146,7 +156,7 @@ internal sealed class EndpointTls
         }
     }
 
-    private static bool TrustsAnybody() =>
+    private static bool HasTrustedRoots() =>
         Enum.GetValues<StoreLocation>().Any(location =>
         {
             try
@@ -161,16 +171,16 @@ internal sealed class EndpointTls
         });
 
     /// <summary>
-    /// What the endpoint's TLS said when it ended the connection; null when that was not its doing. Since TLS 1.3 this can come
+    /// Describes the TLS alert that closed the connection, or returns null if there was none. With TLS 1.3, an alert can arrive
     /// after the handshake.
     /// </summary>
-    public static string? RefusalOf(Exception failure) =>
-        AlertOf(failure) is { } alert ? HandshakeFault(failure, wantsCertificate: alert is 42 or 116) : null;
+    public static string? DescribeAlert(Exception failure) =>
+        AlertOf(failure) is { } alert ? DescribeHandshakeError(failure, wantsCertificate: alert is 42 or 116) : null;
 
-    private static string HandshakeFault(Exception failure, bool wantsCertificate) =>
+    private static string DescribeHandshakeError(Exception failure, bool wantsCertificate) =>
         AlertOf(failure) switch
         {
-            // Alerts by their numbers in RFC 8446, section 6.
+            // Alert numbers are defined in RFC 8446, section 6.
             40 or 42 or 116 when wantsCertificate =>
                 "the endpoint asks for a client certificate, and this service has none. Have its server take POSTs to this URL "
                     + "without one; signatures show who sent them.",
@@ -189,7 +199,7 @@ internal sealed class EndpointTls
             null => $"the secure connection could not be set up ({failure.GetBaseException().Message.Split(':')[^1].Trim()}).",
         };
 
-    /// <summary>OpenSSL's error for an alert is 1000 and the alert's number, in the lower 23 bits.</summary>
+    /// <summary>OpenSSL reports an alert as 1000 plus the alert's number, in the low 23 bits of the error code.</summary>
     private static int? AlertOf(Exception failure)
     {
         for (var e = failure; e is not null; e = e.InnerException)
@@ -203,22 +213,25 @@ internal sealed class EndpointTls
         return null;
     }
 
-    private static string CertificateFault(SslPolicyErrors errors, X509Chain? chain, string host) =>
+    private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain, string host) =>
         LacksIssuer(chain)
             ? "the endpoint does not send its intermediate certificate; have its server send the full chain, which is its own "
                 + "certificate followed by every intermediate one."
-            : $"the endpoint's certificate is not valid: {string.Join(", ", Faults(errors, chain, host))}.";
+            : $"the endpoint's certificate is not valid: {string.Join(", ", CertificateProblems(errors, chain, host))}.";
 
-    /// <summary>Whether the endpoint sent its own certificate alone, though that says where its issuer's can be had.</summary>
+    /// <summary>
+    /// Whether the endpoint sent only its leaf certificate, and that certificate has an issuer download URL (AIA).
+    /// </summary>
     private static bool LacksIssuer(X509Chain? chain) =>
-        chain is { ChainElements: [var own] }
+        chain is { ChainElements: [var leaf] }
         && chain.ChainStatus.Any(s => s.Status == X509ChainStatusFlags.PartialChain)
-        && own.Certificate.Extensions.OfType<X509AuthorityInformationAccessExtension>()
+        && leaf.Certificate.Extensions.OfType<X509AuthorityInformationAccessExtension>()
             .Any(e => e.EnumerateCAIssuersUris().Any());
 
-    private static string DayOf(DateTime local) => local.ToUniversalTime().ToString("d MMMM yyyy", CultureInfo.InvariantCulture);
+    private static string FormatDate(DateTime local) =>
+        local.ToUniversalTime().ToString("d MMMM yyyy", CultureInfo.InvariantCulture);
 
-    /// <summary>The hosts that a certificate is for, as far as they fit in a sentence.</summary>
+    /// <summary>Lists up to three of the host names that a certificate covers.</summary>
     private static string NamesIn(X509Certificate2? certificate)
     {
         var extension = certificate?.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
@@ -229,23 +242,23 @@ internal sealed class EndpointTls
         return names.Count == 0 ? "no host" : $"{string.Join(", ", shown)}{(names.Count > 3 ? " and others" : "")}";
     }
 
-    /// <summary>What is wrong, each in words and by .NET's name, which can be looked up.</summary>
-    private static IEnumerable<string> Faults(SslPolicyErrors errors, X509Chain? chain, string host)
+    /// <summary>Describes each certificate error, with its .NET name so that users can search for it.</summary>
+    private static IEnumerable<string> CertificateProblems(SslPolicyErrors errors, X509Chain? chain, string host)
     {
-        var own = chain?.ChainElements.FirstOrDefault()?.Certificate;
+        var leaf = chain?.ChainElements.FirstOrDefault()?.Certificate;
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            yield return $"it is for {NamesIn(own)}, not for {host} (RemoteCertificateNameMismatch)";
+            yield return $"it is for {NamesIn(leaf)}, not for {host} (RemoteCertificateNameMismatch)";
         }
 
         foreach (var flag in chain?.ChainStatus.Select(s => s.Status).Distinct() ?? [])
         {
             yield return flag switch
             {
-                X509ChainStatusFlags.NotTimeValid when own?.NotAfter < DateTime.Now =>
-                    $"it expired on {DayOf(own.NotAfter)} (NotTimeValid)",
-                X509ChainStatusFlags.NotTimeValid when own?.NotBefore > DateTime.Now =>
-                    $"it is valid from {DayOf(own.NotBefore)} on (NotTimeValid)",
+                X509ChainStatusFlags.NotTimeValid when leaf?.NotAfter < DateTime.Now =>
+                    $"it expired on {FormatDate(leaf.NotAfter)} (NotTimeValid)",
+                X509ChainStatusFlags.NotTimeValid when leaf?.NotBefore > DateTime.Now =>
+                    $"it is valid from {FormatDate(leaf.NotBefore)} on (NotTimeValid)",
                 X509ChainStatusFlags.NotTimeValid =>
                     "the certificate of its issuer has expired or is not valid yet (NotTimeValid)",
                 X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain =>
@@ -256,9 +269,9 @@ internal sealed class EndpointTls
     }
 }
 
-/// <summary>A connection could not be secured; the message says why, for people.</summary>
+/// <summary>The TLS handshake failed. The message is shown to users.</summary>
 internal sealed class TlsException(string reason, Exception inner) : IOException(reason, inner)
 {
-    /// <summary>Whether the endpoint's certificate is the reason.</summary>
-    public bool IsOfCertificate { get; init; }
+    /// <summary>Whether certificate validation caused the failure.</summary>
+    public bool IsCertificateError { get; init; }
 }

@@ -3,22 +3,22 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Why a POST got no answer, in sentences for people. Never holds anything that was sent.</summary>
+/// <summary>Error messages for POSTs that got no response. They never include request data.</summary>
 internal static class FailureText
 {
-    private const string MayHaveIt = "The endpoint may have received the event.";
+    private const string MayHaveReceived = "The endpoint may have received the event.";
 
-    /// <param name="failure">What ended the POST.</param>
-    /// <param name="isSent">Whether the request went out.</param>
-    /// <param name="timeout">How long a POST may take.</param>
-    /// <param name="timedOut">Whether it took that long.</param>
-    public static string Of(Exception failure, bool isSent, TimeSpan timeout, bool timedOut)
+    /// <param name="failure">The exception that ended the POST.</param>
+    /// <param name="isSent">Whether sending the request had started.</param>
+    /// <param name="timeout">The attempt's timeout.</param>
+    /// <param name="timedOut">Whether the timeout expired.</param>
+    public static string Describe(Exception failure, bool isSent, TimeSpan timeout, bool timedOut)
     {
         if (timedOut)
         {
             var seconds = $"{timeout.TotalSeconds:0.###} s";
             return isSent
-                ? $"No answer arrived within {seconds}. {MayHaveIt} It has {seconds} to answer: have it answer first, and do "
+                ? $"No answer arrived within {seconds}. {MayHaveReceived} It has {seconds} to answer: have it answer first, and do "
                     + "what takes long afterwards."
                 : $"No connection to the endpoint could be made within {seconds}. Check the host name and port, and that its "
                     + "firewall lets this service in.";
@@ -38,7 +38,7 @@ internal static class FailureText
                 case TlsException tls:
                     return $"TLS failed: {tls.Message}";
                 case SocketException socket when !isSent:
-                    return Of(socket.SocketErrorCode);
+                    return Describe(socket.SocketErrorCode);
                 case HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
                     or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }:
                     text = "The answer is not valid HTTP.";
@@ -48,12 +48,11 @@ internal static class FailureText
             }
         }
 
-        return EndpointTls.RefusalOf(failure) is { } refusal ? $"TLS failed: {refusal}"
-            : isSent ? $"{text} {MayHaveIt}"
+        return EndpointTls.DescribeAlert(failure) is { } refusal ? $"TLS failed: {refusal}"
+            : isSent ? $"{text} {MayHaveReceived}"
             : $"The connection failed ({failure.GetBaseException().GetType().Name}).";
     }
 
-    /// <summary>What kind of error <paramref name="failure"/> is.</summary>
     public static ErrorKind KindOf(Exception? failure) => failure switch
     {
         null => ErrorKind.Other,
@@ -65,7 +64,7 @@ internal static class FailureText
         _ => KindOf(failure.InnerException),
     };
 
-    private static string Of(SocketError error) => error switch
+    private static string Describe(SocketError error) => error switch
     {
         SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "The host name could not be resolved.",
         SocketError.ConnectionRefused => "The connection was refused: nothing listens at that address and port.",

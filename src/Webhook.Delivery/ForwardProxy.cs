@@ -6,15 +6,15 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>
-/// Opens connections through an HTTP proxy with <c>CONNECT</c>, for networks that nothing may leave in another way.
-/// </summary>
+/// <summary>Tunnels connections through an HTTP proxy with <c>CONNECT</c>, for networks without direct internet access.</summary>
 internal sealed class ForwardProxy
 {
-    private const int HeadBytes = 8 * 1024;
+    private const int MaxHeaderBytes = 8 * 1024;
 
-    /// <summary>For the way to the proxy, which is near. A longer wait would end as the endpoint's.</summary>
-    private static readonly TimeSpan ReachTimeout = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// The timeout for connecting to the proxy. It is short, or the attempt would time out first and blame the endpoint.
+    /// </summary>
+    private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Uri _url;
     private readonly INameResolver _names;
@@ -30,21 +30,21 @@ internal sealed class ForwardProxy
                     + $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(Uri.UnescapeDataString(url.UserInfo)))}\r\n";
     }
 
-    /// <summary>Whether host names are left to the proxy, so that no address can be checked here.</summary>
+    /// <summary>Whether the proxy resolves host names, in which case the node cannot check their IP addresses.</summary>
     public bool LooksUpNames { get; }
 
-    /// <summary>The proxy that <paramref name="options"/> name; null for none.</summary>
-    public static ForwardProxy? Of(DeliveryOptions options, INameResolver names) =>
+    /// <summary>Creates the configured proxy; null if none is configured.</summary>
+    public static ForwardProxy? Create(DeliveryOptions options, INameResolver names) =>
         options.Proxy is { Length: > 0 } text ? new ForwardProxy(Parse(text)!, options.ProxyLooksUpNames, names) : null;
 
-    /// <summary>The proxy's URL; null when <paramref name="text"/> is none.</summary>
+    /// <summary>Parses a proxy URL; null if <paramref name="text"/> is invalid.</summary>
     public static Uri? Parse(string text) =>
         Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}", UriKind.Absolute, out var url)
         && url is { Scheme: "http", PathAndQuery: "/", Fragment: "", Host.Length: > 0 }
             ? url
             : null;
 
-    /// <summary>A connection to <paramref name="address"/>, by way of the proxy.</summary>
+    /// <summary>Opens a tunnel to <paramref name="address"/>.</summary>
     public Task<Stream> ConnectAsync(IPAddress address, int port, CancellationToken cancellation) =>
         ConnectAsync(
             address.IsIPv4MappedToIPv6 ? address.MapToIPv4().ToString()
@@ -53,10 +53,10 @@ internal sealed class ForwardProxy
             port,
             cancellation);
 
-    /// <summary>The same to a host whose name the proxy looks up.</summary>
+    /// <summary>Opens a tunnel to <paramref name="host"/>, which the proxy resolves if it is a name.</summary>
     public async Task<Stream> ConnectAsync(string host, int port, CancellationToken cancellation)
     {
-        var stream = await ReachAsync(cancellation);
+        var stream = await ConnectToProxyAsync(cancellation);
         try
         {
             var target = string.Create(CultureInfo.InvariantCulture, $"{host}:{port}");
@@ -87,10 +87,10 @@ internal sealed class ForwardProxy
         }
     }
 
-    private async Task<Stream> ReachAsync(CancellationToken cancellation)
+    private async Task<Stream> ConnectToProxyAsync(CancellationToken cancellation)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(ReachTimeout);
+        limit.CancelAfter(ConnectTimeout);
         try
         {
             var addresses = IPAddress.TryParse(_url.DnsSafeHost, out var literal)
@@ -107,10 +107,13 @@ internal sealed class ForwardProxy
         }
     }
 
-    /// <summary>Reads the whole head. After a 2xx nothing follows it, because in HTTP and TLS the client speaks first.</summary>
+    /// <summary>
+    /// Reads the proxy's status line and headers. This cannot consume tunnel data, because in HTTP and TLS the client sends
+    /// first.
+    /// </summary>
     private static async Task<int> ReadStatusAsync(Stream stream, CancellationToken cancellation)
     {
-        var head = new byte[HeadBytes];
+        var head = new byte[MaxHeaderBytes];
         var length = 0;
         while (length < head.Length && await stream.ReadAsync(head.AsMemory(length), cancellation) is > 0 and var read)
         {
@@ -130,7 +133,7 @@ internal sealed class ForwardProxy
     }
 }
 
-/// <summary>The proxy did not open a connection; the message says why, for people.</summary>
+/// <summary>The proxy did not open a tunnel. The message is shown to users.</summary>
 internal sealed class ProxyException(string reason, ErrorKind kind = ErrorKind.Other) : IOException(reason)
 {
     public ErrorKind Kind => kind;

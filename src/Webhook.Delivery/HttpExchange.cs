@@ -3,133 +3,135 @@ using System.Runtime.CompilerServices;
 
 namespace Webhook.Delivery;
 
-/// <summary>A request that leads whoever connects for it to its exchange.</summary>
+/// <summary>A request message that carries its <see cref="HttpExchange"/> to the connect callback.</summary>
 internal sealed class PostMessage(Uri url, HttpExchange exchange) : HttpRequestMessage(HttpMethod.Post, url)
 {
     public HttpExchange Exchange => exchange;
 }
 
 /// <summary>
-/// One request and the start of its answer as it came over the connection. The HTTP client refuses answers that are not
-/// well-formed, and does not tell which connection it used; both matter for the outcome. <see cref="Begin"/> leaves the exchange
-/// in an <see cref="AsyncLocal{T}"/>, where the connection finds it when the request is written.
+/// Tracks one request and the first raw bytes of its response. The HTTP client rejects malformed responses and does not reveal
+/// which connection it used, but the outcome depends on both. <see cref="Begin"/> stores the exchange in an
+/// <see cref="AsyncLocal{T}"/>, where the connection finds it when the request is written.
 /// </summary>
-/// <param name="deadline">Ends the exchange.</param>
-/// <param name="timeout">How long after its begin it does.</param>
-/// <param name="clock">Measures that.</param>
+/// <param name="deadline">Cancels the exchange.</param>
+/// <param name="timeout">The time from the start of the exchange to its deadline.</param>
+/// <param name="clock">Measures elapsed time.</param>
 internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan timeout, TimeProvider clock)
 {
-    /// <summary>For what follows the status line. It adds nothing to the outcome, only to what people are shown.</summary>
-    private static readonly TimeSpan RestTimeout = TimeSpan.FromMilliseconds(500);
+    /// <summary>
+    /// The timeout for everything after the status line, which is only displayed and never affects the outcome.
+    /// </summary>
+    private static readonly TimeSpan AfterStatusTimeout = TimeSpan.FromMilliseconds(500);
 
-    /// <summary>How long a connection goes without a look at its host's name. So one that moves is followed.</summary>
+    /// <summary>How often a pooled connection re-resolves its host name, so that deliveries follow DNS changes.</summary>
     private static readonly TimeSpan NameCheckInterval = TimeSpan.FromMinutes(2);
 
     private static readonly AsyncLocal<HttpExchange?> Running = new();
 
-    private long _begin = clock.GetTimestamp();
+    private long _start = clock.GetTimestamp();
     private RecordedStream? _connection;
-    private bool _isRestLimited;
-    private bool _isOver;
+    private bool _isDeadlineShortened;
+    private bool _hasEnded;
 
-    /// <summary>Gets the request as it goes out; null where nobody wants to see it.</summary>
+    /// <summary>Captures the raw request for a transcript; null if no transcript is needed.</summary>
     public MemoryStream? Sent { get; init; }
 
-    /// <summary>Whether the host name is looked up, and no answer has come.</summary>
+    /// <summary>Whether a DNS lookup is in progress.</summary>
     public bool IsResolving { get; set; }
 
     /// <summary>
-    /// Of a connection that was made for this exchange: tells whether the host's name still leads there. Null where only a proxy
-    /// knows.
+    /// Checks that the host name still resolves to the addresses of the connection opened for this exchange. Null if the proxy
+    /// resolves names.
     /// </summary>
     public Func<CancellationToken, Task<bool>>? NameCheck { get; set; }
 
-    /// <summary>Whether a connection stood and the request began to go out.</summary>
+    /// <summary>Whether a connection was established and writing the request has started.</summary>
     public bool IsSent => _connection is not null;
 
-    /// <summary>Whether the connection had been used before.</summary>
+    /// <summary>Whether an earlier exchange used the same connection.</summary>
     public bool IsReused { get; private set; }
 
     /// <summary>
-    /// Whether the endpoint answered that it gave up waiting, which on a used connection is no answer to this request.
+    /// Whether a reused connection returned 408. That is the server's idle timeout, not a response to this request.
     /// </summary>
-    public bool IsGivenUp => IsReused && _connection!.Status == (int)HttpStatusCode.RequestTimeout;
+    public bool IsIdleTimeout => IsReused && _connection!.Status == (int)HttpStatusCode.RequestTimeout;
 
-    /// <summary>When it began, UTC.</summary>
     public DateTimeOffset StartedAt { get; private init; } = clock.GetUtcNow();
 
-    /// <summary>How long it may take.</summary>
     public TimeSpan Timeout => timeout;
 
-    /// <summary>How long ago that was.</summary>
-    public TimeSpan Duration => clock.GetElapsedTime(_begin);
+    public TimeSpan Duration => clock.GetElapsedTime(_start);
 
     private CancellationToken Deadline => deadline.Token;
 
-    private TimeSpan Left => timeout > Duration ? timeout - Duration : TimeSpan.Zero;
+    private TimeSpan Remaining => timeout > Duration ? timeout - Duration : TimeSpan.Zero;
 
-    /// <summary>Makes this the exchange of all that the calling method sends from now on.</summary>
+    /// <summary>Associates this exchange with the requests that the calling method sends from now on.</summary>
     public void Begin() => Running.Value = this;
 
-    /// <summary>The same POST once more, within the same time.</summary>
+    /// <summary>Creates an exchange that resends the POST within the original deadline.</summary>
     public HttpExchange Repeat()
     {
-        deadline.CancelAfter(Left);
+        deadline.CancelAfter(Remaining);
         return new HttpExchange(deadline, timeout, clock)
         {
             StartedAt = StartedAt,
-            _begin = _begin,
+            _start = _start,
             Sent = Sent is null ? null : new MemoryStream(),
         };
     }
 
-    /// <summary>From now on the connection may belong to another exchange, and the deadline to another POST.</summary>
+    /// <summary>Ends the exchange. Other POSTs may then reuse its connection and its cancellation source.</summary>
     public void End()
     {
         lock (deadline)
         {
-            _isOver = true;
+            _hasEnded = true;
         }
 
         _connection?.BecomeIdle(this);
     }
 
-    /// <summary>The answer as far as it can be understood; null when no status line arrived.</summary>
-    public HttpResponseMessage? ReadLeniently() => _connection?.AnswerTo(this) is { } answer ? LenientReader.Parse(answer) : null;
+    /// <summary>Parses as much of the recorded response as possible; null if no status line arrived.</summary>
+    public HttpResponseMessage? ReadLeniently() =>
+        _connection?.ResponseTo(this) is { } response ? LenientReader.Parse(response) : null;
 
-    private void LimitRest()
+    private void ShortenDeadline()
     {
         lock (deadline)
         {
-            if (!_isOver && !_isRestLimited)
+            if (!_hasEnded && !_isDeadlineShortened)
             {
-                _isRestLimited = true;
-                deadline.CancelAfter(Left < RestTimeout ? Left : RestTimeout);
+                _isDeadlineShortened = true;
+                deadline.CancelAfter(Remaining < AfterStatusTimeout ? Remaining : AfterStatusTimeout);
             }
         }
     }
 
-    private bool IsLongAfter(long timestamp) => clock.GetElapsedTime(timestamp, _begin) > NameCheckInterval;
+    private bool IsNameCheckDue(long timestamp) => clock.GetElapsedTime(timestamp, _start) > NameCheckInterval;
 
-    /// <summary>A connection that keeps the first bytes of the latest answer.</summary>
-    /// <param name="inner">The connection, decrypted.</param>
-    /// <param name="first">The exchange that it was made for.</param>
-    /// <param name="idle">All that are between two POSTs.</param>
+    /// <summary>A connection stream that records the first bytes of the latest response.</summary>
+    /// <param name="inner">The plaintext stream.</param>
+    /// <param name="first">The exchange that opened the connection.</param>
+    /// <param name="idle">The client's idle connections.</param>
     internal sealed class RecordedStream(Stream inner, HttpExchange first, IdleConnections idle) : Stream
     {
-        private const int KeptBytes = 4 * 1024;
+        private const int MaxRecordedBytes = 4 * 1024;
 
-        private readonly byte[] _answer = new byte[KeptBytes];
+        private readonly byte[] _response = new byte[MaxRecordedBytes];
         private readonly Func<CancellationToken, Task<bool>>? _nameCheck = first.NameCheck;
-        private long _nameCheckedAt = first._begin;
+        private long _nameCheckedAt = first._start;
         private HttpExchange? _exchange;
         private int _length;
 
-        /// <summary>The endpoint sent more than its last answer, or the host's name leads elsewhere.</summary>
+        /// <summary>
+        /// True if the endpoint sent extra data after its last response, or the host name now resolves elsewhere.
+        /// </summary>
         private bool _isStale;
         private bool _isClosed;
 
-        /// <summary>The latest answer's status, as soon as its line is there.</summary>
+        /// <summary>The status code of the latest response, set as soon as its status line arrives.</summary>
         public int? Status { get; private set; }
 
         /// <inheritdoc />
@@ -151,24 +153,25 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
             set => throw new NotSupportedException();
         }
 
-        /// <summary>Its place among those that are between two POSTs.</summary>
-        public LinkedListNode<RecordedStream> IdlePlace => field ??= new(this);
+        /// <summary>This connection's node in the list of idle connections.</summary>
+        public LinkedListNode<RecordedStream> IdleNode => field ??= new(this);
 
-        /// <summary>Whether it is open, and no other exchange came after <paramref name="exchange"/>.</summary>
+        /// <summary>Whether the connection is open and <paramref name="exchange"/> was the last to use it.</summary>
         public bool IsIdleAfter(HttpExchange exchange) => _exchange == exchange && !_isClosed;
 
-        /// <summary>The exchange is over; the next one may have begun already.</summary>
+        /// <summary>Marks the connection as idle, unless the next exchange has already started.</summary>
         public void BecomeIdle(HttpExchange exchange) => idle.Add(this, exchange);
 
-        /// <summary>What came for <paramref name="exchange"/>; null while that is no status line.</summary>
-        public byte[]? AnswerTo(HttpExchange exchange) => _exchange == exchange && Status is not null ? _answer[.._length] : null;
+        /// <summary>The bytes received for <paramref name="exchange"/>; null until they contain a status line.</summary>
+        public byte[]? ResponseTo(HttpExchange exchange) =>
+            _exchange == exchange && Status is not null ? _response[.._length] : null;
 
         /// <inheritdoc />
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
         {
             if (Running.Value is { } exchange && exchange != _exchange)
             {
-                if (exchange.IsLongAfter(_nameCheckedAt))
+                if (exchange.IsNameCheckDue(_nameCheckedAt))
                 {
                     return CheckNameAndWriteAsync(exchange, buffer, cancellationToken);
                 }
@@ -195,13 +198,13 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
         {
             if (Status is not null)
             {
-                _exchange!.LimitRest();
+                _exchange!.ShortenDeadline();
             }
 
             var read = await inner.ReadAsync(buffer, cancellationToken);
             if (read > 0)
             {
-                Keep(buffer.Span[..read]);
+                Record(buffer.Span[..read]);
             }
 
             return read;
@@ -246,36 +249,38 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
             base.Dispose(disposing);
         }
 
-        /// <summary>Under the exchange's deadline, because the HTTP client gives none to its writes.</summary>
+        /// <summary>
+        /// Runs the DNS check under the exchange's deadline, because the HTTP client passes no deadline to writes.
+        /// </summary>
         private async ValueTask CheckNameAndWriteAsync(
             HttpExchange exchange, ReadOnlyMemory<byte> buffer, CancellationToken cancellation)
         {
-            _nameCheckedAt = exchange._begin;
+            _nameCheckedAt = exchange._start;
             exchange.IsResolving = true;
             _isStale |= _nameCheck is null || !await _nameCheck(exchange.Deadline);
             exchange.IsResolving = false;
             await WriteAsync(buffer, cancellation);
         }
 
-        private void Keep(ReadOnlySpan<byte> read)
+        private void Record(ReadOnlySpan<byte> read)
         {
-            if (_exchange is { _isOver: true })
+            if (_exchange is { _hasEnded: true })
             {
                 _isStale = true;
                 return;
             }
 
-            var kept = Math.Min(read.Length, KeptBytes - _length);
-            read[..kept].CopyTo(_answer.AsSpan(_length));
+            var kept = Math.Min(read.Length, MaxRecordedBytes - _length);
+            read[..kept].CopyTo(_response.AsSpan(_length));
             _length += kept;
             if (Status is not null)
             {
                 return;
             }
 
-            Status = LenientReader.FindStatus(_answer.AsSpan(0, _length), out _);
-            // A 408 on a used connection, and bytes that are not HTTP, end the exchange at once.
-            if (_exchange?.IsGivenUp == true || !LenientReader.CanBegin(_answer.AsSpan(0, _length)))
+            Status = LenientReader.FindStatus(_response.AsSpan(0, _length), out _);
+            // Abort immediately on a 408 from a reused connection, or on data that is not HTTP.
+            if (_exchange?.IsIdleTimeout == true || !LenientReader.CouldBeHttp(_response.AsSpan(0, _length)))
             {
                 throw new HttpIOException(HttpRequestError.InvalidResponse);
             }

@@ -2,24 +2,23 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Makes POSTs under the limits per node and host.</summary>
+/// <summary>Runs POSTs within the per-node and per-host concurrency limits.</summary>
 public interface IPostQueue
 {
-    /// <summary>Queues a POST; it begins at once when there is a permit.</summary>
-    /// <param name="request">What to send.</param>
-    /// <param name="due">Since when it could have been sent, UTC; permits go by this.</param>
+    /// <summary>Queues a POST, which starts immediately if a permit is free.</summary>
+    /// <param name="request">The request to send.</param>
+    /// <param name="due">When the POST became due. Permits are granted in this order.</param>
     /// <param name="isAfterTimeout">Whether the subscription's last attempt timed out.</param>
     /// <param name="ended">
-    /// Called once, on any thread, which it must not hold: with how it ended, or null when it was withdrawn, or given up because
-    /// the process stops.
+    /// Called once, on any thread, and must not block. The result is null if the POST was withdrawn or abandoned at shutdown.
     /// </param>
     IPendingPost Enqueue(PostRequest request, DateTimeOffset due, bool isAfterTimeout, Action<PostResult?> ended);
 }
 
-/// <summary>A POST that waits for a permit or is under way.</summary>
+/// <summary>A POST that is waiting for a permit or in flight.</summary>
 public interface IPendingPost
 {
-    /// <summary>Takes it back unless it has begun.</summary>
-    /// <returns>Whether it never begins.</returns>
+    /// <summary>Withdraws the POST unless it has started.</summary>
+    /// <returns>True if the POST will never start.</returns>
     bool Withdraw();
 }

@@ -37,7 +37,7 @@ internal static class SecretDecryptorExtensions
         }
         catch (CryptographicException)
         {
-            // The current secret signs alone.
+            // Sign with the current secret only.
         }
 
         return (settings with { PreviousSecret = previous }).SelectSecrets(decryptor.Decrypt);

@@ -1,15 +1,15 @@
 namespace Webhook.Delivery;
 
-/// <summary>Connections between two POSTs. If there are too many, the one that has waited longest is closed.</summary>
-/// <param name="most">How many there may be.</param>
-internal sealed class IdleConnections(int most)
+/// <summary>Caps the number of idle pooled connections by closing the least recently used.</summary>
+/// <param name="capacity">The maximum number of idle connections, which equals the node's limit of POSTs in flight.</param>
+internal sealed class IdleConnections(int capacity)
 {
     private readonly LinkedList<HttpExchange.RecordedStream> _idle = new();
 
-    /// <summary>Adds the connection of an exchange that is over, unless it is closed or in use again.</summary>
+    /// <summary>Adds the connection of a finished exchange, unless it is already closed or reused.</summary>
     public void Add(HttpExchange.RecordedStream connection, HttpExchange last)
     {
-        HttpExchange.RecordedStream? longest = null;
+        HttpExchange.RecordedStream? oldest = null;
         lock (_idle)
         {
             if (!connection.IsIdleAfter(last))
@@ -17,26 +17,26 @@ internal sealed class IdleConnections(int most)
                 return;
             }
 
-            _idle.AddLast(connection.IdlePlace);
-            if (_idle.Count > most)
+            _idle.AddLast(connection.IdleNode);
+            if (_idle.Count > capacity)
             {
-                longest = _idle.First!.Value;
+                oldest = _idle.First!.Value;
                 _idle.RemoveFirst();
             }
         }
 
-        // The HTTP client finds it closed, and drops it.
-        longest?.Dispose();
+        // The HTTP client notices that the connection is closed and removes it from its pool.
+        oldest?.Dispose();
     }
 
-    /// <summary>The connection is in use again, or closed.</summary>
+    /// <summary>Removes a connection that was reused or closed.</summary>
     public void Remove(HttpExchange.RecordedStream connection)
     {
         lock (_idle)
         {
-            if (connection.IdlePlace.List is not null)
+            if (connection.IdleNode.List is not null)
             {
-                _idle.Remove(connection.IdlePlace);
+                _idle.Remove(connection.IdleNode);
             }
         }
     }

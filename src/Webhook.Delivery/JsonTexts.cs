@@ -4,28 +4,28 @@ using System.Text.Json;
 
 namespace Webhook.Delivery;
 
-/// <summary>What a JSON answer says to people. Its begin may be a stack trace or an echo of the request.</summary>
+/// <summary>Extracts error messages from a JSON response, which may start with a stack trace or an echo of the request.</summary>
 internal static class JsonTexts
 {
-    /// <summary>Longer texts are mostly stack traces, and stand at the end.</summary>
-    private const int LongText = 200;
+    /// <summary>Longer strings are usually stack traces, so they are listed last.</summary>
+    private const int LongTextLength = 200;
 
-    /// <summary>Parts of the names of properties that tell what is wrong.</summary>
-    private static readonly SearchValues<string> Telling = SearchValues.Create(
+    /// <summary>Substrings of the property names that usually hold error messages.</summary>
+    private static readonly SearchValues<string> ErrorKeywords = SearchValues.Create(
         ["message", "msg", "error", "detail", "description", "reason", "hint", "cause", "fault"],
         StringComparison.OrdinalIgnoreCase);
 
     /// <summary>
-    /// The texts of <paramref name="json"/>, whose end may be missing: those that tell what is wrong, or all where none does.
-    /// Null when there is none.
+    /// Joins the error messages in possibly truncated JSON, or all its strings if it has no error properties. Returns null if it
+    /// has no strings.
     /// </summary>
-    public static string? Of(string json)
+    public static string? Extract(string json)
     {
-        var texts = new List<(string Text, bool IsTelling)>();
+        var texts = new List<(string Text, bool IsError)>();
         var reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(json), isFinalBlock: false, state: default);
-        // Whether each object or array that is open belongs to a telling property, and whether the next value does.
+        // Tracks whether each open object or array, and the next value, is inside an error property.
         var open = new Stack<bool>([false]);
-        var isTelling = false;
+        var isError = false;
         try
         {
             while (reader.Read())
@@ -33,17 +33,17 @@ internal static class JsonTexts
                 switch (reader.TokenType)
                 {
                     case JsonTokenType.PropertyName:
-                        isTelling = open.Peek() || reader.GetString().AsSpan().ContainsAny(Telling);
+                        isError = open.Peek() || reader.GetString().AsSpan().ContainsAny(ErrorKeywords);
                         break;
                     case JsonTokenType.StartObject or JsonTokenType.StartArray:
-                        open.Push(isTelling);
+                        open.Push(isError);
                         break;
                     case JsonTokenType.EndObject or JsonTokenType.EndArray:
                         open.Pop();
-                        isTelling = open.Peek();
+                        isError = open.Peek();
                         break;
                     case JsonTokenType.String when reader.GetString() is { Length: > 0 } text:
-                        texts.Add((text, isTelling));
+                        texts.Add((text, isError));
                         break;
                     default:
                         break;
@@ -52,12 +52,13 @@ internal static class JsonTexts
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // What follows is no JSON, or half a character.
+            // The rest is invalid JSON or a truncated character. Use the strings read so far.
         }
 
-        var chosen = texts.Exists(text => text.IsTelling) ? texts.Where(text => text.IsTelling) : texts;
+        var chosen = texts.Exists(text => text.IsError) ? texts.Where(text => text.IsError) : texts;
         return texts.Count == 0
             ? null
-            : string.Join(" · ", chosen.Select(t => t.Text).Distinct(StringComparer.Ordinal).OrderBy(t => t.Length > LongText));
+            : string.Join(" · ", chosen.Select(t => t.Text).Distinct(StringComparer.Ordinal)
+                .OrderBy(t => t.Length > LongTextLength));
     }
 }

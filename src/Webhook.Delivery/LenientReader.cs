@@ -4,23 +4,23 @@ using System.Text;
 
 namespace Webhook.Delivery;
 
-/// <summary>Reads answers that are not quite HTTP, which the HTTP client refuses.</summary>
+/// <summary>Parses malformed HTTP responses that the HTTP client rejects.</summary>
 internal static class LenientReader
 {
     /// <summary>
-    /// The status that counts, and where its line begins; null while there is none. Interim answers are passed over.
+    /// Finds the final status code and the offset of its line, skipping 1xx interim responses. Null if it has not arrived.
     /// </summary>
-    public static int? FindStatus(ReadOnlySpan<byte> answer, out int begin)
+    public static int? FindStatus(ReadOnlySpan<byte> data, out int start)
     {
-        begin = 0;
+        start = 0;
         while (true)
         {
-            begin += answer[begin..].Length - answer[begin..].TrimStart("\r\n"u8).Length;
-            var rest = answer[begin..];
+            start += data[start..].Length - data[start..].TrimStart("\r\n"u8).Length;
+            var rest = data[start..];
             var space = rest.IndexOf((byte)' ');
             if (rest.IndexOf((byte)'\n') < space || space < 0 || !rest.StartsWith("HTTP/"u8)
                 || !Utf8Parser.TryParse(rest[space..].TrimStart((byte)' '), out int status, out var digits) || digits != 3
-                // "-20" has three characters, too.
+                // A negative number such as "-20" also has three characters.
                 || status < 0)
             {
                 return null;
@@ -31,37 +31,37 @@ internal static class LenientReader
                 return status;
             }
 
-            if (EndOfHead(rest) is not { } end)
+            if (EndOfHeaders(rest) is not { } end)
             {
                 return null;
             }
 
-            begin += end;
+            start += end;
         }
     }
 
-    /// <summary>Whether <paramref name="answer"/> may be the begin of one.</summary>
-    public static bool CanBegin(ReadOnlySpan<byte> answer)
+    /// <summary>Whether <paramref name="data"/> could be the start of an HTTP response.</summary>
+    public static bool CouldBeHttp(ReadOnlySpan<byte> data)
     {
-        answer = answer.TrimStart("\r\n"u8);
-        return answer.StartsWith("HTTP/"u8[..Math.Min(answer.Length, 5)]);
+        data = data.TrimStart("\r\n"u8);
+        return data.StartsWith("HTTP/"u8[..Math.Min(data.Length, 5)]);
     }
 
-    /// <summary>The answer as far as it can be understood; null while there is no status.</summary>
-    public static HttpResponseMessage? Parse(ReadOnlySpan<byte> answer)
+    /// <summary>Parses as much of the response as possible; null if it has no status line.</summary>
+    public static HttpResponseMessage? Parse(ReadOnlySpan<byte> data)
     {
-        if (FindStatus(answer, out var begin) is not { } status)
+        if (FindStatus(data, out var start) is not { } status)
         {
             return null;
         }
 
-        answer = answer[begin..];
-        var end = EndOfHead(answer) ?? answer.Length;
+        data = data[start..];
+        var end = EndOfHeaders(data) ?? data.Length;
         var response = new HttpResponseMessage((HttpStatusCode)status)
         {
-            Content = new ByteArrayContent(answer[end..].ToArray()),
+            Content = new ByteArrayContent(data[end..].ToArray()),
         };
-        foreach (var line in Encoding.Latin1.GetString(answer[..end]).Split('\n').Skip(1))
+        foreach (var line in Encoding.Latin1.GetString(data[..end]).Split('\n').Skip(1))
         {
             var colon = line.IndexOf(':', StringComparison.Ordinal);
             if (colon > 0 && !response.Headers.TryAddWithoutValidation(line[..colon], line[(colon + 1)..].Trim()))
@@ -73,9 +73,9 @@ internal static class LenientReader
         return response;
     }
 
-    private static int? EndOfHead(ReadOnlySpan<byte> answer)
+    private static int? EndOfHeaders(ReadOnlySpan<byte> data)
     {
-        var (strict, loose) = (answer.IndexOf("\r\n\r\n"u8), answer.IndexOf("\n\n"u8));
+        var (strict, loose) = (data.IndexOf("\r\n\r\n"u8), data.IndexOf("\n\n"u8));
         return strict >= 0 && (loose < 0 || strict < loose) ? strict + 4 : loose >= 0 ? loose + 2 : null;
     }
 }

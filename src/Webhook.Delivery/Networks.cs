@@ -3,10 +3,10 @@ using System.Net.Sockets;
 
 namespace Webhook.Delivery;
 
-/// <summary>Reads networks as people write them.</summary>
+/// <summary>Parses IP networks from settings.</summary>
 public static class Networks
 {
-    /// <summary>The network that <paramref name="text"/> names: CIDR, or a single address. Null when it is neither.</summary>
+    /// <summary>Parses a CIDR network or a single IP address; null if <paramref name="text"/> is neither.</summary>
     public static IPNetwork? Parse(string text)
     {
         var slash = text.IndexOf('/', StringComparison.Ordinal);
@@ -22,7 +22,7 @@ public static class Networks
     }
 
     /// <summary>
-    /// The library also takes 10 for 0.0.0.10, 012 for an octal 10, and an address with brackets, port or interface.
+    /// Rejects surprising forms that .NET accepts: 10 for 0.0.0.10, octal 012, and addresses with brackets, a port or a zone.
     /// </summary>
     private static bool IsPlain(string written, IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork

@@ -3,18 +3,18 @@ using System.Net.Sockets;
 
 namespace Webhook.Delivery;
 
-/// <summary>This node lacks what every POST needs. The endpoint has nothing to do with it.</summary>
-/// <param name="reason">What is missing, in sentences for its operators.</param>
+/// <summary>This node lacks a resource that every POST needs. The endpoint is not at fault.</summary>
+/// <param name="reason">The message for operators.</param>
 internal sealed class NodeFaultException(string reason) : IOException(reason)
 {
-    /// <summary>The fault that <paramref name="error"/> shows; null when it is the endpoint's.</summary>
-    /// <param name="error">Why no connection could be made.</param>
-    /// <param name="family">The kind of address that it was to go to.</param>
-    public static NodeFaultException? Of(SocketError error, AddressFamily family) => error switch
+    /// <summary>Maps a socket error to a node fault; null if the endpoint may have caused it.</summary>
+    /// <param name="error">The error from connecting.</param>
+    /// <param name="family">The address family of the destination.</param>
+    public static NodeFaultException? From(SocketError error, AddressFamily family) => error switch
     {
         SocketError.TooManyOpenSockets => new("This node has no free file handle. Raise its limit of open files (ulimit -n)."),
         SocketError.NoBufferSpaceAvailable => new("This node has no memory for another connection."),
-        // Without any IPv6 network the error is the same.
+        // A machine without IPv6 connectivity reports the same error, so check for a route first.
         SocketError.AddressNotAvailable when family == AddressFamily.InterNetwork || HasRoute(family) =>
             new("This node has no free port. Widen its range (net.ipv4.ip_local_port_range)."),
         SocketError.AddressNotAvailable or SocketError.NetworkUnreachable or SocketError.NetworkDown when !HasRoute(null) =>
@@ -22,8 +22,8 @@ internal sealed class NodeFaultException(string reason) : IOException(reason)
         _ => null,
     };
 
-    /// <summary>The fault that keeps this node from opening any socket; null when it can.</summary>
-    public static NodeFaultException? OfSockets()
+    /// <summary>Tries to open a socket, and returns the fault that prevents it, if any.</summary>
+    public static NodeFaultException? CheckSockets()
     {
         try
         {
@@ -32,11 +32,11 @@ internal sealed class NodeFaultException(string reason) : IOException(reason)
         }
         catch (SocketException e)
         {
-            return Of(e.SocketErrorCode, AddressFamily.InterNetwork);
+            return From(e.SocketErrorCode, AddressFamily.InterNetwork);
         }
     }
 
-    /// <summary>Whether a gateway leads to other networks, by addresses of one family or of any.</summary>
+    /// <summary>Whether the machine has a gateway for <paramref name="family"/>, or for any family if it is null.</summary>
     private static bool HasRoute(AddressFamily? family)
     {
         try

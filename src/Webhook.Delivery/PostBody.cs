@@ -6,15 +6,17 @@ using System.Text.Unicode;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// The body of a POST in ASCII. Many receivers read a body without a charset as ISO-8859-1, and would then find its signature
-/// wrong.
+/// Encodes request bodies as ASCII. Many receivers decode a body without a charset as ISO-8859-1, which would break signature
+/// verification.
 /// </summary>
 internal static class PostBody
 {
-    /// <summary>A body that is longer in ASCII is sent as UTF-8.</summary>
-    private const int AsciiBytesAtMost = 64 * 1024;
+    /// <summary>A body that would exceed this size in ASCII is sent as UTF-8 instead.</summary>
+    private const int MaxAsciiBytes = 64 * 1024;
 
-    /// <summary>What is sent of <paramref name="json"/>: other characters, which stand in texts only, as escapes.</summary>
+    /// <summary>
+    /// Escapes the non-ASCII characters in <paramref name="json"/>. This is safe because they occur only in strings.
+    /// </summary>
     public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> json)
     {
         if (Ascii.IsValid(json.Span))
@@ -24,7 +26,7 @@ internal static class PostBody
 
         var ascii = new ArrayBufferWriter<byte>(2 * json.Length);
         Span<char> units = stackalloc char[2];
-        for (var rest = json.Span; !rest.IsEmpty && ascii.WrittenCount <= AsciiBytesAtMost;)
+        for (var rest = json.Span; !rest.IsEmpty && ascii.WrittenCount <= MaxAsciiBytes;)
         {
             var plain = rest.IndexOfAnyInRange((byte)0x80, (byte)0xff);
             ascii.Write(rest[..(plain < 0 ? rest.Length : plain)]);
@@ -41,10 +43,10 @@ internal static class PostBody
             }
         }
 
-        return ascii.WrittenCount <= AsciiBytesAtMost ? ascii.WrittenMemory : json;
+        return ascii.WrittenCount <= MaxAsciiBytes ? ascii.WrittenMemory : json;
     }
 
-    /// <summary>The <c>Content-Type</c> of what <see cref="Of"/> gives.</summary>
+    /// <summary>The <c>Content-Type</c> for an encoded body.</summary>
     public static string TypeOf(ReadOnlySpan<byte> body) =>
         Ascii.IsValid(body) ? "application/json" : "application/json; charset=utf-8";
 }

@@ -6,23 +6,23 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// The POST of an event as a command that people run. It makes the same request, so that a firewall or a server treats it alike.
-/// Receivers take its signature for about five minutes.
+/// Renders an event's POST as a curl or PowerShell command. The command sends the same request as a delivery, so firewalls and
+/// servers treat both alike. Receivers accept its signature for about five minutes.
 /// </summary>
 internal sealed class PostCommand
 {
-    /// <summary>Stands for the value of a secret header, which nobody is shown.</summary>
+    /// <summary>Replaces the values of secret headers, which are never shown.</summary>
     public const string Placeholder = "<your value>";
 
     /// <summary>
-    /// Characters that a terminal or an editor takes as commands, or does not show. In JSON they stand in texts only, where they
-    /// can be escaped.
+    /// Matches characters that terminals and editors interpret or hide. In JSON they occur only in strings, so they can be
+    /// escaped.
     /// </summary>
     private static readonly Regex Invisible = new(
         @"[\p{Cc}\p{Cf}\p{Zl}\p{Zp}-[\u200d]]",
         RegexOptions.NonBacktracking | RegexOptions.CultureInvariant);
 
-    /// <summary>What ends a text in PowerShell, which takes typographic quotes for plain ones.</summary>
+    /// <summary>Matches the characters that end a PowerShell string, which include typographic single quotes.</summary>
     private static readonly Regex PowerShellQuote = new("['\u2018-\u201b]", RegexOptions.NonBacktracking);
 
     private readonly string _url;
@@ -30,19 +30,19 @@ internal sealed class PostCommand
     private readonly List<(string Name, string Value)> _headers;
     private readonly string _body;
 
-    /// <summary>The commands for an event.</summary>
-    /// <param name="callbackUrl">The endpoint, as it was registered.</param>
-    /// <param name="secretHeaders">Names of the headers that the customer set.</param>
-    /// <param name="secrets">What to sign with, in clear; none for no signature.</param>
-    /// <param name="eventId">The event.</param>
-    /// <param name="sequence">Its number, and up to which one all are complete.</param>
-    /// <param name="payload">Its JSON.</param>
-    /// <param name="now">When it is sent, UTC.</param>
+    /// <summary>Prepares the commands for an event.</summary>
+    /// <param name="callbackUrl">The callback URL as registered.</param>
+    /// <param name="secretHeaders">The names of the headers that the customer configured.</param>
+    /// <param name="secrets">The decrypted signing secrets; empty for an unsigned request.</param>
+    /// <param name="eventId">The event's id.</param>
+    /// <param name="sequence">The values of <c>webhook-sequence</c> and <c>webhook-complete-until</c>.</param>
+    /// <param name="payload">The JSON body.</param>
+    /// <param name="now">The time for <c>webhook-timestamp</c>.</param>
     public PostCommand(
         string callbackUrl, IEnumerable<string> secretHeaders, IReadOnlyList<Secret> secrets, string eventId,
         (long Number, long CompleteUntil) sequence, string payload, DateTimeOffset now)
     {
-        // With what is sent of the URL, and with a host name that every program looks up.
+        // Use the URL as a delivery sends it, with an ASCII host name that any client can resolve.
         var target = RequestTarget.Of(new Uri(callbackUrl));
         _url = $"{target.Scheme}://{target.Authority}{target.PathAndQuery}";
         var sent = PostBody.Of(Encoding.UTF8.GetBytes(payload));
@@ -66,7 +66,7 @@ internal sealed class PostCommand
         }
     }
 
-    /// <summary>For a POSIX shell. The URL goes as it is: brackets are no ranges, and "/../" stays.</summary>
+    /// <summary>The command for a POSIX shell. Globbing and path normalization are off, so the URL is sent unchanged.</summary>
     public string Curl => string.Join(
         " \\\n  ",
         [
@@ -78,7 +78,7 @@ internal sealed class PostCommand
             $"--data-binary {Quote(_body)}",
         ]);
 
-    /// <summary>For PowerShell, also that of Windows.</summary>
+    /// <summary>The command for PowerShell, including Windows PowerShell.</summary>
     public string PowerShell => string.Join(
         " `\n  ",
         $"Invoke-WebRequest -UseBasicParsing -Method Post -MaximumRedirection 0 -Uri {QuoteForPowerShell(_url)}",
@@ -86,7 +86,7 @@ internal sealed class PostCommand
         $"-UserAgent {QuoteForPowerShell(WebhookHttpClient.UserAgent)}",
         $"-Headers @{{ {string.Join(
             "; ", _headers.Select(h => $"{QuoteForPowerShell(h.Name)} = {QuoteForPowerShell(h.Value)}"))} }}",
-        // It would send other letters in a character set of its own.
+        // Pass a non-ASCII body as bytes, or PowerShell would choose its own encoding.
         Ascii.IsValid(_body)
             ? $"-Body {QuoteForPowerShell(_body)}"
             : $"-Body ([Text.Encoding]::UTF8.GetBytes({QuoteForPowerShell(_body)}))");

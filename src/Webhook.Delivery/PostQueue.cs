@@ -4,26 +4,26 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Makes POSTs, each with a permit. What this node lacks is no attempt: such a POST is held back and made again, and the health
-/// check says why.
+/// Runs each POST under a permit from the limiter. A POST that fails because of a node fault does not count as an attempt: it is
+/// retried with exponential backoff, and the health check reports the fault.
 /// </summary>
-/// <param name="poster">Makes one POST.</param>
-/// <param name="limiter">Gives the permits.</param>
-/// <param name="clock">Measures the pauses.</param>
+/// <param name="poster">Sends the POSTs.</param>
+/// <param name="limiter">Grants permits.</param>
+/// <param name="clock">Times the backoff.</param>
 internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, TimeProvider clock)
     : IPostQueue,
         IHealthCheck,
         IDisposable
 {
-    private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(16);
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(16);
 
     private readonly IWebhookPoster _poster = poster;
     private readonly DeliveryLimiter _limiter = limiter;
     private readonly TimeProvider _clock = clock;
     private readonly CancellationTokenSource _stopped = new();
     private long _deliveredAt = long.MinValue;
-    private int _heldBack;
+    private int _delayedPosts;
     private volatile string _fault = "";
 
     /// <inheritdoc />
@@ -34,14 +34,16 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         return post;
     }
 
-    /// <summary>Degraded while POSTs are held back. The node can still accept events, so it is ready.</summary>
+    /// <summary>
+    /// Reports Degraded while a node fault is delaying POSTs. The node stays ready, since it can still accept events.
+    /// </summary>
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
-            Volatile.Read(ref _heldBack) == 0
+            Volatile.Read(ref _delayedPosts) == 0
                 ? HealthCheckResult.Healthy()
                 : HealthCheckResult.Degraded($"Events are accepted but not sent. {_fault}"));
 
-    /// <summary>Gives up every POST under way; what they came to is then unknown.</summary>
+    /// <summary>Aborts all in-flight POSTs, leaving their outcomes unknown.</summary>
     public void Dispose()
     {
         _stopped.Cancel();
@@ -55,23 +57,25 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
     {
         private DeliveryPermit? _granted;
 
-        /// <summary>For <see cref="Withdraw"/>; a POST that has begun has <see cref="_granted"/>.</summary>
+        /// <summary>
+        /// The latest permit request, for <see cref="Withdraw"/>. A running POST uses <see cref="_granted"/> instead.
+        /// </summary>
         private DeliveryPermit? _permit;
 
-        /// <summary>The latest pause; zero for a POST that was never held back.</summary>
-        private TimeSpan _pause;
-        private bool _isPausing;
+        /// <summary>The latest backoff delay; zero if the POST has not hit a node fault.</summary>
+        private TimeSpan _backoff;
+        private bool _isBackingOff;
 
-        /// <summary>It was to be withdrawn. If it is under way, it is at least not made again.</summary>
-        private volatile bool _isUnwanted;
-        private long _firstBegunAt;
+        /// <summary>Set by <see cref="Withdraw"/>. A POST that is already in flight finishes, but is not retried.</summary>
+        private volatile bool _isWithdrawn;
+        private long _firstStartedAt;
 
         public void Enter() => _permit = owner._limiter.Enter(request.CallbackUrl.Host, due, isAfterTimeout, Run);
 
         public bool Withdraw()
         {
-            _isUnwanted = true;
-            var withdrawn = Interlocked.Exchange(ref _isPausing, false) || owner._limiter.Withdraw(_permit!);
+            _isWithdrawn = true;
+            var withdrawn = Interlocked.Exchange(ref _isBackingOff, false) || owner._limiter.Withdraw(_permit!);
             if (withdrawn)
             {
                 End(null);
@@ -82,7 +86,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
 
         public void Execute() => _ = RunAsync();
 
-        /// <summary>On the pool: the thread that gives a permit back must not make the next POST itself.</summary>
+        /// <summary>Starts the POST on the thread pool, so that it does not run on the thread that released the permit.</summary>
         private void Run(DeliveryPermit permit)
         {
             _granted = permit;
@@ -91,7 +95,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
 
         private async Task RunAsync()
         {
-            _firstBegunAt = _pause == TimeSpan.Zero ? owner._clock.GetTimestamp() : _firstBegunAt;
+            _firstStartedAt = _backoff == TimeSpan.Zero ? owner._clock.GetTimestamp() : _firstStartedAt;
             PostResult? result = null;
             try
             {
@@ -99,11 +103,11 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             }
             catch (OperationCanceledException)
             {
-                // The node stops: how this POST ended is not known, and it is made again.
+                // The node is shutting down. The outcome is unknown, so the event will be sent again.
             }
             catch (Exception e) when (e is not ObjectDisposedException)
             {
-                // Unforeseen. Without a result the POST would be made again at once, for ever.
+                // Report unexpected errors as failures. Without a result, the POST would be retried in a tight loop forever.
                 result = new PostResult(
                     Outcome.Failed, null, $"The exchange with the endpoint broke off ({e.GetType().Name}).", "", null, false,
                     DateTimeOffset.UtcNow, TimeSpan.Zero)
@@ -114,9 +118,9 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             finally
             {
                 owner._limiter.Leave(_granted!);
-                if (!request.IsTest && owner.FaultOf(result, _firstBegunAt) is { } fault)
+                if (!request.IsTest && owner.FindNodeFault(result, _firstStartedAt) is { } fault)
                 {
-                    _ = HoldBackAsync(fault);
+                    _ = RetryAfterBackoffAsync(fault);
                 }
                 else
                 {
@@ -125,23 +129,23 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             }
         }
 
-        private async Task HoldBackAsync(string fault)
+        private async Task RetryAfterBackoffAsync(string fault)
         {
             owner._fault = fault;
-            if (_pause == TimeSpan.Zero)
+            if (_backoff == TimeSpan.Zero)
             {
-                Interlocked.Increment(ref owner._heldBack);
+                Interlocked.Increment(ref owner._delayedPosts);
             }
 
-            _pause = _pause == TimeSpan.Zero ? FirstPause : _pause < LongestPause ? 2 * _pause : LongestPause;
-            Interlocked.Exchange(ref _isPausing, true);
-            var isStopping = !_isUnwanted && await owner.PauseAsync(_pause);
-            if (!Interlocked.Exchange(ref _isPausing, false))
+            _backoff = _backoff == TimeSpan.Zero ? InitialBackoff : _backoff < MaxBackoff ? 2 * _backoff : MaxBackoff;
+            Interlocked.Exchange(ref _isBackingOff, true);
+            var isStopping = !_isWithdrawn && await owner.PauseAsync(_backoff);
+            if (!Interlocked.Exchange(ref _isBackingOff, false))
             {
                 return;
             }
 
-            if (isStopping || _isUnwanted)
+            if (isStopping || _isWithdrawn)
             {
                 End(null);
             }
@@ -153,9 +157,9 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
 
         private void End(PostResult? result)
         {
-            if (_pause > TimeSpan.Zero)
+            if (_backoff > TimeSpan.Zero)
             {
-                Interlocked.Decrement(ref owner._heldBack);
+                Interlocked.Decrement(ref owner._delayedPosts);
             }
 
             ended(result);
@@ -163,10 +167,10 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
     }
 
     /// <summary>
-    /// What this node lacks, by how a POST ended; null when the endpoint decided that. Where no name server answers, it may be
-    /// the endpoint's own. It is, if this node delivered something since <paramref name="begunAt"/>.
+    /// The node fault that caused <paramref name="result"/>, if any. A DNS timeout is blamed on the endpoint's DNS server if this
+    /// node has delivered any event since <paramref name="startedAt"/>.
     /// </summary>
-    private string? FaultOf(PostResult? result, long begunAt)
+    private string? FindNodeFault(PostResult? result, long startedAt)
     {
         if (result is { Outcome: Outcome.Delivered })
         {
@@ -176,13 +180,13 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         return result?.ErrorKind switch
         {
             ErrorKind.NodeFault => result.Error,
-            ErrorKind.NoNameServer when Volatile.Read(ref _deliveredAt) < begunAt =>
+            ErrorKind.NoNameServer when Volatile.Read(ref _deliveredAt) < startedAt =>
                 "No name server answers this node. Check its network, and the servers that it asks.",
             _ => null,
         };
     }
 
-    /// <returns>Whether the node stops.</returns>
+    /// <returns>True if the node is shutting down.</returns>
     private async Task<bool> PauseAsync(TimeSpan pause)
     {
         try

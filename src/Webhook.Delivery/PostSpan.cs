@@ -5,15 +5,15 @@ using Webhook.Messages;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// The span of a POST, which the endpoint gets as <c>traceparent</c>. The first attempt of an event belongs to the trace that
-/// accepted it. A later one begins a trace of its own, linked to that: minutes or days may lie between, and collectors decide
-/// on a trace, and close it, within seconds.
+/// Creates the span of a POST, which the endpoint receives as <c>traceparent</c>. An event's first attempt joins the trace that
+/// accepted the event. A retry starts a new, linked trace: it may come minutes or days later, while collectors sample and close a
+/// trace within seconds.
 /// </summary>
 internal static class PostSpan
 {
     private const string Name = "webhook post";
 
-    /// <summary>Begins it; null when nobody listens.</summary>
+    /// <summary>Starts the span; null if tracing is off.</summary>
     public static Activity? Begin(PostRequest request)
     {
         if (!Tracing.Source.HasListeners())
@@ -21,7 +21,7 @@ internal static class PostSpan
             return null;
         }
 
-        // The actor's thread of execution has nothing to do with the span that happens to be current here.
+        // Any ambient span on this thread is unrelated to the POST.
         Activity.Current = null;
         var accepted = Tracing.ContextOf(request.TraceParent);
         var span =
@@ -30,12 +30,12 @@ internal static class PostSpan
                 : Tracing.Source.StartActivity(
                     Name, ActivityKind.Client, default(ActivityContext),
                     links: accepted is { } earlier ? [new ActivityLink(earlier)] : null);
-        // The host only: a path or query may hold what only the customer should know.
+        // Record only the host, since the path and query may contain secrets.
         return span?.SetTag(Tracing.SubscriptionTag, request.SubscriptionId).SetTag(Tracing.EventTag, request.WebhookId)
             .SetTag("http.request.method", "POST").SetTag("server.address", request.CallbackUrl.Host);
     }
 
-    /// <summary>Adds how the POST ended.</summary>
+    /// <summary>Records the POST's outcome on the span.</summary>
     public static void Describe(this Activity span, PostResult result)
     {
         span.SetTag("webhook.outcome", result.Outcome.ToString().ToLowerInvariant());
@@ -46,7 +46,7 @@ internal static class PostSpan
 
         if (result.Outcome != Outcome.Delivered)
         {
-            // What is said beside a status may name the target of a redirect.
+            // Omit the error text if there was a response, since it may contain a redirect's target URL.
             span.SetStatus(ActivityStatusCode.Error, result.Status is null ? result.Error : null);
         }
     }

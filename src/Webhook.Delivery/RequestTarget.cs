@@ -6,20 +6,21 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Sends callback URLs as they were registered. <see cref="Uri"/> rewrites what means the same by its rules, such as <c>%7E</c>
-/// and <c>/../</c>, which breaks tokens and signatures.
+/// Preserves callback URLs exactly as registered. <see cref="Uri"/> normalizes sequences such as <c>%7E</c> and <c>/../</c>,
+/// which breaks tokens and signatures in URLs.
 /// </summary>
 internal static class RequestTarget
 {
     /// <summary>
-    /// What a path or query may hold by RFC 3986, and the brackets, which <see cref="Uri"/> leaves alone as well.
+    /// The characters that RFC 3986 allows in a path or query, plus brackets, which <see cref="Uri"/> also leaves as is. Other
+    /// characters are percent-encoded.
     /// </summary>
-    private static readonly SearchValues<char> Sent = SearchValues.Create(
+    private static readonly SearchValues<char> AllowedCharacters = SearchValues.Create(
         "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~:/?@!$&'()*+,;=[]");
 
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
-    /// <summary><paramref name="url"/> with the host, path and query that are sent.</summary>
+    /// <summary>Returns <paramref name="url"/> with the host, path and query as they are sent.</summary>
     public static Uri Of(Uri url)
     {
         var text = url.OriginalString.AsSpan();
@@ -36,8 +37,8 @@ internal static class RequestTarget
         return new Uri($"{url.Scheme}://{(isAscii ? url.Authority : HostOf(url) + port)}{Encode(written)}", AsWritten);
     }
 
-    // compat: 0.3
-    /// <summary>The host in ASCII; as it was written where it has no such form, which earlier versions did not refuse.</summary>
+    // compat: 0.3 accepted host names that have no ASCII (IDNA) form.
+    /// <summary>The host in ASCII, or as registered if it has no ASCII form.</summary>
     public static string HostOf(Uri url) => HostName.InAscii(url) ?? url.Host;
 
     private static string Encode(ReadOnlySpan<char> written)
@@ -56,7 +57,7 @@ internal static class RequestTarget
         {
             Rune.DecodeFromUtf16(written, out var rune, out var length);
             isQuery |= rune.Value == '?';
-            if ((length == 1 && Sent.Contains(written[0])) || IsEncoded(written))
+            if ((length == 1 && AllowedCharacters.Contains(written[0])) || IsEncoded(written))
             {
                 result.Append(written[0]);
             }

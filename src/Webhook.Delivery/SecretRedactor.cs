@@ -7,82 +7,92 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Strikes out what an endpoint shows of the secrets it was sent, in whole or in parts: as they are, in base64 or hexadecimal, in
-/// either case, and with anything but letters and digits put between. Ordinary words stay, since the endpoint's own words are the
-/// best help.
+/// Redacts secrets that an endpoint echoes in its response. It finds whole and partial secrets: verbatim, in base64 or hex, in
+/// any case, and with punctuation or whitespace inserted. Ordinary words are kept, because the endpoint's own message is the best
+/// diagnostic.
 /// </summary>
 internal sealed partial class SecretRedactor
 {
-    /// <summary>Stands in the place of a secret.</summary>
+    /// <summary>The replacement for a redacted secret.</summary>
     public const string Mark = "[secret]";
 
-    /// <summary>A part of a secret with this many letters and digits is removed; shorter ones are found in any text.</summary>
-    private const int Telling = 8;
+    /// <summary>
+    /// The shortest fragment that is redacted, in letters and digits. Shorter fragments would match unrelated text.
+    /// </summary>
+    private const int MinMatchLength = 8;
 
-    /// <summary>Fewer characters of a secret are found at the end of any text.</summary>
-    private const int CutLength = 4;
+    /// <summary>
+    /// The shortest truncated secret that is redacted at the end of a text. Shorter prefixes would match by chance.
+    /// </summary>
+    private const int MinTruncatedLength = 4;
 
-    /// <summary>A further header may hold <c>1</c> or <c>true</c>, which is no secret and stands in most answers.</summary>
-    private const int SecretLength = 6;
+    /// <summary>
+    /// Shorter custom header values, such as <c>1</c> or <c>true</c>, are not secrets and appear in most responses.
+    /// </summary>
+    private const int MinHeaderSecretLength = 6;
 
-    /// <summary>Keys and tokens mix cases or digits, or are longer.</summary>
+    /// <summary>The shapes of ordinary words. Keys and tokens are longer, or mix in digits or upper and lower case.</summary>
     private const string WordForms = @"\p{Lu}?\p{Ll}{1,14}|\p{Lu}{1,15}|\p{Lo}{1,15}";
 
     private const RegexOptions AnyCase = RegexOptions.IgnoreCase | RegexOptions.CultureInvariant;
 
-    /// <summary>Each with the length of its begin that any text may hold.</summary>
-    private readonly List<(string Text, int Open)> _secrets = [];
+    /// <summary>Each secret, with the length of its non-secret prefix.</summary>
+    private readonly List<(string Text, int PrefixLength)> _secrets = [];
 
-    /// <summary>Finds the secrets that are an ordinary word, or too short to be told from any text.</summary>
+    /// <summary>Patterns for secrets that are ordinary words, or too short to distinguish from other text.</summary>
     private readonly List<Regex> _words = [];
 
     /// <summary>
-    /// Parts of secrets. Those within an ordinary word tell nothing by themselves, so their value is false. Most answers are too
-    /// short to need them.
+    /// Maps fragments of secrets to whether they are sensitive; a fragment within an ordinary word is not. Built lazily, since
+    /// most responses are too short to need it.
     /// </summary>
-    private readonly Lazy<Dictionary<string, bool>> _traces;
+    private readonly Lazy<Dictionary<string, bool>> _fragments;
 
-    /// <summary>A redactor of <paramref name="secrets"/>, the longest first.</summary>
+    /// <summary>Creates a redactor for <paramref name="secrets"/>, which must be ordered longest first.</summary>
     public SecretRedactor(params string[] secrets)
     {
-        _traces = new Lazy<Dictionary<string, bool>>(FindTraces, LazyThreadSafetyMode.None);
+        _fragments = new Lazy<Dictionary<string, bool>>(BuildFragments, LazyThreadSafetyMode.None);
         foreach (var secret in secrets.Where(s => s.Length > 0))
         {
-            var open = OpenLengthOf(secret);
-            var word = Word.Match(secret, open);
-            if (word.Length == secret.Length || secret.Length < CutLength)
+            var prefix = OpenLengthOf(secret);
+            var word = Word.Match(secret, prefix);
+            if (word.Length == secret.Length || secret.Length < MinTruncatedLength)
             {
                 _words.Add(AsValue(secret));
                 continue;
             }
 
-            _secrets.Add((secret, word.Success && word.Index == open ? open + word.Length : open));
+            _secrets.Add((secret, word.Success && word.Index == prefix ? prefix + word.Length : prefix));
         }
     }
 
-    /// <summary>The begin of a header value that is no secret: the header's name, if it was pasted too, and the scheme.</summary>
+    /// <summary>
+    /// Matches the non-secret prefix of a header value: the scheme, and the header name if it was pasted in too.
+    /// </summary>
     [GeneratedRegex(@"^\s*(authorization\s*[:=]\s*)?([a-z]+(-[a-z]+)*\s+)?", AnyCase)]
-    private static partial Regex OpenBegin { get; }
+    private static partial Regex PublicPrefix { get; }
 
-    /// <summary>Words as people write them.</summary>
+    /// <summary>Matches an ordinary word.</summary>
     [GeneratedRegex(@"(?<![\p{L}\p{Nd}])(" + WordForms + @")(?![\p{L}\p{Nd}])")]
     private static partial Regex Word { get; }
 
-    /// <summary>Words and short numbers, as in <c>production</c>, <c>eu-west-1</c> and <c>application/json</c>.</summary>
+    /// <summary>
+    /// Matches values made of words and short numbers, such as <c>production</c>, <c>eu-west-1</c> and <c>application/json</c>.
+    /// </summary>
     [GeneratedRegex(@"^[^\p{L}\p{Nd}]*(?>(" + WordForms + @"|\p{L}?\p{Nd}{1,4})([^\p{L}\p{Nd}]+|$))+$")]
     private static partial Regex Words { get; }
 
-    /// <summary>Names of headers whose values are secret even if they are ordinary words.</summary>
+    /// <summary>Matches the names of headers whose values are secret even if they are ordinary words.</summary>
     [GeneratedRegex("key|token|secret|auth|pass|credential|sign|cookie|session", AnyCase)]
     private static partial Regex SecretName { get; }
 
-    /// <summary>A redactor of all that <paramref name="request"/> holds.</summary>
+    /// <summary>Creates a redactor for all secrets in <paramref name="request"/>.</summary>
     public static SecretRedactor Of(PostRequest request)
     {
         var settings = request.Settings;
         var secrets = new[] { settings.SigningSecret, settings.PreviousSecret }.OfType<Secret>().Select(s => s.Value).ToList();
         var headers = (settings.Headers ?? HeaderCollection.None)
-            .Where(header => header.Value?.Value is { Length: >= SecretLength } value
+            .Where(header => header.Value?.Value is { Length: >= MinHeaderSecretLength } value
                 && (SecretName.IsMatch(header.Key) || !Words.IsMatch(value)))
             .Select(header => header.Value?.Value);
         foreach (var value in headers.Append(settings.Authorization?.Value).OfType<string>())
@@ -93,16 +103,16 @@ internal sealed partial class SecretRedactor
             secrets.AddRange(PasswordsOf(value));
         }
 
-        // Longest first, so that a part is not struck out of the whole.
+        // Longest first, so that redacting a substring does not break the match for the whole secret.
         return new([.. secrets.Distinct(StringComparer.Ordinal).OrderByDescending(s => s.Length)]);
     }
 
-    /// <summary><paramref name="text"/> with a mark in the place of each trace.</summary>
+    /// <summary>Replaces every secret or fragment in <paramref name="text"/> with <see cref="Mark"/>.</summary>
     public string Redact(string text)
     {
-        foreach (var (secret, open) in _secrets)
+        foreach (var (secret, prefix) in _secrets)
         {
-            text = StrikeCutEnd(text.Replace(secret, Mark, StringComparison.Ordinal), secret, open);
+            text = RedactTruncatedEnd(text.Replace(secret, Mark, StringComparison.Ordinal), secret, prefix);
         }
 
         foreach (var word in _words)
@@ -110,13 +120,15 @@ internal sealed partial class SecretRedactor
             text = word.Replace(text, Mark);
         }
 
-        return StrikeTraces(text);
+        return RedactFragments(text);
     }
 
-    /// <summary>How many characters at the begin of <paramref name="value"/> are no secret.</summary>
-    internal static int OpenLengthOf(string value) => OpenBegin.Match(value).Length;
+    /// <summary>The length of the non-secret prefix of <paramref name="value"/>, such as "Bearer ".</summary>
+    internal static int OpenLengthOf(string value) => PublicPrefix.Match(value).Length;
 
-    /// <summary>Finds <paramref name="word"/> where it stands as a value: in quotes, behind a sign, or as the password.</summary>
+    /// <summary>
+    /// Matches <paramref name="word"/> only where it is used as a value: in quotes, or after "=", ":" or "password".
+    /// </summary>
     private static Regex AsValue(string word)
     {
         word = Regex.Escape(word);
@@ -124,54 +136,57 @@ internal sealed partial class SecretRedactor
             $$"""(?<=["'`]|[=:]\s?){{word}}(?=["'`]|\s*([,;&)}\]<]|$))|(?<=password\s(is\s)?){{word}}\b""", AnyCase);
     }
 
-    private Dictionary<string, bool> FindTraces()
+    private Dictionary<string, bool> BuildFragments()
     {
-        var traces = new Dictionary<string, bool>(StringComparer.Ordinal);
+        var fragments = new Dictionary<string, bool>(StringComparer.Ordinal);
         var plain = _secrets.Select(secret => (secret.Text, OpenLengthOf(secret.Text)));
-        foreach (var (form, open) in plain.Concat(_secrets.SelectMany(secret => CodedFormsOf(secret.Text))))
+        foreach (var (form, prefix) in plain.Concat(_secrets.SelectMany(secret => EncodedForms(secret.Text))))
         {
-            AddTraces(traces, form, open);
+            AddFragments(fragments, form, prefix);
         }
 
-        return traces;
+        return fragments;
     }
 
-    /// <summary>Adds the parts of <paramref name="form"/>, whose begin is no secret up to <paramref name="open"/>.</summary>
-    private static void AddTraces(Dictionary<string, bool> traces, string form, int open)
+    /// <summary>
+    /// Adds the fragments of <paramref name="form"/>, whose first <paramref name="prefix"/> characters are not secret.
+    /// </summary>
+    private static void AddFragments(Dictionary<string, bool> fragments, string form, int prefix)
     {
-        // For each character, where the ordinary word ends that it belongs to.
+        // For each character, the end index of the ordinary word that contains it.
         var ends = new int[form.Length];
-        ends.AsSpan(0, open).Fill(open);
-        foreach (var word in Word.EnumerateMatches(form, open))
+        ends.AsSpan(0, prefix).Fill(prefix);
+        foreach (var word in Word.EnumerateMatches(form, prefix))
         {
             ends.AsSpan(word.Index, word.Length).Fill(word.Index + word.Length);
         }
 
-        var parts = traces.GetAlternateLookup<ReadOnlySpan<char>>();
-        var (places, letters) = LettersOf(form);
-        for (var at = 0; at + Telling <= letters.Length; at++)
+        var parts = fragments.GetAlternateLookup<ReadOnlySpan<char>>();
+        var (positions, letters) = LettersOf(form);
+        for (var at = 0; at + MinMatchLength <= letters.Length; at++)
         {
-            parts.TryAdd(letters.AsSpan(at, Telling), places[at + Telling - 1] >= ends[places[at]]);
+            parts.TryAdd(letters.AsSpan(at, MinMatchLength), positions[at + MinMatchLength - 1] >= ends[positions[at]]);
         }
     }
 
-    private string StrikeTraces(string text)
+    private string RedactFragments(string text)
     {
-        var (places, letters) = LettersOf(text);
-        if (letters.Length < Telling || _secrets.Count == 0)
+        var (positions, letters) = LettersOf(text);
+        if (letters.Length < MinMatchLength || _secrets.Count == 0)
         {
             return text;
         }
 
-        var traces = _traces.Value.GetAlternateLookup<ReadOnlySpan<char>>();
+        var fragments = _fragments.Value.GetAlternateLookup<ReadOnlySpan<char>>();
         var result = new StringBuilder(text.Length);
         var copied = 0;
-        for (var at = 0; at + Telling <= letters.Length;)
+        for (var at = 0; at + MinMatchLength <= letters.Length;)
         {
             var (next, isSecret) = (at, false);
-            while (next + Telling <= letters.Length && traces.TryGetValue(letters.AsSpan(next, Telling), out var tells))
+            while (next + MinMatchLength <= letters.Length
+                && fragments.TryGetValue(letters.AsSpan(next, MinMatchLength), out var isSensitive))
             {
-                isSecret |= tells;
+                isSecret |= isSensitive;
                 next++;
             }
 
@@ -181,35 +196,37 @@ internal sealed partial class SecretRedactor
                 continue;
             }
 
-            var end = next + Telling - 1;
-            result.Append(text, copied, places[at] - copied).Append(Mark);
-            copied = places[end - 1] + 1;
+            var end = next + MinMatchLength - 1;
+            result.Append(text, copied, positions[at] - copied).Append(Mark);
+            copied = positions[end - 1] + 1;
             at = end;
         }
 
         return result.Append(text, copied, text.Length - copied).ToString();
     }
 
-    /// <summary>The letters and digits of <paramref name="text"/> in lower case, and where each stands.</summary>
-    private static (int[] Places, string Letters) LettersOf(string text)
+    /// <summary>
+    /// Extracts the letters and digits of <paramref name="text"/> in lower case, with their original positions.
+    /// </summary>
+    private static (int[] Positions, string Letters) LettersOf(string text)
     {
-        var (places, letters, count) = (new int[text.Length], new char[text.Length], 0);
+        var (positions, letters, count) = (new int[text.Length], new char[text.Length], 0);
         for (var i = 0; i < text.Length; i++)
         {
             if (char.IsLetterOrDigit(text[i]))
             {
-                (places[count], letters[count]) = (i, char.ToLowerInvariant(text[i]));
+                (positions[count], letters[count]) = (i, char.ToLowerInvariant(text[i]));
                 count++;
             }
         }
 
-        return (places, new string(letters, 0, count));
+        return (positions, new string(letters, 0, count));
     }
 
-    /// <summary>The text may end where a limit cut a secret in two.</summary>
-    private static string StrikeCutEnd(string text, string secret, int open)
+    /// <summary>Redacts the start of a secret at the end of a truncated text.</summary>
+    private static string RedactTruncatedEnd(string text, string secret, int prefix)
     {
-        for (var length = Math.Min(secret.Length - 1, text.Length); length >= CutLength && length > open; length--)
+        for (var length = Math.Min(secret.Length - 1, text.Length); length >= MinTruncatedLength && length > prefix; length--)
         {
             if (text.AsSpan().EndsWith(secret.AsSpan(0, length)))
             {
@@ -220,13 +237,13 @@ internal sealed partial class SecretRedactor
         return text;
     }
 
-    /// <summary>What Basic credentials hold: the pair and the password, which an endpoint may show decoded.</summary>
+    /// <summary>Decodes Basic credentials into "user:password" and the password, since an endpoint may echo either.</summary>
     private static string[] PasswordsOf(string value)
     {
-        var coded = value.Trim().Split(' ')[^1];
-        var bytes = new byte[coded.Length];
+        var encoded = value.Trim().Split(' ')[^1];
+        var bytes = new byte[encoded.Length];
         if (!value.Contains("Basic ", StringComparison.OrdinalIgnoreCase)
-            || !Convert.TryFromBase64String(coded, bytes, out var length))
+            || !Convert.TryFromBase64String(encoded, bytes, out var length))
         {
             return [];
         }
@@ -236,12 +253,12 @@ internal sealed partial class SecretRedactor
     }
 
     /// <summary>
-    /// Other ways to write <paramref name="secret"/>, each with the length of its begin that is no secret. Endpoints show
-    /// requests in URLs, JSON or HTML, where some signs are escaped.
+    /// The encoded forms of <paramref name="secret"/>, each with the length of its non-secret prefix. Endpoints may echo a
+    /// request with URL, JSON or HTML escaping, or in hex or base64.
     /// </summary>
-    private static IEnumerable<(string Form, int Open)> CodedFormsOf(string secret)
+    private static IEnumerable<(string Form, int PrefixLength)> EncodedForms(string secret)
     {
-        var open = secret[..OpenLengthOf(secret)];
+        var prefix = secret[..OpenLengthOf(secret)];
         foreach (var escape in new Func<string, string>[]
         {
             Uri.EscapeDataString, JavaScriptEncoder.Default.Encode, text => WebUtility.HtmlEncode(text),
@@ -249,7 +266,7 @@ internal sealed partial class SecretRedactor
         {
             if (escape(secret) is var escaped && escaped != secret)
             {
-                yield return (escaped, escape(open).Length);
+                yield return (escaped, escape(prefix).Length);
             }
         }
 
@@ -257,8 +274,8 @@ internal sealed partial class SecretRedactor
         yield return (Convert.ToHexString(bytes), 0);
         for (var shift = 0; shift < 3; shift++)
         {
-            // In the middle of other data the same bytes have three forms, by where they begin; the edges mix with the
-            // neighbours.
+            // Inside a longer base64 string, the same bytes have three encodings, depending on their offset. The characters at
+            // the edges also depend on the neighbouring bytes.
             var shifted = Convert.ToBase64String([.. new byte[shift], .. bytes]).TrimEnd('=');
             yield return (shift == 0 ? shifted : shifted[Math.Min(4, shifted.Length)..], 0);
         }

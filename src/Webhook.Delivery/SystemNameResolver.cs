@@ -4,71 +4,73 @@ using System.Net;
 namespace Webhook.Delivery;
 
 /// <summary>
-/// Asks the system's resolver, which blocks whoever asks (on Unix the runtime, too, only hides that on a thread of the pool), and
-/// for as long as its name servers are silent. So it is asked on threads that nothing else needs, and once for all who want the
-/// same name.
+/// Resolves host names with the system resolver, which blocks its thread for as long as a DNS server is unresponsive. On Unix,
+/// .NET's async API only moves that blocking to the thread pool. Lookups therefore run on dedicated threads, so an unresponsive
+/// DNS server affects only its own names. Concurrent lookups of the same name share one query.
 /// </summary>
 public sealed class SystemNameResolver : INameResolver
 {
-    /// <summary>A process may not have threads without end.</summary>
-    private const int ThreadsAtMost = 4_096;
+    /// <summary>Keeps the process below the operating system's thread limit.</summary>
+    private const int MaxThreads = 4_096;
 
-    private static readonly TimeSpan Idle = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan IdleTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<string, Lazy<Task<IPAddress[]>>> _underWay = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Func<string, IPAddress[]> _ask;
+    private readonly ConcurrentDictionary<string, Lazy<Task<IPAddress[]>>> _pending = new(StringComparer.OrdinalIgnoreCase);
+    private readonly Func<string, IPAddress[]> _lookUp;
     private readonly DedicatedThreadTaskScheduler _threads;
 
-    /// <summary>A resolver for as many names at once as there may be POSTs.</summary>
-    /// <param name="options">Say how many POSTs there may be.</param>
+    /// <summary>Creates a resolver that can run a lookup for every concurrent POST.</summary>
+    /// <param name="options">Provides the node's concurrency limit.</param>
     public SystemNameResolver(DeliveryOptions options)
-        : this(Dns.GetHostAddresses, DeliveryLimiter.MostInFlight(options.MaxInFlightPerNode))
+        : this(Dns.GetHostAddresses, DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode))
     {
     }
 
-    /// <summary>The same with a resolver of the caller's.</summary>
-    internal SystemNameResolver(Func<string, IPAddress[]> ask, int namesAtOnce)
+    /// <summary>Creates a resolver with a custom lookup function.</summary>
+    internal SystemNameResolver(Func<string, IPAddress[]> lookUp, int concurrency)
     {
-        _ask = ask;
-        // A POST that is given up leaves its thread behind until the resolver gives up, too.
-        _threads = new DedicatedThreadTaskScheduler(Math.Min(2 * namesAtOnce, ThreadsAtMost), "names", Idle);
+        _lookUp = lookUp;
+        // Allow twice as many threads, because a timed-out POST leaves its thread blocked until the lookup times out too.
+        _threads = new DedicatedThreadTaskScheduler(Math.Min(2 * concurrency, MaxThreads), "names", IdleTimeout);
     }
 
     /// <inheritdoc />
     public Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) =>
-        _underWay.GetOrAdd(host, static (host, self) => new Lazy<Task<IPAddress[]>>(() => self.AskAsync(host)), this)
+        _pending.GetOrAdd(host, static (host, self) => new Lazy<Task<IPAddress[]>>(() => self.LookUpAsync(host)), this)
             .Value.WaitAsync(cancellation);
 
-    private Task<IPAddress[]> AskAsync(string host)
+    private Task<IPAddress[]> LookUpAsync(string host)
     {
         try
         {
-            return _threads.RunAsync(() => Ask(host));
+            return _threads.RunAsync(() => LookUp(host));
         }
         catch
         {
-            _underWay.TryRemove(host, out _);
+            _pending.TryRemove(host, out _);
             throw;
         }
     }
 
-    private IPAddress[] Ask(string host)
+    private IPAddress[] LookUp(string host)
     {
         try
         {
-            return _ask(host);
+            return _lookUp(host);
         }
         finally
         {
-            _underWay.TryRemove(host, out _);
+            _pending.TryRemove(host, out _);
         }
     }
 }
 
-/// <summary>Finds the addresses of a host name.</summary>
+/// <summary>Resolves host names to IP addresses.</summary>
 public interface INameResolver
 {
-    /// <summary>All addresses of <paramref name="host"/>.</summary>
-    /// <exception cref="System.Net.Sockets.SocketException">The name is not known, or the name server did not answer.</exception>
+    /// <summary>Returns all IP addresses of <paramref name="host"/>.</summary>
+    /// <exception cref="System.Net.Sockets.SocketException">
+    /// The name does not exist, or the DNS server did not respond.
+    /// </exception>
     Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation);
 }

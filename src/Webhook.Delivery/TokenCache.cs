@@ -3,47 +3,47 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Keeps the token of each client until it ends. POSTs that need one at the same time wait for one request.</summary>
-/// <param name="ask">Asks the token server; never throws.</param>
-/// <param name="clock">Measures how long a token lives.</param>
-internal sealed class TokenCache(Func<OAuthClient, Task<TokenAnswer>> ask, TimeProvider clock)
+/// <summary>Caches each OAuth client's token until it expires. Concurrent POSTs share one token request.</summary>
+/// <param name="fetch">Requests a token. Must not throw.</param>
+/// <param name="clock">Times the expiry of tokens.</param>
+internal sealed class TokenCache(Func<OAuthClient, Task<TokenAnswer>> fetch, TimeProvider clock)
 {
-    private readonly ConcurrentDictionary<OAuthClient, Lazy<Task<TokenAnswer>>> _answers = new();
+    private readonly ConcurrentDictionary<OAuthClient, Lazy<Task<TokenAnswer>>> _tokens = new();
 
-    /// <summary>The client's token, or why there is none.</summary>
+    /// <summary>Returns the client's token, or the error from requesting it.</summary>
     public Task<TokenAnswer> GetAsync(OAuthClient client)
     {
         Lazy<Task<TokenAnswer>> request = null!;
-        request = new(() => AskAsync(client, request));
-        return _answers.GetOrAdd(client, request).Value;
+        request = new(() => FetchAsync(client, request));
+        return _tokens.GetOrAdd(client, request).Value;
     }
 
-    /// <summary>Forgets <paramref name="answer"/>, so that the next POST fetches another token.</summary>
-    public void Forget(OAuthClient client, TokenAnswer answer)
+    /// <summary>Evicts <paramref name="token"/> if it is still cached, so that the next POST fetches a new token.</summary>
+    public void Forget(OAuthClient client, TokenAnswer token)
     {
-        if (_answers.TryGetValue(client, out var request) && request.Value is { IsCompleted: true } task && task.Result == answer)
+        if (_tokens.TryGetValue(client, out var request) && request.Value is { IsCompleted: true } task && task.Result == token)
         {
             Forget(client, request);
         }
     }
 
     private void Forget(OAuthClient client, Lazy<Task<TokenAnswer>> request) =>
-        _answers.TryRemove(KeyValuePair.Create(client, request));
+        _tokens.TryRemove(KeyValuePair.Create(client, request));
 
-    private async Task<TokenAnswer> AskAsync(OAuthClient client, Lazy<Task<TokenAnswer>> request)
+    private async Task<TokenAnswer> FetchAsync(OAuthClient client, Lazy<Task<TokenAnswer>> request)
     {
-        var answer = await ask(client);
-        if (answer.Lifetime == TimeSpan.Zero)
+        var token = await fetch(client);
+        if (token.Lifetime == TimeSpan.Zero)
         {
             Forget(client, request);
         }
         else
         {
-            _ = Task.Delay(answer.Lifetime, clock).ContinueWith(
+            _ = Task.Delay(token.Lifetime, clock).ContinueWith(
                 _ => Forget(client, request), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
         }
 
-        return answer;
+        return token;
     }
 }

@@ -4,17 +4,17 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Writes down what a test sent and got, without secrets. It passes between nodes, so everything is bounded.</summary>
+/// <summary>
+/// Builds the redacted transcript of a test's request and response. It is sent between nodes, so every part is size-limited.
+/// </summary>
 internal static class TranscriptWriter
 {
-    private const int HeadersAtMost = 50;
-    private const int LongestValue = 1_000;
-    private const int LongestBody = 4_000;
+    private const int MaxHeaders = 50;
+    private const int MaxValueLength = 1_000;
+    private const int MaxBodyLength = 4_000;
 
-    /// <summary>
-    /// Headers of the request that hold no secret: those that every POST has. Whatever else a customer set is masked.
-    /// </summary>
-    private static readonly HashSet<string> Shown = new(StringComparer.OrdinalIgnoreCase)
+    /// <summary>The standard request headers, which contain no secrets. All other header values are masked.</summary>
+    private static readonly HashSet<string> UnmaskedHeaders = new(StringComparer.OrdinalIgnoreCase)
     {
         "Host",
         "Accept",
@@ -31,7 +31,7 @@ internal static class TranscriptWriter
         "traceparent",
     };
 
-    /// <summary>The request out of the bytes that went over the connection; null when there were none.</summary>
+    /// <summary>Parses the raw request bytes; null if no complete header section was sent.</summary>
     public static HttpMessageText? RequestOf(ReadOnlySpan<byte> sent)
     {
         var end = sent.IndexOf("\r\n\r\n"u8);
@@ -42,15 +42,15 @@ internal static class TranscriptWriter
 
         var lines = Encoding.UTF8.GetString(sent[..end]).Split("\r\n");
         var headers = lines.Skip(1).Select(line => line.Split(": ", 2))
-            .Select(h => new HttpHeaderText(h[0], Shown.Contains(h[0]) ? h[^1] : SecretRedactor.Mark));
+            .Select(h => new HttpHeaderText(h[0], UnmaskedHeaders.Contains(h[0]) ? h[^1] : SecretRedactor.Mark));
         return new HttpMessageText(
-            lines[0], Bound(headers), WholeCharacters.Shorten(Encoding.UTF8.GetString(sent[(end + 4)..]), LongestBody));
+            lines[0], Truncate(headers), WholeCharacters.Shorten(Encoding.UTF8.GetString(sent[(end + 4)..]), MaxBodyLength));
     }
 
-    /// <summary>The answer; an endpoint may show what it was sent.</summary>
-    /// <param name="response">Status and headers.</param>
-    /// <param name="body">The begin of the body, without secrets.</param>
-    /// <param name="request">What it answers.</param>
+    /// <summary>Builds the response's transcript. Headers are redacted too, since an endpoint may echo the request.</summary>
+    /// <param name="response">The status and headers.</param>
+    /// <param name="body">The start of the body, already redacted.</param>
+    /// <param name="request">The request whose secrets are redacted.</param>
     public static HttpMessageText ResponseOf(HttpResponseMessage response, string body, PostRequest request)
     {
         var redactor = SecretRedactor.Of(request);
@@ -58,13 +58,14 @@ internal static class TranscriptWriter
             .SelectMany(h => h.Value.Select(value => new HttpHeaderText(redactor.Redact(h.Key), redactor.Redact(value))));
         var status = string.Create(
             CultureInfo.InvariantCulture, $"HTTP/{response.Version} {(int)response.StatusCode} {response.ReasonPhrase}");
-        return new HttpMessageText(redactor.Redact(status).TrimEnd(), Bound(headers), WholeCharacters.Shorten(body, LongestBody));
+        return new HttpMessageText(
+            redactor.Redact(status).TrimEnd(), Truncate(headers), WholeCharacters.Shorten(body, MaxBodyLength));
     }
 
-    private static List<HttpHeaderText> Bound(IEnumerable<HttpHeaderText> headers) =>
+    private static List<HttpHeaderText> Truncate(IEnumerable<HttpHeaderText> headers) =>
         [
-            .. headers.Take(HeadersAtMost)
+            .. headers.Take(MaxHeaders)
                 .Select(h => new HttpHeaderText(
-                    WholeCharacters.Shorten(h.Name, LongestValue), WholeCharacters.Shorten(h.Value, LongestValue))),
+                    WholeCharacters.Shorten(h.Name, MaxValueLength), WholeCharacters.Shorten(h.Value, MaxValueLength))),
         ];
 }

@@ -10,25 +10,27 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Makes POSTs over pooled connections, each under one deadline.</summary>
+/// <summary>Sends POSTs over pooled connections. One timeout covers each whole attempt.</summary>
 public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
 {
-    /// <summary>JSON is preferred, and no server has to refuse for want of it.</summary>
+    /// <summary>Prefers JSON but accepts anything, so that no server has to return 406.</summary>
     internal const string Accepted = "application/json, */*;q=0.5";
 
-    /// <summary>By which firewalls can know these requests.</summary>
+    /// <summary>Lets firewalls identify deliveries.</summary>
     internal static readonly string UserAgent =
         $"Webhook.Actors/{typeof(WebhookHttpClient).Assembly.GetName().Version!.ToString(3)}";
 
-    private const int BodyBytes = 4 * 1024;
+    private const int MaxBodyBytes = 4 * 1024;
 
-    /// <summary>Pages that frameworks show to developers begin with long styles.</summary>
-    private const int ErrorBodyBytes = 16 * 1024;
+    /// <summary>Error bodies get a higher limit, because frameworks' debug pages start with long style sheets.</summary>
+    private const int MaxErrorBodyBytes = 16 * 1024;
 
-    private const int HeaderKilobytes = 32;
+    private const int MaxHeaderKilobytes = 32;
 
-    /// <summary>A token server that takes longer leaves the endpoint too little time.</summary>
-    private static readonly TimeSpan NoticeableTime = TimeSpan.FromSeconds(1);
+    /// <summary>
+    /// If a token request takes longer than this, a timeout error mentions it, since the endpoint had less time.
+    /// </summary>
+    private static readonly TimeSpan SlowTokenThreshold = TimeSpan.FromSeconds(1);
 
     private readonly TimeSpan _timeout;
     private readonly ISecretDecryptor _secrets;
@@ -39,31 +41,31 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     private readonly TokenServer _tokenServer;
     private readonly TokenCache _tokens;
 
-    /// <summary>A client with a connection pool of its own.</summary>
-    /// <param name="options">Deadline and limits.</param>
-    /// <param name="policy">Says which addresses may be reached.</param>
-    /// <param name="names">Looks up host names.</param>
-    /// <param name="secrets">Decrypts a request's secrets for the moment of its POST, and nowhere else.</param>
-    /// <param name="clock">Gives start times and the <c>webhook-timestamp</c>.</param>
+    /// <summary>Creates a client with its own connection pool.</summary>
+    /// <param name="options">The timeout and limits.</param>
+    /// <param name="policy">Decides which IP addresses are allowed.</param>
+    /// <param name="names">Resolves host names.</param>
+    /// <param name="secrets">Decrypts secrets, only for the duration of a POST.</param>
+    /// <param name="clock">Provides start times and <c>webhook-timestamp</c>.</param>
     public WebhookHttpClient(
         DeliveryOptions options, EgressPolicy policy, INameResolver names, ISecretDecryptor secrets, TimeProvider clock)
-        : this(options, new EndpointConnector(policy, names, ForwardProxy.Of(options, names)), secrets, clock)
+        : this(options, new EndpointConnector(policy, names, ForwardProxy.Create(options, names)), secrets, clock)
     {
     }
 
-    /// <summary>The same with a connector of the caller's.</summary>
+    /// <summary>Creates a client with a custom connector.</summary>
     internal WebhookHttpClient(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
     {
         _timeout = options.Timeout;
         _secrets = secrets;
         _clock = clock;
-        var most = DeliveryLimiter.MostInFlight(options.MaxInFlightPerNode);
-        _deadlines = new DefaultObjectPoolProvider { MaximumRetained = most }.Create(new DeadlinePolicy());
-        var idle = new IdleConnections(most);
-        _pooled = Client(options, connector, idle, Timeout.InfiniteTimeSpan);
-        _unpooled = Client(options, connector, idle, TimeSpan.Zero);
+        var limit = DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode);
+        _deadlines = new DefaultObjectPoolProvider { MaximumRetained = limit }.Create(new DeadlinePolicy());
+        var idle = new IdleConnections(limit);
+        _pooled = CreateInvoker(options, connector, idle, Timeout.InfiniteTimeSpan);
+        _unpooled = CreateInvoker(options, connector, idle, TimeSpan.Zero);
         _tokenServer = new TokenServer(options, connector, secrets, clock);
-        _tokens = new TokenCache(_tokenServer.AskAsync, clock);
+        _tokens = new TokenCache(_tokenServer.FetchAsync, clock);
     }
 
     /// <inheritdoc />
@@ -88,7 +90,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         (_deadlines as IDisposable)?.Dispose();
     }
 
-    private static HttpMessageInvoker Client(
+    private static HttpMessageInvoker CreateInvoker(
         DeliveryOptions options, EndpointConnector connector, IdleConnections idle, TimeSpan lifetime) =>
         new(
             new SocketsHttpHandler
@@ -99,9 +101,9 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                 AutomaticDecompression = DecompressionMethods.None,
                 ActivityHeadersPropagator = null,
                 RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
-                MaxResponseHeadersLength = HeaderKilobytes,
+                MaxResponseHeadersLength = MaxHeaderKilobytes,
                 ConnectTimeout = options.Timeout,
-                // What is left of a response is dropped with its connection rather than waited for.
+                // Close the connection rather than wait for the unread rest of a response.
                 MaxResponseDrainSize = 0,
                 PooledConnectionLifetime = lifetime,
                 PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
@@ -113,10 +115,9 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             });
 
     /// <summary>
-    /// Gives the body the form that the customer asked for, and then that in which it is sent. What cannot be given that form is
-    /// not sent.
+    /// Applies the subscription's transformation, then encodes the body. An event whose transformation fails is not sent.
     /// </summary>
-    /// <returns>Why it is not sent; null when it is.</returns>
+    /// <returns>The failure, or null if the request can be sent.</returns>
     private PostResult? Render(ref PostRequest request)
     {
         var body = request.Payload;
@@ -139,8 +140,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         return null;
     }
 
-    /// <summary>Puts the secrets into the request in clear.</summary>
-    /// <returns>Why it is not sent; null when it is.</returns>
+    /// <summary>Replaces the request's secrets with their plaintext.</summary>
+    /// <returns>The failure, or null if the request can be sent.</returns>
     private PostResult? Decrypt(ref PostRequest request)
     {
         try
@@ -164,17 +165,17 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         };
 
     /// <summary>
-    /// Sends the request with a token, within the same time. After a 401 it is sent once more with another token, unless this one
-    /// was new.
+    /// Fetches an OAuth token and sends the request, both within one timeout. If a cached token gets a 401, the request is
+    /// retried once with a new token.
     /// </summary>
     private async Task<PostResult> ExchangeWithTokenAsync(PostRequest request, OAuthClient client, CancellationToken cancellation)
     {
-        var (startedAt, begin) = (_clock.GetUtcNow(), _clock.GetTimestamp());
+        var (startedAt, start) = (_clock.GetUtcNow(), _clock.GetTimestamp());
         PostResult? refused = null;
         while (true)
         {
             var token = await _tokens.GetAsync(client).WaitAsync(cancellation);
-            var left = _timeout - _clock.GetElapsedTime(begin);
+            var left = _timeout - _clock.GetElapsedTime(start);
             if (token.Authorization is null || left <= TimeSpan.Zero)
             {
                 var reason = token.Error ?? "the token server took all the time that an attempt has.";
@@ -182,7 +183,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                 {
                     TimedOut = token.TimedOut || token.Authorization is not null,
                     StartedAt = startedAt,
-                    Duration = _clock.GetElapsedTime(begin),
+                    Duration = _clock.GetElapsedTime(start),
                 };
             }
 
@@ -190,9 +191,9 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             var result = await ExchangeAsync(request with { Settings = settings }, left, cancellation) with
             {
                 StartedAt = startedAt,
-                Duration = _clock.GetElapsedTime(begin),
+                Duration = _clock.GetElapsedTime(start),
             };
-            if (result.TimedOut && _timeout - left > NoticeableTime)
+            if (result.TimedOut && _timeout - left > SlowTokenThreshold)
             {
                 return result with
                 {
@@ -207,14 +208,17 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
 
             _tokens.Forget(client, token);
             refused = result with { Error = AnswerReader.TokenRefused, ErrorKind = ErrorKind.WrongAuthorization };
-            if (token.At >= begin)
+            if (token.At >= start)
             {
                 return refused;
             }
         }
     }
 
-    /// <summary>Sends the request, and reads the answer, under one deadline.</summary>
+    /// <summary>
+    /// Sends the request and reads the response under one deadline. If a reused connection is stale, the request is resent once
+    /// on a new connection. That is not another attempt, but the endpoint may receive the event twice.
+    /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<PostResult> ExchangeAsync(PostRequest request, TimeSpan timeout, CancellationToken cancellation)
     {
@@ -241,8 +245,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     }
 
     /// <summary>
-    /// How the POST ended; null when it met a connection that was closed or out of step since its last use, so that it is to be
-    /// made on a new one.
+    /// Returns the POST's result, or null if it must be resent because a reused connection was closed, was out of sync or
+    /// returned 408.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<PostResult?> SendAsync(
@@ -251,18 +255,18 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         exchange.Begin();
         try
         {
-            using var message = MessageOf(request, exchange, _clock.GetUtcNow());
+            using var message = CreateMessage(request, exchange, _clock.GetUtcNow());
             using var response = await client.SendAsync(message, deadline);
-            return ResultOf(
+            return CreateResult(
                 response, HasBody(response) ? await ReadBodyAsync(response, request, deadline) : AnswerBody.None, request,
                 exchange);
         }
         catch (Exception e)
         {
-            using var response = exchange.IsGivenUp ? null : exchange.ReadLeniently();
+            using var response = exchange.IsIdleTimeout ? null : exchange.ReadLeniently();
             if (response is not null)
             {
-                return ResultOf(
+                return CreateResult(
                     response,
                     HasBody(response) ? await ReadBodyAsync(response, request, CancellationToken.None) : AnswerBody.None,
                     request, exchange);
@@ -272,13 +276,14 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             return exchange.IsReused && !timedOut
                 ? null
                 : new PostResult(
-                    Outcome.Failed, null, FailureText.Of(e, exchange.IsSent, exchange.Timeout, timedOut), "", null, timedOut,
+                    Outcome.Failed, null, FailureText.Describe(e, exchange.IsSent, exchange.Timeout, timedOut), "", null,
+                    timedOut,
                     exchange.StartedAt, exchange.Duration)
                 {
                     ErrorKind = timedOut && exchange is { IsSent: false, IsResolving: true }
                         ? ErrorKind.NoNameServer
                         : FailureText.KindOf(e),
-                    Reached = exchange.IsSent && EndpointTls.RefusalOf(e) is null,
+                    Reached = exchange.IsSent && EndpointTls.DescribeAlert(e) is null,
                     Transcript = exchange.Sent is { } sent
                         ? new HttpTranscript(TranscriptWriter.RequestOf(sent.ToArray()), null)
                         : null,
@@ -290,7 +295,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         }
     }
 
-    private static PostMessage MessageOf(PostRequest request, HttpExchange exchange, DateTimeOffset now)
+    private static PostMessage CreateMessage(PostRequest request, HttpExchange exchange, DateTimeOffset now)
     {
         var seconds = now.ToUnixTimeSeconds();
         var content = new ReadOnlyMemoryContent(request.Payload);
@@ -323,7 +328,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         return message;
     }
 
-    /// <summary>Without validation, because that would trim and split the value.</summary>
+    /// <summary>Adds a header without validation, which would trim and split the value.</summary>
     private static void Add(HttpRequestMessage message, string name, string? value)
     {
         if (value is not null && !message.Headers.TryAddWithoutValidation(name, value))
@@ -332,7 +337,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         }
     }
 
-    private PostResult ResultOf(HttpResponseMessage response, AnswerBody body, PostRequest request, HttpExchange exchange)
+    private PostResult CreateResult(HttpResponseMessage response, AnswerBody body, PostRequest request, HttpExchange exchange)
     {
         var status = (int)response.StatusCode;
         var result = new PostResult(
@@ -357,35 +362,37 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             ? result
             : result with
             {
-                Warning = response.IsSuccessStatusCode ? AnswerReader.Doubt(response, body, request) : null,
+                Warning = response.IsSuccessStatusCode ? AnswerReader.WarningFor(response, body, request) : null,
                 Transcript = new HttpTranscript(
                     TranscriptWriter.RequestOf(sent.ToArray()), TranscriptWriter.ResponseOf(response, body.Text, request)),
             };
     }
 
-    /// <summary>What follows a switch of protocols is another protocol, which has no end.</summary>
+    /// <summary>After 101 Switching Protocols, the stream is no longer HTTP and may never end.</summary>
     private static bool HasBody(HttpResponseMessage response) =>
         response.StatusCode != HttpStatusCode.SwitchingProtocols && response.Content.Headers.ContentLength != 0;
 
-    /// <summary>The status decides. Whatever ends the body early takes only from what people are shown.</summary>
+    /// <summary>
+    /// Reads the start of the body for display. Read errors are ignored, since only the status decides the outcome.
+    /// </summary>
     private static async Task<AnswerBody> ReadBodyAsync(
         HttpResponseMessage response, PostRequest request, CancellationToken deadline)
     {
-        var most = response.IsSuccessStatusCode ? BodyBytes : ErrorBodyBytes;
-        var buffer = ArrayPool<byte>.Shared.Rent(most);
+        var limit = response.IsSuccessStatusCode ? MaxBodyBytes : MaxErrorBodyBytes;
+        var buffer = ArrayPool<byte>.Shared.Rent(limit);
         var length = 0;
         try
         {
             await using var body = await response.Content.ReadAsStreamAsync(deadline);
             int read;
-            while (length < most && (read = await body.ReadAsync(buffer.AsMemory(length, most - length), deadline)) > 0)
+            while (length < limit && (read = await body.ReadAsync(buffer.AsMemory(length, limit - length), deadline)) > 0)
             {
                 length += read;
             }
         }
         catch (Exception e) when (e is IOException or HttpRequestException or OperationCanceledException)
         {
-            // It is incomplete, or has no end.
+            // The body is truncated or endless. Use what has arrived.
         }
 
         var text = length == 0
@@ -395,7 +402,9 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         return text;
     }
 
-    /// <summary>Deadlines are used again, unless one has passed: each would else be made, with a timer, for every POST.</summary>
+    /// <summary>
+    /// Pools cancellation sources that have not fired, to avoid allocating a source and a timer for every POST.
+    /// </summary>
     private sealed class DeadlinePolicy : PooledObjectPolicy<CancellationTokenSource>
     {
         public override CancellationTokenSource Create() => new();

@@ -5,17 +5,21 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Signatures as Standard Webhooks 1.0 defines them.</summary>
+/// <summary>Signs requests according to Standard Webhooks 1.0.</summary>
 public static class WebhookSignature
 {
     private const string SecretPrefix = "whsec_";
 
-    /// <summary>Value of <c>webhook-signature</c>: <c>v1,&lt;base64&gt;</c> for each secret, separated by spaces.</summary>
-    /// <remarks>Some libraries never check the last of several, so the first stands there once more.</remarks>
-    /// <param name="secrets">Each <c>whsec_</c> and base64, checked when it was set.</param>
-    /// <param name="webhookId">Value of <c>webhook-id</c>.</param>
-    /// <param name="unixSeconds">Value of <c>webhook-timestamp</c>.</param>
-    /// <param name="payload">The body.</param>
+    /// <summary>
+    /// Returns the <c>webhook-signature</c> header: <c>v1,&lt;base64&gt;</c> for each secret, separated by spaces.
+    /// </summary>
+    /// <remarks>
+    /// With several secrets, the first signature is repeated at the end, because some libraries never check the last.
+    /// </remarks>
+    /// <param name="secrets">The signing secrets, already validated as <c>whsec_</c> plus base64.</param>
+    /// <param name="webhookId">The <c>webhook-id</c> header.</param>
+    /// <param name="unixSeconds">The <c>webhook-timestamp</c> header.</param>
+    /// <param name="payload">The request body.</param>
     public static string Sign(IReadOnlyList<Secret> secrets, string webhookId, long unixSeconds, ReadOnlySpan<byte> payload)
     {
         var head = Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture, $"{webhookId}.{unixSeconds}."));

@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary><c>demo</c>: the main job on its own, nothing to set up.</summary>
+/// <summary><c>demo</c>: shows delivery and retries end to end, with no setup.</summary>
 internal static class DemoCommand
 {
     public static Command Create(NodeFactory createNode)
@@ -29,7 +29,7 @@ internal static class DemoCommand
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            ledger.Say("The demo did not end in time; what is missing stands in the table.");
+            ledger.Print("The demo did not end in time; what is missing stands in the table.");
         }
 
         ledger.PrintTable();

@@ -2,11 +2,11 @@ using System.Collections.Concurrent;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>The customers' endpoint, one path for each subscription, which fails as the script says.</summary>
+/// <summary>A mock customer endpoint with one path per subscription. The demo script sets its responses.</summary>
 internal sealed class DemoEndpoint : IAsyncDisposable
 {
     private readonly WebApplication _app;
-    private readonly ConcurrentDictionary<string, Func<string, int>> _answers = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Func<string, int>> _responses = new(StringComparer.Ordinal);
 
     private DemoEndpoint(DemoLedger ledger)
     {
@@ -17,7 +17,7 @@ internal sealed class DemoEndpoint : IAsyncDisposable
         _app.MapPost("/{subscription}", (string subscription, HttpContext context) =>
         {
             var eventId = context.Request.Headers["webhook-id"].ToString();
-            var status = _answers.GetValueOrDefault(subscription, _ => StatusCodes.Status200OK)(eventId);
+            var status = _responses.GetValueOrDefault(subscription, _ => StatusCodes.Status200OK)(eventId);
             ledger.Posted(subscription, eventId, status);
             context.Response.StatusCode = status;
             return Task.CompletedTask;
@@ -31,14 +31,11 @@ internal sealed class DemoEndpoint : IAsyncDisposable
         return endpoint;
     }
 
-    /// <summary>The callback URL of a subscription.</summary>
     public string UrlOf(string subscription) =>
         $"{_app.Urls.Single()}/{subscription}";
 
-    /// <summary>
-    /// From now on a subscription's POSTs are answered with the status that <paramref name="answer"/> gives for the event's id.
-    /// </summary>
-    public void Answer(string subscription, Func<string, int> answer) => _answers[subscription] = answer;
+    /// <summary>Sets the function that maps an event id to the status code returned for the subscription's POSTs.</summary>
+    public void RespondWith(string subscription, Func<string, int> statusFor) => _responses[subscription] = statusFor;
 
     public async ValueTask DisposeAsync()
     {

@@ -3,65 +3,65 @@ using Spectre.Console;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>What happened to each event, printed as it happens and as a table at the end.</summary>
+/// <summary>Tracks each event of the demo. Prints progress live, and a summary table at the end.</summary>
 internal sealed class DemoLedger(TimeProvider clock)
 {
-    private readonly long _begin = clock.GetTimestamp();
+    private readonly long _start = clock.GetTimestamp();
     private readonly ConcurrentDictionary<(string Subscription, string EventId), Entry> _entries = new();
     private readonly Lock _screen = new();
 
-    /// <summary>Whether every event that was sent got its receipt, and every accepted one arrived.</summary>
+    /// <summary>Whether every sent event has a receipt, and every accepted event has been delivered.</summary>
     public bool AllArrived => _entries.Values.All(e => e.Receipt is not null && (!e.IsAccepted || e.ArrivedAt is not null));
 
-    public void Sent(string subscription, string eventId) => Of(subscription, eventId);
+    public void Sent(string subscription, string eventId) => GetEntry(subscription, eventId);
 
     public void Receipt(string subscription, string eventId, string receipt)
     {
-        Of(subscription, eventId).Receipt = receipt;
-        Say($"receipt    {subscription}/{eventId}: {receipt}", receipt == "Accepted" ? "blue" : "red");
+        GetEntry(subscription, eventId).Receipt = receipt;
+        Print($"receipt    {subscription}/{eventId}: {receipt}", receipt == "Accepted" ? "blue" : "red");
     }
 
     public void Posted(string subscription, string eventId, int status)
     {
-        var entry = Of(subscription, eventId);
+        var entry = GetEntry(subscription, eventId);
         entry.Posts++;
         if (status is >= 200 and <= 299)
         {
             entry.Deliveries++;
-            entry.ArrivedAt ??= clock.GetElapsedTime(_begin);
+            entry.ArrivedAt ??= clock.GetElapsedTime(_start);
         }
 
-        Say($"POST       {subscription}/{eventId}: endpoint answers {status}", status is >= 200 and <= 299 ? "green" : "yellow");
+        Print(
+            $"POST       {subscription}/{eventId}: endpoint answers {status}", status is >= 200 and <= 299 ? "green" : "yellow");
     }
 
-    public void Say(string text, string color = "default")
+    public void Print(string text, string color = "default")
     {
         lock (_screen)
         {
             AnsiConsole.MarkupLine(
-                $"[grey]{clock.GetElapsedTime(_begin).TotalSeconds,6:0.00} s[/]  [{color}]{Markup.Escape(text)}[/]");
+                $"[grey]{clock.GetElapsedTime(_start).TotalSeconds,6:0.00} s[/]  [{color}]{Markup.Escape(text)}[/]");
         }
     }
 
     /// <summary>
-    /// What is not as <paramref name="expected"/> has it: each of these events accepted, delivered once, with as many POSTs.
+    /// Describes each event that was not accepted, not delivered exactly once, or took an unexpected number of POSTs.
     /// </summary>
     public IEnumerable<string> DeviationsFrom(
-        IEnumerable<((string Subscription, string EventId) Key, (int Least, int Most) Posts)> expected)
+        IEnumerable<((string Subscription, string EventId) Key, (int Min, int Max) Posts)> expected)
     {
         foreach (var (key, posts) in expected)
         {
             var entry = _entries.GetValueOrDefault(key) ?? new Entry();
-            if (!entry.IsAccepted || entry.Deliveries != 1 || entry.Posts < posts.Least || entry.Posts > posts.Most)
+            if (!entry.IsAccepted || entry.Deliveries != 1 || entry.Posts < posts.Min || entry.Posts > posts.Max)
             {
                 yield return $"{key.Subscription}/{key.EventId} should be accepted and arrive once. Its receipt "
                     + $"is {entry.Receipt ?? "none"}; deliveries: {entry.Deliveries}, POSTs: {entry.Posts}, "
-                    + $"expected: {(posts.Least == posts.Most ? $"{posts.Most}" : $"{posts.Least} to {posts.Most}")}.";
+                    + $"expected: {(posts.Min == posts.Max ? $"{posts.Max}" : $"{posts.Min} to {posts.Max}")}.";
             }
         }
     }
 
-    /// <summary>Prints the table.</summary>
     public void PrintTable()
     {
         var table = new Table().Border(TableBorder.Rounded);
@@ -84,7 +84,7 @@ internal sealed class DemoLedger(TimeProvider clock)
         AnsiConsole.MarkupLine($"{accepted} accepted, {arrivedCount} delivered, {accepted - arrivedCount} lost");
     }
 
-    private Entry Of(string subscription, string eventId) => _entries.GetOrAdd((subscription, eventId), _ => new Entry());
+    private Entry GetEntry(string subscription, string eventId) => _entries.GetOrAdd((subscription, eventId), _ => new Entry());
 
     private sealed class Entry
     {

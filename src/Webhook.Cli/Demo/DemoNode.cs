@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>A node like any other, on free ports and a database that is thrown away, with a shortened interval.</summary>
+/// <summary>A regular node with free ports, a temporary database and a short retry interval.</summary>
 internal sealed class DemoNode : IAsyncDisposable
 {
     private readonly WebApplication _node;
@@ -14,12 +14,12 @@ internal sealed class DemoNode : IAsyncDisposable
         _folder = folder;
     }
 
-    /// <summary>How long a retry waits here; five minutes unless configured.</summary>
+    /// <summary>The demo's retry interval. The product's default is five minutes.</summary>
     public const string Interval = "00:00:02";
 
     public Uri Url => new(_node.Urls.Single());
 
-    /// <summary>Where senders reach it.</summary>
+    /// <summary>The remoting address that senders connect to.</summary>
     public string ContactPoint => SelfCluster.SelfAddress.ToString();
 
     private Akka.Cluster.Cluster SelfCluster => Akka.Cluster.Cluster.Get(_node.Services.GetRequiredService<ActorSystem>());
@@ -27,7 +27,8 @@ internal sealed class DemoNode : IAsyncDisposable
     public static async Task<DemoNode> StartAsync(NodeFactory createNode, CancellationToken cancellation)
     {
         var folder = Directory.CreateTempSubdirectory("webhook-demo-").FullName;
-        // Only with these settings: with those of this machine it could join a cluster, and take its events along when it ends.
+        // Ignore the machine's configuration, or the demo could join a real cluster and take that cluster's events with it on
+        // exit.
         var node = new DemoNode(createNode(
         [
             "--Webhook:Http:Url=http://127.0.0.1:0",
@@ -36,10 +37,10 @@ internal sealed class DemoNode : IAsyncDisposable
             $"--Webhook:Delivery:Interval={Interval}",
             "--Webhook:Delivery:AllowHttp=true",
             "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8",
-            // Keys in clear and senders that leave are no news here. Akka's level does not follow the default.
+            // Hide expected warnings about unencrypted keys and disconnecting senders. Akka does not inherit the default level.
             "--Logging:LogLevel:Default=Error",
             "--Logging:LogLevel:Akka=Error",
-        ], areAll: true), folder);
+        ], argumentsOnly: true), folder);
         await node._node.StartAsync(cancellation);
         var up = new TaskCompletionSource();
         node.SelfCluster.RegisterOnMemberUp(up.SetResult);

@@ -2,29 +2,29 @@ using System.Text.Json;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>Four customers: one is well, one stumbles, one is down for long, one dislikes an event.</summary>
+/// <summary>
+/// The demo's scenario. Of four endpoints, one is healthy, one fails briefly, one has a long outage and one refuses an event.
+/// </summary>
 internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpoint endpoint, DemoLedger ledger)
 {
-    private const string Well = "well";
-    private const string Stumbling = "stumbling";
+    private const string Healthy = "well";
+    private const string Flaky = "stumbling";
     private const string Down = "down";
     private const string Picky = "picky";
 
     private const int Lessons = 3;
 
-    /// <summary>
-    /// How many POSTs the events take that do not arrive at the first, at least and at most; all others take one.
-    /// </summary>
-    private static readonly IReadOnlyDictionary<(string Subscription, string EventId), (int Least, int Most)> Posts =
+    /// <summary>The expected range of POSTs for events that need retries. All other events take one POST.</summary>
+    private static readonly IReadOnlyDictionary<(string Subscription, string EventId), (int Min, int Max)> ExpectedPosts =
         new Dictionary<(string, string), (int, int)>
         {
-            [(Stumbling, "lesson-1")] = (3, 3),
-            // The first attempt, three retries, and the one that new data brings about.
+            [(Flaky, "lesson-1")] = (3, 3),
+            // The first attempt, three retries, and the attempt that new data triggers.
             [(Down, "lesson-1")] = (5, 5),
-            // After each failure another event tells whether the endpoint works.
+            // These events serve as probes after each failure.
             [(Down, "lesson-2")] = (1, 5),
             [(Down, "lesson-3")] = (1, 5),
-            // Refused four times, and once more after the replay. Its first refusal may not count, since lesson-1 was just taken.
+            // Four refusals, then the replay. The first refusal may not count, because lesson-1 was just delivered.
             [(Picky, "lesson-2")] = (5, 6),
         };
 
@@ -34,12 +34,13 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
 
     public async Task RunAsync(CancellationToken cancellation)
     {
-        ledger.Say($"The sender is process {sender.ProcessId}; a retry waits {DemoNode.Interval} here instead of five minutes.");
-        var stumbles = 2;
-        endpoint.Answer(Stumbling, eventId => eventId == "lesson-1" && Interlocked.Decrement(ref stumbles) >= 0 ? 500 : 200);
-        endpoint.Answer(Down, _ => 503);
-        endpoint.Answer(Picky, eventId => eventId == "lesson-2" ? 422 : 200);
-        string[] subscriptions = [Well, Stumbling, Down, Picky];
+        ledger.Print(
+            $"The sender is process {sender.ProcessId}; a retry waits {DemoNode.Interval} here instead of five minutes.");
+        var failuresLeft = 2;
+        endpoint.RespondWith(Flaky, eventId => eventId == "lesson-1" && Interlocked.Decrement(ref failuresLeft) >= 0 ? 500 : 200);
+        endpoint.RespondWith(Down, _ => 503);
+        endpoint.RespondWith(Picky, eventId => eventId == "lesson-2" ? 422 : 200);
+        string[] subscriptions = [Healthy, Flaky, Down, Picky];
         foreach (var subscription in subscriptions)
         {
             await api.PutAsync($"/v1/subscriptions/{subscription}", new { callback_url = endpoint.UrlOf(subscription) });
@@ -65,13 +66,13 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         }
     }
 
-    /// <summary>What did not go as scripted, in sentences.</summary>
+    /// <summary>Describes every difference from the expected outcome.</summary>
     public IEnumerable<string> Deviations()
     {
-        string[] subscriptions = [Well, Stumbling, Down, Picky];
+        string[] subscriptions = [Healthy, Flaky, Down, Picky];
         var expected = subscriptions.SelectMany(s =>
             Enumerable.Range(1, s == Down ? Lessons + 1 : Lessons).Select(i => (s, $"lesson-{i}")));
-        return ledger.DeviationsFrom(expected.Select(e => (e, Posts.GetValueOrDefault(e, (1, 1)))));
+        return ledger.DeviationsFrom(expected.Select(e => (e, ExpectedPosts.GetValueOrDefault(e, (1, 1)))));
     }
 
     private async Task WatchAsync(string subscription)
@@ -82,16 +83,16 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         if (subscription == Down && phase == "Suspended" && !_wokeDown)
         {
             _wokeDown = true;
-            endpoint.Answer(Down, _ => 200);
-            ledger.Say($"{Down} is repaired; new data wakes the subscription:", "bold");
+            endpoint.RespondWith(Down, _ => 200);
+            ledger.Print($"{Down} is repaired; new data wakes the subscription:", "bold");
             await sender.SendAsync(Down, "lesson-4");
         }
 
         if (subscription == Picky && parked > 0 && !_replayed)
         {
             _replayed = true;
-            endpoint.Answer(Picky, _ => 200);
-            ledger.Say($"{Picky} is repaired; the parked event is replayed:", "bold");
+            endpoint.RespondWith(Picky, _ => 200);
+            ledger.Print($"{Picky} is repaired; the parked event is replayed:", "bold");
             await api.PostAsync($"/v1/subscriptions/{Picky}/replay", new { all = true });
         }
     }
@@ -120,7 +121,7 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         if (state is not null && _shown.GetValueOrDefault(subscription) != state)
         {
             _shown[subscription] = state;
-            ledger.Say($"state      {subscription}: {state}", "cyan");
+            ledger.Print($"state      {subscription}: {state}", "cyan");
         }
     }
 }

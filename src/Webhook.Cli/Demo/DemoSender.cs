@@ -3,7 +3,7 @@ using System.Reflection;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>Starts the sender process and talks to it by lines.</summary>
+/// <summary>Starts the demo's sender process, and exchanges lines with it over standard input and output.</summary>
 internal sealed class DemoSender : IAsyncDisposable
 {
     private readonly Process _process;
@@ -25,7 +25,7 @@ internal sealed class DemoSender : IAsyncDisposable
             RedirectStandardOutput = true,
             UseShellExecute = false,
         };
-        // Under `dotnet run` the process is the program itself; under `dotnet Webhook.Cluster.dll` it is dotnet.
+        // Under `dotnet run` the executable is this program. Under `dotnet Webhook.Cluster.dll` it is the dotnet host.
         if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
         {
             start.ArgumentList.Add(Assembly.GetEntryAssembly()!.Location);
@@ -36,7 +36,6 @@ internal sealed class DemoSender : IAsyncDisposable
         return new DemoSender(Process.Start(start)!, ledger);
     }
 
-    /// <summary>Its process id, to be shown.</summary>
     public int ProcessId => _process.Id;
 
     public async Task SendAsync(string subscription, string eventId)

@@ -5,8 +5,8 @@ using Webhook.Messages;
 namespace Webhook.Cli.Demo;
 
 /// <summary>
-/// The demo's sender, in a process of its own: reads <c>subscription event</c> lines, hands each over by remoting, and prints
-/// <c>subscription event receipt</c>. Uses nothing but the sender library.
+/// The demo's sender process. Reads <c>subscription event</c> lines, sends each event over Akka remoting, and prints
+/// <c>subscription event receipt</c>. Uses only the sender library.
 /// </summary>
 internal static class DemoSenderCommand
 {
@@ -27,8 +27,8 @@ internal static class DemoSenderCommand
         while (await Console.In.ReadLineAsync(cancellation) is { } line)
         {
             var ids = line.Split(' ');
-            var receipt = await sender.SendAsync(SampleSender.LessonOf(ids[0], ids[1]), cancellation);
-            Console.WriteLine($"{receipt.SubscriptionId} {receipt.EventId} {SampleSender.WordOf(receipt)}");
+            var receipt = await sender.SendAsync(SampleSender.CreateEvent(ids[0], ids[1]), cancellation);
+            Console.WriteLine($"{receipt.SubscriptionId} {receipt.EventId} {SampleSender.Summarize(receipt)}");
         }
 
         return 0;

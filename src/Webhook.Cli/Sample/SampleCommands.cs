@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Cli.Sample;
 
-/// <summary><c>sample endpoint | sender</c>: the two ends of a trial cluster, each in a process of its own.</summary>
+/// <summary><c>sample endpoint | sender</c>: a standalone endpoint and event sender for trying out a cluster.</summary>
 internal static class SampleCommands
 {
     public static Command Create() =>
@@ -70,9 +70,9 @@ internal static class SampleCommands
         {
             var id = parsed.GetRequiredValue(subscription);
             if (parsed.GetValue(callback) is { } url
-                && await SampleSubscription.CreateAsync(parsed, id, url, cancellation) is { } fault)
+                && await SampleSubscription.CreateAsync(parsed, id, url, cancellation) is { } error)
             {
-                Console.Error.WriteLine(fault);
+                Console.Error.WriteLine(error);
                 return 1;
             }
 

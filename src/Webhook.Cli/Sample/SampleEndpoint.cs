@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Webhook.Cli.Sample;
 
 /// <summary>
-/// A customer's endpoint that prints what it gets. Prints neither body nor <c>Authorization</c>: they are the customer's.
+/// A sample endpoint that prints each request. It omits the body and <c>Authorization</c>, which are customer data.
 /// </summary>
 internal static class SampleEndpoint
 {

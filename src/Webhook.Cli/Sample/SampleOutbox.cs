@@ -4,10 +4,10 @@ using Webhook.Outbox;
 
 namespace Webhook.Cli.Sample;
 
-/// <summary>What a service does that has an outbox: the database is its own, and this is its transaction.</summary>
+/// <summary>Shows how a service uses the transactional outbox with its own database and transaction.</summary>
 internal sealed class SampleOutbox : IAsyncDisposable
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
 
     private readonly string _connectionString;
     private readonly ServiceProvider _services;
@@ -26,13 +26,13 @@ internal sealed class SampleOutbox : IAsyncDisposable
 
     private LessonOutbox Outbox => _services.GetRequiredService<LessonOutbox>();
 
-    private IHostedService HandOver => _services.GetRequiredService<IHostedService>();
+    private IHostedService Dispatcher => _services.GetRequiredService<IHostedService>();
 
     public static async Task<SampleOutbox> StartAsync(string file, ILessonEventSender sender, CancellationToken cancellation)
     {
         var outbox = new SampleOutbox(file, sender);
         await outbox.Outbox.CreateTableAsync(cancellation);
-        await outbox.HandOver.StartAsync(cancellation);
+        await outbox.Dispatcher.StartAsync(cancellation);
         return outbox;
     }
 
@@ -41,14 +41,14 @@ internal sealed class SampleOutbox : IAsyncDisposable
         await using var connection = new SqliteConnection(_connectionString);
         await connection.OpenAsync(cancellation);
         await using var transaction = await connection.BeginTransactionAsync(cancellation);
-        // A service completes the lesson here, in the same transaction.
+        // A real service would record the completed lesson here, in the same transaction.
         await Outbox.AddAsync(lesson, transaction, cancellation);
         await transaction.CommitAsync(cancellation);
         SampleSender.Print(lesson.SubscriptionId, lesson.EventId, "committed");
     }
 
-    /// <summary>Waits until the cluster has all events.</summary>
-    public async Task UntilEmptyAsync(CancellationToken cancellation)
+    /// <summary>Waits until the outbox has sent every event to the cluster.</summary>
+    public async Task WaitUntilEmptyAsync(CancellationToken cancellation)
     {
         await using var connection = new SqliteConnection(_connectionString);
         await connection.OpenAsync(cancellation);
@@ -56,13 +56,13 @@ internal sealed class SampleOutbox : IAsyncDisposable
         command.CommandText = "SELECT count(*) FROM lesson_outbox WHERE expires_at IS NULL";
         while ((long)(await command.ExecuteScalarAsync(cancellation))! > 0)
         {
-            await Task.Delay(LookInterval, cancellation);
+            await Task.Delay(PollInterval, cancellation);
         }
     }
 
     public async ValueTask DisposeAsync()
     {
-        await HandOver.StopAsync(CancellationToken.None);
+        await Dispatcher.StopAsync(CancellationToken.None);
         await _services.DisposeAsync();
     }
 }

@@ -3,12 +3,14 @@ using Webhook.Messages;
 
 namespace Webhook.Cli.Sample;
 
-/// <summary>An event sender that uses nothing but the sender's libraries, and prints each receipt.</summary>
+/// <summary>A sample event sender that uses only the public packages, and prints each receipt.</summary>
 internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSender, IAsyncDisposable
 {
     private bool _hasRejection;
 
-    /// <summary>Sends <paramref name="count"/> events, or without end when it is 0; 1 when one of them was rejected.</summary>
+    /// <summary>
+    /// Sends <paramref name="count"/> events, or runs until stopped if it is 0. Returns 1 if any event was rejected.
+    /// </summary>
     public static async Task<int> RunAsync(
         LessonEventSenderOptions options, string? outboxFile, string subscription, TimeSpan every, int count,
         CancellationToken cancellation)
@@ -19,28 +21,28 @@ internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSende
         }
 
         await using var sender = new SampleSender(connected);
-        using var pace = new PeriodicTimer(every);
+        using var timer = new PeriodicTimer(every);
         try
         {
             await using var outbox = outboxFile is null ? null : await SampleOutbox.StartAsync(outboxFile, sender, cancellation);
             for (var sent = 1; ; sent++)
             {
-                // Unique over restarts: an id that was used before would be a duplicate.
-                var lesson = LessonOf(subscription, $"sample-{Guid.NewGuid():N}");
+                // Ids must be unique across restarts, or the cluster would treat the events as duplicates.
+                var lesson = CreateEvent(subscription, $"sample-{Guid.NewGuid():N}");
                 await (outbox?.AddAsync(lesson, cancellation) ?? sender.SendAsync(lesson, cancellation));
                 if (sent == count)
                 {
                     break;
                 }
 
-                await pace.WaitForNextTickAsync(cancellation);
+                await timer.WaitForNextTickAsync(cancellation);
             }
 
-            await (outbox?.UntilEmptyAsync(cancellation) ?? Task.CompletedTask);
+            await (outbox?.WaitUntilEmptyAsync(cancellation) ?? Task.CompletedTask);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            // Stopped by its owner, who wants no error for that.
+            // Being stopped by the user is not an error.
         }
         catch (SqliteException e)
         {
@@ -59,12 +61,12 @@ internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSende
 
     public ValueTask DisposeAsync() => sender.DisposeAsync();
 
-    /// <summary>A receipt in one word.</summary>
-    public static string WordOf(Receipt receipt) =>
+    /// <summary>The receipt's type, or the reason if the event was rejected.</summary>
+    public static string Summarize(Receipt receipt) =>
         receipt is Rejected rejected ? rejected.Reason.ToString() : receipt.GetType().Name;
 
-    /// <summary>An event with a payload that is plainly not a real learner's.</summary>
-    public static LessonCompleted LessonOf(string subscription, string eventId) =>
+    /// <summary>Creates an event for an obviously fictitious learner.</summary>
+    public static LessonCompleted CreateEvent(string subscription, string eventId) =>
         new(
             subscription, eventId, new User("1", "Sample Sampleson", "sample@example.com"), new Lesson("1000", "A Sample Lesson"),
             DateTimeOffset.UtcNow)
@@ -72,14 +74,14 @@ internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSende
             ScorePercent = 100.0m,
         };
 
-    /// <summary>What became of an event, and when.</summary>
-    public static void Print(string subscription, string eventId, string what) =>
-        Console.WriteLine($"{DateTimeOffset.UtcNow:O} {subscription} {eventId} {what}");
+    /// <summary>Prints a timestamped status line for an event.</summary>
+    public static void Print(string subscription, string eventId, string status) =>
+        Console.WriteLine($"{DateTimeOffset.UtcNow:O} {subscription} {eventId} {status}");
 
     private Receipt Print(Receipt receipt)
     {
         _hasRejection |= receipt is Rejected;
-        Print(receipt.SubscriptionId, receipt.EventId, WordOf(receipt));
+        Print(receipt.SubscriptionId, receipt.EventId, Summarize(receipt));
         return receipt;
     }
 

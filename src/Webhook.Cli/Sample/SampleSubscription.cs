@@ -5,23 +5,23 @@ namespace Webhook.Cli.Sample;
 /// <summary>Creates the sample sender's subscription.</summary>
 internal static class SampleSubscription
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>
-    /// Null when the subscription is there; else why the node does not take it. Waits for a node that is not up yet.
+    /// Creates the subscription, retrying until the node is up. Returns null on success, otherwise the node's error.
     /// </summary>
     public static async Task<string?> CreateAsync(
         ParseResult parsed, string id, string callbackUrl, CancellationToken cancellation)
     {
         var url = parsed.GetRequiredValue(CommandLine.Url);
-        var said = "";
+        var lastProblem = "";
         while (true)
         {
             string problem;
             try
             {
                 using var api = ApiConnection.From(parsed);
-                await api.PutAsync(ApiPath.OfSubscription(id), new { callback_url = callbackUrl });
+                await api.PutAsync(ApiPath.ForSubscription(id), new { callback_url = callbackUrl });
                 return null;
             }
             catch (HttpRequestException e)
@@ -37,12 +37,12 @@ internal static class SampleSubscription
                 return e.Message;
             }
 
-            if (problem != said)
+            if (problem != lastProblem)
             {
-                Console.WriteLine(said = problem);
+                Console.WriteLine(lastProblem = problem);
             }
 
-            await Task.Delay(Pause, cancellation);
+            await Task.Delay(RetryDelay, cancellation);
         }
     }
 }

@@ -4,17 +4,17 @@ using System.Text;
 namespace Webhook.Delivery.Transformations;
 
 /// <summary>
-/// A UUID for each event, the same in every attempt: by name (RFC 9562, version 5), from subscription and event id. Others can
-/// compute it, too.
+/// A deterministic UUID (RFC 9562, version 5) derived from the subscription id and event id. It is the same for every attempt,
+/// and receivers can compute it too.
 /// </summary>
 internal static class EventUuid
 {
-    /// <summary>Part of every UUID, so never changed.</summary>
+    /// <summary>Never change this namespace: every event's UUID depends on it.</summary>
     private static readonly Guid Namespace = new("e1686c14-e60e-41ee-bc11-9567f314c9c4");
 
     public static Guid Of(string subscriptionId, string eventId)
     {
-        // Neither id can hold a slash.
+        // The slash is an unambiguous separator, since ids cannot contain it.
         byte[] name = [.. Namespace.ToByteArray(bigEndian: true), .. Encoding.UTF8.GetBytes($"{subscriptionId}/{eventId}")];
 #pragma warning disable CA5350 // Version 5 is defined by SHA-1. Nothing is secured by it.
         var uuid = SHA1.HashData(name).AsSpan(0, 16);

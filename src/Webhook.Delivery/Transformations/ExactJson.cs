@@ -6,23 +6,25 @@ using Newtonsoft.Json.Linq;
 namespace Webhook.Delivery.Transformations;
 
 /// <summary>
-/// JSON as JMESPath works on it and back, with every number and date as it was written: <c>2.50</c> stays <c>2.50</c>.
+/// Converts JSON to and from the tokens that JMESPath uses, preserving the text of numbers and dates: <c>2.50</c> stays
+/// <c>2.50</c>.
 /// </summary>
 internal static class ExactJson
 {
-    /// <summary>Below this, floating point numbers hold every whole number.</summary>
-    private const double WholeBelow = 1L << 53;
+    /// <summary>A double represents every integer below this value exactly.</summary>
+    private const double ExactIntegerLimit = 1L << 53;
 
     static ExactJson()
     {
-        // A token without a parent is not copied into a result but moved there, and these belong to all.
+        // Give these shared tokens a parent. Json.NET moves a token without a parent into a result instead of copying it.
         _ = new JArray(JTokens.Null, JTokens.True, JTokens.False);
     }
 
-    /// <summary>The value as a token that results copy.</summary>
+    /// <summary>
+    /// Converts <paramref name="value"/> to a token with a parent, so that results copy it instead of moving it.
+    /// </summary>
     public static JToken Read(JsonElement value) => new JArray(TokenOf(value))[0];
 
-    /// <summary>Writes <paramref name="token"/>.</summary>
     public static void Write(Utf8JsonWriter writer, JToken token)
     {
         switch (token)
@@ -61,7 +63,7 @@ internal static class ExactJson
         }
     }
 
-    /// <summary>A number as it was written, or as short as possible where it was computed.</summary>
+    /// <summary>A number's original text, or the shortest form of a computed number.</summary>
     public static string TextOf(JToken number) =>
         number.Annotation<NumberText>()?.Text
         ?? (
@@ -92,10 +94,10 @@ internal static class ExactJson
 
                 return items;
             case JsonValueKind.Number:
-                // 85.0 equals 85, as JMESPath has one kind of number.
+                // JMESPath has a single number type, so 85.0 must equal 85.
                 var number =
                     value.TryGetInt64(out var whole) ? new JValue(whole)
-                    : value.GetDouble() is var real && Math.Abs(real) < WholeBelow && Math.Floor(real) == real
+                    : value.GetDouble() is var real && Math.Abs(real) < ExactIntegerLimit && Math.Floor(real) == real
                         ? new JValue((long)real)
                     : new JValue(real);
                 number.AddAnnotation(new NumberText(value.GetRawText()));
@@ -109,6 +111,6 @@ internal static class ExactJson
         }
     }
 
-    /// <summary>Copies of a token keep it.</summary>
+    /// <summary>An annotation with a number's original text. It survives when the token is copied.</summary>
     private sealed record NumberText(string Text);
 }

@@ -8,31 +8,31 @@ using DevLab.JmesPath.Interop;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>Builds an expression from what the library's parser reads, with each part metered.</summary>
+/// <summary>Builds an expression tree from the JMESPath parser's callbacks, and meters the work of every node.</summary>
 internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 {
-    private const int DepthAtMost = 64;
+    private const int MaxDepth = 64;
 
     private readonly string _text;
     private readonly WorkMeter _meter = new();
-    private readonly TransformedEvent _about = new();
+    private readonly TransformedEvent _event = new();
     private readonly IFunctionRepository _functions;
     private readonly Stack<MeteredExpression> _parts = new();
 
-    /// <summary>The items of each list, object and call that is being read.</summary>
+    /// <summary>The items of each list, object or function call that is still being parsed.</summary>
     private readonly Stack<List<(string Name, MeteredExpression Value)>> _items = new();
 
     private ExpressionBuilder(string text)
     {
         _text = text;
-        _functions = new TransformationFunctions(_meter, _about);
+        _functions = new TransformationFunctions(_meter, _event);
     }
 
-    /// <summary>How the parser says what it does not understand, and where.</summary>
+    /// <summary>Matches the parser's syntax error message, capturing the line, the column and the unexpected text.</summary>
     [GeneratedRegex(@"^Error\((\d+), (\d+)\): syntax, near '(.*)'\.$", RegexOptions.Singleline)]
     private static partial Regex SyntaxError { get; }
 
-    /// <exception cref="TransformationException">It is no expression that can be used.</exception>
+    /// <exception cref="TransformationException">The expression is invalid or unsupported.</exception>
     public static TransformationExpression Build(string text)
     {
         var builder = new ExpressionBuilder(text);
@@ -40,12 +40,12 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         {
             using var stream = new MemoryStream(Encoding.UTF8.GetBytes(text));
             Parser.Parse(stream, Encoding.UTF8, builder);
-            return new TransformationExpression(builder._parts.Single(), builder._meter, builder._about);
+            return new TransformationExpression(builder._parts.Single(), builder._meter, builder._event);
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
         {
             throw SyntaxError.Match(e.Message) is { Success: true } error
-                ? builder.Misread(
+                ? builder.SyntaxErrorAt(
                     int.Parse(error.Groups[1].Value, CultureInfo.InvariantCulture),
                     int.Parse(error.Groups[2].Value, CultureInfo.InvariantCulture), error.Groups[3].Value)
                 : new TransformationException($"It is not a JMESPath expression. {TransformationException.Describe(e)}");
@@ -197,15 +197,15 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     private void Push(JmesPathExpression part, params ReadOnlySpan<MeteredExpression> inner)
     {
         var depth = 1;
-        foreach (var one in inner)
+        foreach (var child in inner)
         {
-            depth = Math.Max(depth, one.Depth + 1);
+            depth = Math.Max(depth, child.Depth + 1);
         }
 
         _parts.Push(
-            depth <= DepthAtMost
+            depth <= MaxDepth
                 ? new MeteredExpression(part, _meter, depth)
-                : throw new TransformationException($"More than {DepthAtMost} parts stand in each other; say it in fewer steps.")
+                : throw new TransformationException($"More than {MaxDepth} parts stand in each other; say it in fewer steps.")
         );
     }
 
@@ -236,7 +236,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         Push(build(left, right), left, right);
     }
 
-    private TransformationException Misread(int line, int column, string near)
+    private TransformationException SyntaxErrorAt(int line, int column, string near)
     {
         var start = 0;
         for (; line > 1 && _text.IndexOf('\n', start) is >= 0 and var end; line--)

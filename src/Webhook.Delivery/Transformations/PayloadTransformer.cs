@@ -7,32 +7,32 @@ using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>What an expression makes of a payload, or why it makes nothing of it.</summary>
-/// <param name="Body">JSON; empty when it failed.</param>
-/// <param name="Error">What is wrong, in sentences for people; null when it worked.</param>
-/// <param name="Position">Where in the expression the error is, counted in characters from 1; null when that is not
-/// known.</param>
+/// <summary>The result of a payload transformation: a body or an error.</summary>
+/// <param name="Body">The resulting JSON; empty on failure.</param>
+/// <param name="Error">The error message for users; null on success.</param>
+/// <param name="Position">The 1-based character position of the error in the expression, if known.</param>
 public sealed record TransformedPayload(ReadOnlyMemory<byte> Body, string? Error, int? Position);
 
-/// <summary>Makes the body of a POST out of a payload by a customer's JMESPath expression.</summary>
+/// <summary>Transforms a payload into a request body with a customer's JMESPath expression.</summary>
 public static class PayloadTransformer
 {
-    /// <summary>The largest body, in bytes; as much as an event may have.</summary>
-    private const int BodyBytes = 64 * 1024;
+    /// <summary>The maximum size of a result, which equals the size limit for events.</summary>
+    private const int MaxBodyBytes = 64 * 1024;
 
     /// <summary>
-    /// By the very text that a subscription's settings hold, so that an expression is read once and forgotten with them.
+    /// Parsed expressions, keyed by the string instance in a subscription's settings. Each is parsed once, and garbage-collected
+    /// with those settings.
     /// </summary>
     private static readonly ConditionalWeakTable<string, TransformationExpression> Expressions = [];
 
     /// <summary>
-    /// What <paramref name="expression"/> makes of <paramref name="payload"/>. Never throws for what either of them says.
+    /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown.
     /// </summary>
-    /// <param name="expression">The expression.</param>
-    /// <param name="payload">JSON.</param>
-    /// <param name="eventId">What <c>event_id()</c> gives; null for a sample, which counts as a test.</param>
-    /// <param name="isTest">What <c>is_test()</c> gives.</param>
-    /// <param name="subscriptionId">Whose event it is, for <c>event_uuid()</c>.</param>
+    /// <param name="expression">The JMESPath expression.</param>
+    /// <param name="payload">The event's JSON.</param>
+    /// <param name="eventId">The value of <c>event_id()</c>; null for the sample event, which counts as a test.</param>
+    /// <param name="isTest">The value of <c>is_test()</c>.</param>
+    /// <param name="subscriptionId">Used by <c>event_uuid()</c>.</param>
     public static TransformedPayload Transform(
         string expression, ReadOnlyMemory<byte> payload, string? eventId = null, bool isTest = false, string subscriptionId = "")
     {
@@ -40,10 +40,10 @@ public static class PayloadTransformer
         {
             var body = Expressions.GetValue(expression, static text => ExpressionBuilder.Build(text))
                 .Evaluate(payload, subscriptionId, eventId ?? "test-1", isTest || eventId is null);
-            return body.Length <= BodyBytes
+            return body.Length <= MaxBodyBytes
                 ? new TransformedPayload(body, null, null)
                 : new TransformedPayload(
-                    default, $"The result has {body.Length} bytes; at most {BodyBytes} are sent. Select less.", null);
+                    default, $"The result has {body.Length} bytes; at most {MaxBodyBytes} are sent. Select less.", null);
         }
         catch (TransformationException e)
         {
@@ -52,28 +52,28 @@ public static class PayloadTransformer
     }
 }
 
-/// <summary>An expression that was read. Its functions keep what they work on, so it works on one payload at a time.</summary>
-/// <param name="expression">The expression.</param>
-/// <param name="meter">Bounds its work.</param>
-/// <param name="about">Tells its functions of the event.</param>
-internal sealed class TransformationExpression(JmesPathExpression expression, WorkMeter meter, TransformedEvent about)
+/// <summary>A parsed expression. Its functions share mutable state, so it evaluates one payload at a time.</summary>
+/// <param name="expression">The root of the expression tree.</param>
+/// <param name="meter">Limits the work of each evaluation.</param>
+/// <param name="current">Passes the current event to the custom functions.</param>
+internal sealed class TransformationExpression(JmesPathExpression expression, WorkMeter meter, TransformedEvent current)
 {
-    public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     private readonly Lock _gate = new();
 
-    /// <exception cref="TransformationException">It makes nothing of the payload.</exception>
+    /// <exception cref="TransformationException">The evaluation failed or returned null.</exception>
     public ReadOnlyMemory<byte> Evaluate(ReadOnlyMemory<byte> payload, string subscriptionId, string eventId, bool isTest)
     {
         using var document = JsonDocument.Parse(payload);
         var buffer = new ArrayBufferWriter<byte>(payload.Length);
-        using var writer = new Utf8JsonWriter(buffer, Writing);
+        using var writer = new Utf8JsonWriter(buffer, WriterOptions);
         try
         {
             lock (_gate)
             {
                 meter.Restart();
-                (about.SubscriptionId, about.Id, about.IsTest) = (subscriptionId, eventId, isTest);
+                (current.SubscriptionId, current.Id, current.IsTest) = (subscriptionId, eventId, isTest);
                 var result = expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken();
                 if (result.Type == JTokenType.Null)
                 {
@@ -94,22 +94,22 @@ internal sealed class TransformationExpression(JmesPathExpression expression, Wo
     }
 }
 
-/// <summary>An expression cannot be read, or makes nothing of a payload.</summary>
-/// <param name="message">What is wrong, in sentences for people.</param>
-/// <param name="position">Where in the expression, counted in characters from 1; null when that is not known.</param>
+/// <summary>An expression could not be parsed or evaluated.</summary>
+/// <param name="message">The error message for users.</param>
+/// <param name="position">The 1-based character position of the error in the expression, if known.</param>
 internal sealed class TransformationException(string message, int? position = null) : Exception(message)
 {
     private const string Received = " but received '";
 
     public int? Position => position;
 
-    /// <summary>The library's words without its codes: <c>Error: invalid-type, function …</c>.</summary>
+    /// <summary>The library's error message without its <c>Error: invalid-type, </c> prefix.</summary>
     public static string Describe(Exception e)
     {
         var text = e.Message.StartsWith("Error: ", StringComparison.Ordinal) ? e.Message["Error: ".Length..] : e.Message;
         var comma = text.IndexOf(", ", StringComparison.Ordinal);
         text = comma > 0 && !text.AsSpan(0, comma).Contains(' ') ? text[(comma + 2)..] : text;
-        // Behind the type stands the value. It may be a learner's data, and errors are kept for longer.
+        // Cut the value that follows the type. It may be personal data, and errors are retained longer than payloads.
         var type = text.IndexOf(Received, StringComparison.Ordinal);
         text = type > 0 && text.IndexOf('\'', type + Received.Length) is > 0 and var end ? $"{text[..(end + 1)]}." : text;
         return $"{char.ToUpperInvariant(text[0])}{text[1..]}";

@@ -7,7 +7,7 @@ using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>The event that an expression works on, as its POST names it.</summary>
+/// <summary>Metadata of the event being transformed, for the custom functions.</summary>
 internal sealed class TransformedEvent
 {
     public string SubscriptionId { get; set; } = "";
@@ -18,19 +18,20 @@ internal sealed class TransformedEvent
 }
 
 /// <summary>
-/// The functions that expressions may call: all that JMESPath defines, and further ones of the library as far as their work does
-/// not outgrow their arguments. <c>event_id()</c>, <c>event_uuid()</c> and <c>is_test()</c> are our own.
+/// The functions available to expressions: all standard JMESPath functions, the library's extensions whose cost is bounded by the
+/// size of their arguments, and our own <c>event_id()</c>, <c>event_uuid()</c> and <c>is_test()</c>.
 /// </summary>
 internal sealed class TransformationFunctions : IFunctionRepository
 {
-    private static readonly HashSet<string> LeftOut = ["pad_left", "pad_right", "replace", "split", "find_first", "find_last"];
+    private static readonly HashSet<string> Excluded = ["pad_left", "pad_right", "replace", "split", "find_first", "find_last"];
 
     private readonly JmesPathFunctionFactory _all = JmesPathFunctionFactory.Create();
 
-    public TransformationFunctions(WorkMeter meter, TransformedEvent about) => _all
-        .Register("event_id", new Fact("event_id", () => new JValue(about.Id)))
-        .Register("event_uuid", new Fact("event_uuid", () => new JValue($"{EventUuid.Of(about.SubscriptionId, about.Id)}")))
-        .Register("is_test", new Fact("is_test", () => new JValue(about.IsTest)))
+    public TransformationFunctions(WorkMeter meter, TransformedEvent current) => _all
+        .Register("event_id", new Metadata("event_id", () => new JValue(current.Id)))
+        .Register(
+            "event_uuid", new Metadata("event_uuid", () => new JValue($"{EventUuid.Of(current.SubscriptionId, current.Id)}")))
+        .Register("is_test", new Metadata("is_test", () => new JValue(current.IsTest)))
         .Register("join", new Join(meter))
         .Register("contains", new Contains(meter))
         .Register("to_string", new Text())
@@ -42,23 +43,23 @@ internal sealed class TransformationFunctions : IFunctionRepository
         .Register("max", new Ordered("max", byExpression: false, Last))
         .Register("max_by", new Ordered("max_by", byExpression: true, Last));
 
-    public IEnumerable<string> Names => _all.Names.Where(name => !LeftOut.Contains(name));
+    public IEnumerable<string> Names => _all.Names.Where(name => !Excluded.Contains(name));
 
     public JmesPathFunction this[string name] => _all[name];
 
-    bool IFunctionRepository.Contains(string name) => _all.Contains(name) && !LeftOut.Contains(name);
+    bool IFunctionRepository.Contains(string name) => _all.Contains(name) && !Excluded.Contains(name);
 
     private static JToken First(IEnumerable<JToken> items) => items.FirstOrDefault() ?? JTokens.Null;
 
     private static JToken Last(IEnumerable<JToken> items) => items.LastOrDefault() ?? JTokens.Null;
 
-    /// <summary>Tells what the payload does not. Some receivers see no headers.</summary>
-    private sealed class Fact(string name, Func<JToken> read) : JmesPathFunction(name, 0)
+    /// <summary>Returns event metadata that is not in the payload, for receivers that cannot read headers.</summary>
+    private sealed class Metadata(string name, Func<JToken> read) : JmesPathFunction(name, 0)
     {
         public override JToken Execute(params JmesPathFunctionArgument[] args) => read();
     }
 
-    /// <summary>Puts values in order as they are. The library gives new numbers, some of them rounded.</summary>
+    /// <summary>Sorts the original tokens. The library's functions create new numbers and round some of them.</summary>
     private sealed class Ordered(string name, bool byExpression, Func<IEnumerable<JToken>, JToken> pick)
         : JmesPathFunction(name, byExpression ? 2 : 1)
     {
@@ -101,7 +102,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
                 return base.Execute(args);
             }
 
-            // The library looks for the text of a number in a text, too; JMESPath does not.
+            // Unlike the JMESPath specification, the library would also find a number's digits in a string.
             if (args[1].Token.Type != JTokenType.String)
             {
                 return new JValue(false);
@@ -113,7 +114,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
         }
     }
 
-    /// <summary>Numbers as they were written.</summary>
+    /// <summary><c>to_string()</c>, preserving the original text of numbers.</summary>
     private sealed class Text : ToStringFunction
     {
         public override JToken Execute(params JmesPathFunctionArgument[] args)
@@ -124,7 +125,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
             }
 
             using var buffer = new MemoryStream();
-            using (var writer = new Utf8JsonWriter(buffer, TransformationExpression.Writing))
+            using (var writer = new Utf8JsonWriter(buffer, TransformationExpression.WriterOptions))
             {
                 ExactJson.Write(writer, args[0].Token);
             }
@@ -133,7 +134,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
         }
     }
 
-    /// <summary>The same the other way round.</summary>
+    /// <summary><c>to_number()</c>, preserving the number's text from the string.</summary>
     private sealed class Number : ToNumberFunction
     {
         public override JToken Execute(params JmesPathFunctionArgument[] args)

@@ -4,36 +4,36 @@ using Newtonsoft.Json.Linq;
 namespace Webhook.Delivery.Transformations;
 
 /// <summary>
-/// Bounds what an expression may do, by counting and not by the clock: <c>[@,@]|[@,@]|…</c> doubles its result with each part,
-/// and a busy node must not park an event for being slow.
+/// Limits an expression's work, since <c>[@,@]|[@,@]|…</c> doubles its result at each step. It counts operations rather than
+/// time, so that a busy node does not park an event for being slow.
 /// </summary>
 internal sealed class WorkMeter
 {
-    /// <summary>About 50 ms of work, and as many megabytes.</summary>
-    private const long Allowed = 4_000_000;
+    /// <summary>The budget per evaluation: roughly 50 ms of CPU time and 50 MB of allocations.</summary>
+    private const long Budget = 4_000_000;
 
-    /// <summary>What a value costs beside its text.</summary>
+    /// <summary>The cost of each value, in addition to the length of its text.</summary>
     private const int ValueCost = 8;
 
-    /// <summary>Deeper values could use up the stack, and so end the process.</summary>
-    private const int DepthAtMost = 100;
+    /// <summary>Deeper nesting could overflow the stack and crash the process.</summary>
+    private const int MaxDepth = 100;
 
-    private long _left;
+    private long _remaining;
 
-    public void Restart() => _left = Allowed;
+    public void Restart() => _remaining = Budget;
 
-    /// <exception cref="TransformationException">It is too much.</exception>
+    /// <exception cref="TransformationException">The budget is exhausted.</exception>
     public void Charge(long cost)
     {
-        _left -= cost;
-        if (_left < 0)
+        _remaining -= cost;
+        if (_remaining < 0)
         {
             throw new TransformationException(
                 "The expression takes too much work for this event. Select less, or say it in fewer steps.");
         }
     }
 
-    /// <summary>Counts a value that is to be copied or compared.</summary>
+    /// <summary>Charges for a value that will be copied or compared.</summary>
     public void Charge(JmesPathArgument value, int depth = 0)
     {
         if (!value.IsProjection)
@@ -50,7 +50,7 @@ internal sealed class WorkMeter
 
     private void Charge(JToken token, int depth)
     {
-        if (depth > DepthAtMost)
+        if (depth > MaxDepth)
         {
             throw new TransformationException("The result is nested too deeply.");
         }
@@ -74,17 +74,17 @@ internal sealed class WorkMeter
     }
 }
 
-/// <summary>A part of an expression whose work is counted.</summary>
-/// <param name="inner">The part.</param>
-/// <param name="meter">Counts.</param>
-/// <param name="depth">How many parts stand in each other here.</param>
+/// <summary>An expression node whose work is charged to a <see cref="WorkMeter"/>.</summary>
+/// <param name="inner">The wrapped node.</param>
+/// <param name="meter">The meter to charge.</param>
+/// <param name="depth">The height of this node's subtree.</param>
 internal sealed class MeteredExpression(JmesPathExpression inner, WorkMeter meter, int depth) : JmesPathExpression
 {
     public JmesPathExpression Inner => inner;
 
     public int Depth => depth;
 
-    /// <summary>Whether what it gives is copied or compared, rather than only passed on.</summary>
+    /// <summary>Whether the node's result is copied or compared, rather than just passed along.</summary>
     public bool IsCopied { get; set; }
 
     public override JmesPathArgument Transform(JmesPathArgument argument)
@@ -93,7 +93,7 @@ internal sealed class MeteredExpression(JmesPathExpression inner, WorkMeter mete
         var result = inner.Transform(argument);
         if (argument.IsProjection && result.IsProjection)
         {
-            // The library leaves out fields that are missing, and keeps those that are null.
+            // Projections must drop nulls. The library drops missing fields, but keeps explicit nulls.
             result = new JmesPathArgument(
                 result.Projection.Where(item => item.IsProjection || item.Token.Type != JTokenType.Null));
         }

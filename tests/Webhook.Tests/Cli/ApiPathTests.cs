@@ -4,7 +4,7 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
 
-/// <summary>Ids from the command line become parts of paths.</summary>
+/// <summary>Ids from the command line are validated before they are used in API paths.</summary>
 public sealed class ApiPathTests
 {
     private static readonly RootCommand Commands = CommandLine.Create(Node.Create);
@@ -16,7 +16,7 @@ public sealed class ApiPathTests
     [InlineData("a/b")]
     [InlineData("%2e%2e")]
     [InlineData(" customer-1")]
-    public void No_command_takes_an_id_that_leads_to_another_call(string id)
+    public void Commands_reject_ids_that_would_change_the_route(string id)
     {
         foreach (var command in NamesOf("subscription").Except(["list"]))
         {
@@ -43,10 +43,10 @@ public sealed class ApiPathTests
     [InlineData("subscription show a.b_c-1")]
     [InlineData("event show customer-1:7:parked --subscription _operations")]
     [InlineData("event drop sha256-0a --subscription 1")]
-    public void Commands_take_every_id_that_there_may_be(string command) => Assert.Empty(Commands.Parse(command.Split(' ')).Errors);
+    public void Commands_accept_every_valid_id(string command) => Assert.Empty(Commands.Parse(command.Split(' ')).Errors);
 
     [Theory]
     [InlineData("..", "event-1")]
     [InlineData("customer-1", "..")]
-    public void No_path_is_made_of_what_is_no_id(string subscription, string id) => Assert.Throws<ArgumentException>(() => ApiPath.OfEvent(subscription, id));
+    public void Building_a_path_from_an_invalid_id_throws(string subscription, string id) => Assert.Throws<ArgumentException>(() => ApiPath.ForEvent(subscription, id));
 }

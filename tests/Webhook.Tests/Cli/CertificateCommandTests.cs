@@ -14,7 +14,7 @@ public sealed class CertificateCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Certificates_made_at_different_times_are_of_one_authority_and_their_keys_are_their_owner_s_alone()
+    public async Task Certificates_share_one_CA_and_only_the_owner_can_read_their_keys()
     {
         Assert.Equal(0, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-1", "sender", "--password", "trial"], Node.Create));
         Assert.Equal(0, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-2", "--password", "trial"], Node.Create));
@@ -31,7 +31,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Fact]
-    public void No_certificate_outlives_its_authority_and_one_that_has_ended_issues_none()
+    public void Certificates_do_not_outlive_the_CA_and_an_expired_CA_issues_none()
     {
         using var authority = ShortKeys.Open(_folder.Path);
         using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(18)), null);
@@ -43,14 +43,14 @@ public sealed class CertificateCommandTests : IDisposable
     [InlineData("../outside")]
     [InlineData("authority")]
     [InlineData("")]
-    public async Task A_name_that_is_none_is_refused_and_nothing_is_made(string name)
+    public async Task Invalid_name_is_rejected_and_no_files_are_created(string name)
     {
         Assert.Equal(1, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", name], Node.Create));
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
     }
 
     [Fact]
-    public async Task An_authority_with_another_password_issues_nothing()
+    public async Task Wrong_CA_password_issues_nothing()
     {
         ShortKeys.Open(_folder.Path, "trial").Dispose();
         Assert.Equal(1, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-2", "--password", "other"], Node.Create));

@@ -3,7 +3,7 @@ namespace Webhook.Tests.Cli;
 public sealed class ClusterCommandTests
 {
     [Fact]
-    public async Task An_operator_sees_two_nodes_their_leader_and_their_shards_and_has_one_leave()
+    public async Task Cluster_commands_show_members_leader_and_shards_and_remove_a_node()
     {
         using var folder = new TempFolder();
         await using var first = await ApiNode.StartAsync(folder, "--Webhook:Cluster:Roles:0=web", "--Webhook:Cluster:Roles:1=jobs");
@@ -29,7 +29,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task A_refused_command_names_the_reason_and_ends_with_1()
+    public async Task Rejected_command_prints_the_reason_and_exits_with_1()
     {
         await using var node = await ApiNode.StartAsync();
         await FailsAsync(node, "404 address: No member has this address", "cluster", "leave", "akka.tcp://webhook@127.0.0.1:1");
@@ -38,7 +38,7 @@ public sealed class ClusterCommandTests
     }
 
     [Fact]
-    public async Task A_command_that_finds_no_node_says_how_to_name_one()
+    public async Task Unreachable_node_error_mentions_the_url_option()
     {
         var (code, output, error) = await CommandRunner.RunAsync("cluster", "show", "--url", "http://127.0.0.1:1");
         Assert.Equal((1, ""), (code, output));

@@ -4,7 +4,7 @@ using Webhook.Cli;
 
 namespace Webhook.Tests.Cli;
 
-/// <summary>Wrong command lines are explained by names; values may be secrets.</summary>
+/// <summary>Usage errors name options but never show values, which may be secrets.</summary>
 public sealed class CommandLineTests
 {
     private const string Secret = "hunter2-0123456789abcdef";
@@ -60,7 +60,7 @@ public sealed class CommandLineTests
     [InlineData("[]", "200, and not as a node answers.", "subscription", "list")]
     [InlineData("{}", " answered, but not as a node of this version does.", "subscription", "show", "customer-1")]
     [InlineData("""{"members":7}""", " answered, but not as a node of this version does.", "cluster", "show")]
-    public async Task Another_program_at_the_url_is_named_in_a_sentence(string json, string sentence, params string[] command)
+    public async Task Response_from_another_server_is_explained(string json, string sentence, params string[] command)
     {
         await using var program = await OtherProgram.StartAsync(Results.Text(json, "application/json"));
         var (code, output, error) = await CommandRunner.RunWithKeyAsync(Secret, [.. command, "--url", program.Url]);
@@ -70,7 +70,7 @@ public sealed class CommandLineTests
     }
 
     [Fact]
-    public async Task An_address_that_only_redirects_is_named_with_the_one_to_use()
+    public async Task Redirect_error_names_the_target_URL()
     {
         await using var program = await OtherProgram.StartAsync(Results.Redirect("https://webhooks.example.com/v1/subscriptions"));
         var (code, output, error) = await CommandRunner.RunWithKeyAsync(Secret, "subscription", "list", "--url", program.Url);
@@ -83,9 +83,9 @@ public sealed class CommandLineTests
     [InlineData("\u001b[31mred\u0007", @"\u001b[31mred\u0007")]
     [InlineData("a\u202egnp.exe", @"a\u202egnp.exe")]
     [InlineData("two\nlines\u009b", @"two\u000alines\u009b")]
-    public void Text_of_others_gives_no_command_to_a_terminal(string text, string printed) => Assert.Equal(printed, TerminalText.Escape(text));
+    public void Untrusted_text_is_escaped_for_the_terminal(string text, string printed) => Assert.Equal(printed, TerminalText.Escape(text));
 
-    /// <summary>A server that has nothing to do with webhooks.</summary>
+    /// <summary>An HTTP server that is not a node.</summary>
     private sealed class OtherProgram : LoopbackServer
     {
         private OtherProgram(IResult answer) => Routes.MapGet("/{**path}", () => answer);

@@ -2,7 +2,7 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
 
-/// <summary>Destructive commands on a real terminal, made by <c>script</c>.</summary>
+/// <summary>Runs destructive commands on a pseudo-terminal created by <c>script</c>.</summary>
 public sealed class ConfirmationTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -10,7 +10,7 @@ public sealed class ConfirmationTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Cancel_says_what_is_held_back_and_does_nothing_without_a_yes()
+    public async Task Cancel_shows_the_event_counts_and_requires_confirmation()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await using var node = await ApiNode.StartAsync();
@@ -40,7 +40,7 @@ public sealed class ConfirmationTests : IDisposable
     }
 
     [Fact]
-    public async Task Yes_skips_the_question()
+    public async Task Yes_skips_the_prompt()
     {
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("customer-1", "https://example.com/hook");
@@ -52,9 +52,9 @@ public sealed class ConfirmationTests : IDisposable
     [Theory]
     [InlineData("leave")]
     [InlineData("down")]
-    public async Task Whoever_takes_a_member_away_is_asked_before_a_node_is(string verb)
+    public async Task Removing_a_member_prompts_before_any_request(string verb)
     {
-        // Nothing listens there: a command that asked the node first would say so.
+        // Nothing listens at this URL, so a request sent before the prompt would print a connection error.
         var (code, screen) = await OnTerminalAsync("n\n", "cluster", verb, "10.1.0.7:4053", "--url", "http://127.0.0.1:1");
         Assert.Equal(1, code);
         Assert.Contains("10.1.0.7:4053", screen, StringComparison.Ordinal);

@@ -7,7 +7,7 @@ namespace Webhook.Tests.Cli;
 public sealed class ConsoleOutputTests
 {
     [Fact]
-    public async Task Json_is_the_APIs_own_answer_and_text_says_how_long_ago_and_why()
+    public async Task Json_output_is_the_raw_response_and_text_shows_relative_times_and_errors()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 500);
         await using var node = await ApiNode.StartAsync();
@@ -31,7 +31,7 @@ public sealed class ConsoleOutputTests
     }
 
     [Fact]
-    public async Task Attempts_are_printed_as_they_happen_until_the_command_is_interrupted_also_when_the_node_restarts()
+    public async Task Follow_prints_new_attempts_across_node_restarts_until_interrupted()
     {
         using var folder = new TempFolder();
         var url = $"http://127.0.0.1:{Ports.Free()}";
@@ -39,7 +39,7 @@ public sealed class ConsoleOutputTests
         var node = await ApiNode.StartAsync(folder, $"--Webhook:Http:Url={url}");
         await node.CreateAsync("customer-1", endpoint.Url);
         await node.SendAsync("customer-1", "event-1");
-        // Tests that a script runs in the background hand down that interrupts are ignored.
+        // When a script runs the tests in the background, child processes inherit an ignored SIGINT.
         string[] arguments = ["--default-signal=INT", "dotnet", typeof(Node).Assembly.Location, "subscription", "attempts", "customer-1", "--follow", "--url", url];
         using var command = Process.Start(new ProcessStartInfo("env", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         using var timeout = new CancellationTokenSource(TimeSpan.FromMinutes(3));

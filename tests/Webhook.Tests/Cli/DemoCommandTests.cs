@@ -5,7 +5,7 @@ namespace Webhook.Tests.Cli;
 public sealed class DemoCommandTests
 {
     [Fact]
-    public async Task It_shows_by_itself_that_every_event_arrives_also_where_a_node_is_set_up_otherwise()
+    public async Task Demo_delivers_every_event_and_ignores_the_machines_configuration()
     {
         var (code, output, error) = await CommandRunner.RunProgramAsync(
             "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],

@@ -3,7 +3,7 @@ namespace Webhook.Tests.Cli;
 public sealed class LearnerCommandTests
 {
     [Fact]
-    public async Task A_learner_is_erased_by_a_command_and_another_tells_by_whom_but_not_who_it_was()
+    public async Task Erase_is_audited_without_identifying_the_learner()
     {
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("customer-1", "https://example.com/hook");

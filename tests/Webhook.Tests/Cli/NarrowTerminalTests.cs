@@ -10,7 +10,7 @@ public sealed class NarrowTerminalTests
     private const string EventId = "0e0a7c1c-9f0f-4f57-a7dc-3f9a0f3c1e55";
 
     [Fact]
-    public void A_list_of_events_breaks_neither_ids_nor_times_over_lines()
+    public void Event_list_never_wraps_ids_or_times()
     {
         var minutesAgo = DateTimeOffset.UtcNow.AddMinutes(-3);
         var page = JsonSerializer.SerializeToElement(new
@@ -37,7 +37,7 @@ public sealed class NarrowTerminalTests
     }
 
     [Fact]
-    public void Where_the_next_page_begins_can_be_copied()
+    public void Next_page_cursor_is_not_wrapped()
     {
         var next = new string('x', 128);
         var page = JsonSerializer.SerializeToElement(new { subscriptions = Array.Empty<object>(), next });

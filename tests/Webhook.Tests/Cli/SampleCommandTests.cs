@@ -21,11 +21,11 @@ public sealed class SampleCommandTests
                 "sample", "sender", "--contact-point", node.Address, "--url", node.Http.BaseAddress!.ToString(),
                 "--callback-url", $"{url}/hook", "--subscription", "sample-1", "--count", "3", "--every", "00:00:00.01");
             Assert.True(code == 0, error);
-            // Beside the receipts it may print that the node asked it to wait.
+            // The output may also contain notices that the node is not ready yet.
             var sent = output.Split('\n').Select(l => l.Split(' ')).Where(l => l is [_, "sample-1", _, _]).Select(l => l[2]).ToHashSet();
             Assert.True(sent.Count == 3, output);
 
-            // Every second POST fails, so the three take at least one retry.
+            // Every second POST fails, so three events need at least one retry.
             List<string> statuses = [];
             while (sent.Count > 0)
             {
@@ -69,7 +69,7 @@ public sealed class SampleCommandTests
     [InlineData("--count cannot be read; give 0 or more.", "sample", "sender", "--contact-point", "a:1", "--count", "many")]
     [InlineData("--every cannot be read; give a time span", "sample", "sender", "--contact-point", "a:1", "--every", "soon")]
     [InlineData("--fail-every cannot be read", "sample", "endpoint", "--fail-every", "x")]
-    public async Task An_option_that_cannot_be_read_is_named_with_what_to_give(string fault, params string[] command)
+    public async Task Invalid_option_value_is_reported_with_the_expected_form(string fault, params string[] command)
     {
         var (code, _, error) = await CommandRunner.RunAsync(command);
         Assert.Equal(1, code);
@@ -78,7 +78,7 @@ public sealed class SampleCommandTests
     }
 
     [Fact]
-    public async Task The_sample_sender_ends_with_its_last_receipt()
+    public async Task Sample_sender_exits_after_its_last_receipt()
     {
         await using var node = await GatewayNode.StartAsync(sent => new Accepted(sent.SubscriptionId, sent.EventId));
         var options = new LessonEventSenderOptions { ContactPoints = [$"127.0.0.1:{node.Port}"] };

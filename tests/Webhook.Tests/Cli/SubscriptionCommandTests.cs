@@ -11,7 +11,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task An_operator_sets_up_hands_over_finds_out_why_and_has_it_sent_again()
+    public async Task An_operator_creates_a_subscription_then_sends_diagnoses_and_replays_an_event()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-2" ? 200 : 422);
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Retries=0");
@@ -21,7 +21,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         Assert.Matches(@"receipt +accepted", await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-1"));
         Assert.Matches(@"receipt +duplicate", await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-1"));
 
-        // The endpoint takes this one, so the other is refused for good.
+        // The endpoint accepts this event, so the refused event is eventually parked.
         await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-2");
 
         var shown = "";
@@ -40,7 +40,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         Assert.Matches(@"outcome +Delivered", await OkAsync(node, "subscription", "test", "customer-1"));
         Assert.Matches(@"phase +Paused", await OkAsync(node, "subscription", "pause", "customer-1"));
         var listed = "";
-        // The list follows within moments.
+        // The subscription list is eventually consistent.
         await Eventually.TrueAsync(async () => (listed = await OkAsync(node, "subscription", "list", "--phase", "Paused")).Contains("customer-1", StringComparison.Ordinal), "the list shows it as paused", seconds: 60);
         Assert.Matches(@"customer-1 +127\.0\.0\.1.* +Paused", listed);
         Assert.Matches(@"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d", await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
@@ -52,7 +52,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task A_secret_that_standard_input_was_to_give_and_does_not_is_not_removed()
+    public async Task Empty_standard_input_does_not_remove_a_secret()
     {
         await using var node = await ApiNode.StartAsync();
         string[] set = ["subscription", "set", "customer-1", "--url", node.Http.BaseAddress!.ToString()];
@@ -83,7 +83,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task Headers_and_a_transformation_are_tried_and_set_and_a_secret_is_made()
+    public async Task Commands_set_headers_preview_a_transformation_and_generate_a_secret()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync();
@@ -113,7 +113,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     }
 
     [Fact]
-    public async Task What_is_wrong_is_named_with_its_field_and_ends_with_1()
+    public async Task Errors_name_the_field_and_exit_with_1()
     {
         await using var node = await ApiNode.StartAsync("--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Key}", "--Webhook:ApiKeys:0:Role=operator");
         await FailsAsync(node, "401", "subscription", "list");

@@ -5,14 +5,14 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Endpoints that try to hold a connection, to fill the memory or to get a secret shown.</summary>
+/// <summary>Endpoints that try to hold connections open, exhaust memory or expose a secret.</summary>
 public sealed class AbusiveEndpointTests
 {
     private const int Deadline = 600;
     private const long Unpacked = 256L * 1024 * 1024;
     private const string Ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 
-    /// <summary>Answers without an end, each in its way.</summary>
+    /// <summary>Different kinds of endless response.</summary>
     public static TheoryData<string, string, string> Endless() => new()
     {
         { "1xx answers", "", "HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" },
@@ -26,7 +26,7 @@ public sealed class AbusiveEndpointTests
 
     [Theory]
     [MemberData(nameof(Endless))]
-    public async Task What_has_no_end_costs_the_deadline_at_most_and_little_memory(string what, string begin, string part)
+    public async Task Endless_response_is_bounded_in_time_and_memory(string what, string begin, string part)
     {
         var sent = 0L;
         var block = Encoding.ASCII.GetBytes(string.Concat(Enumerable.Repeat(part, 100)));
@@ -44,7 +44,7 @@ public sealed class AbusiveEndpointTests
         Assert.True(result.Excerpt.Length <= 256);
         Assert.True(what is "a body" || result.Outcome == Outcome.Failed || result.Status == 200, $"{what}: {result}");
 
-        // It hung up: what the endpoint still sends goes nowhere.
+        // The client has closed the connection, so further writes are discarded.
         var stopped = -1L;
         await Eventually.TrueAsync(() => Interlocked.Exchange(ref stopped, Interlocked.Read(ref sent)) == Interlocked.Read(ref sent), $"{what} ended");
     }
@@ -52,7 +52,7 @@ public sealed class AbusiveEndpointTests
     [Theory]
     [InlineData("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\nHTTP/1.1 500 Smuggled\r\nContent-Length: 0\r\n\r\n")]
-    public async Task A_connection_held_open_after_the_answer_or_filled_with_another_costs_nothing_and_answers_nothing_else(string answer)
+    public async Task Held_connection_or_extra_response_does_not_affect_the_next_POST(string answer)
     {
         await using var endpoint = new RawEndpoint(answer);
         using var poster = Posting.Poster(Deadline * 50);
@@ -60,13 +60,13 @@ public sealed class AbusiveEndpointTests
         {
             var result = await poster.PostAsync(Posting.Request(endpoint.Url), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(10));
             Assert.Equal((Outcome.Delivered, 200), (result.Outcome, result.Status));
-            // A connection of its own for each: nothing that is left in the one before is read.
+            // Each POST gets a new connection, so leftover data from the previous connection is never read.
             Assert.Equal(i, endpoint.Connections);
         }
     }
 
     [Fact]
-    public async Task A_gzip_bomb_is_not_unpacked()
+    public async Task A_gzip_bomb_is_not_fully_decompressed()
     {
         using var bomb = new MemoryStream();
         await using (var gzip = new GZipStream(bomb, CompressionLevel.Optimal, leaveOpen: true))
@@ -83,7 +83,7 @@ public sealed class AbusiveEndpointTests
         var before = GC.GetTotalAllocatedBytes();
         var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal(Outcome.Delivered, result.Outcome);
-        // Tests beside this one allocate as well, but not that much in the moment that the answer takes.
+        // Parallel tests allocate too, but far less than this during one response.
         Assert.True(GC.GetTotalAllocatedBytes() - before < Unpacked / 2, "the bomb went off");
     }
 
@@ -97,7 +97,7 @@ public sealed class AbusiveEndpointTests
     [InlineData("<LINES>")]
     [InlineData("<UPPER>")]
     [InlineData("<URL>")]
-    public async Task An_echo_of_the_header_value_in_any_form_is_struck_out(string form)
+    public async Task Echoed_header_value_is_redacted_in_any_encoding(string form)
     {
         const string token = "9f3Kq7LmZ2xW8rTn";
         const string value = $"Bearer {token}";
@@ -122,7 +122,7 @@ public sealed class AbusiveEndpointTests
     [Theory]
     [InlineData("the password is open-sesame-42 today")]
     [InlineData("hello user-7:open-sesame-42")]
-    public async Task Basic_credentials_that_were_decoded_are_struck_out(string echo)
+    public async Task Decoded_Basic_credentials_are_redacted(string echo)
     {
         var value = $"Basic {Convert.ToBase64String("user-7:open-sesame-42"u8)}";
         await using var endpoint = new RawEndpoint($"HTTP/1.1 500 Oops\r\nContent-Length: {echo.Length}\r\n\r\n{echo}");
@@ -130,7 +130,7 @@ public sealed class AbusiveEndpointTests
     }
 
     [Fact]
-    public async Task An_ordinary_answer_is_shown_as_it_is()
+    public async Task Ordinary_response_is_shown_unchanged()
     {
         const string body = "The Bearer scheme is not accepted here, see https://example.com/documentation";
         await using var endpoint = new RawEndpoint($"HTTP/1.1 500 Oops\r\nContent-Length: {body.Length}\r\n\r\n{body}");
@@ -140,7 +140,7 @@ public sealed class AbusiveEndpointTests
     [Theory]
     [InlineData(true, 200)]
     [InlineData(false, 96)]
-    public async Task Many_endpoints_that_hang_on_the_same_host_leave_the_others_delivered(bool areKnown, int hanging)
+    public async Task Hanging_endpoints_do_not_block_others_on_the_same_host(bool areKnown, int hanging)
     {
         await using var endpoint = new RawEndpoint(async (stream, stop) =>
         {

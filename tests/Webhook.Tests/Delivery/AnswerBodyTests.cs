@@ -13,7 +13,7 @@ public sealed class AnswerBodyTests
     [InlineData("you sent Bearer token-of-this-test, thanks")]
     [InlineData("you sent token-of-this-test, thanks")]
     [InlineData("token-of-this-testBearer token-of-this-test")]
-    public async Task An_echo_of_the_header_value_is_struck_out(string body)
+    public async Task Echoed_header_value_is_redacted(string body)
     {
         var excerpt = await ExcerptOfAsync(body);
         Assert.DoesNotContain("token", excerpt, StringComparison.Ordinal);
@@ -23,7 +23,7 @@ public sealed class AnswerBodyTests
     [Theory]
     [InlineData(240)]
     [InlineData(16_368)]
-    public async Task An_echo_that_a_limit_cuts_in_two_is_struck_out(int before)
+    public async Task Truncated_echo_is_redacted(int before)
     {
         var excerpt = await ExcerptOfAsync($"{new string('.', before)}{Authorization}{new string('.', 300)}");
         Assert.DoesNotContain("tok", excerpt, StringComparison.Ordinal);
@@ -45,14 +45,14 @@ public sealed class AnswerBodyTests
     [InlineData("<!doctype html><title>Attention Required! | Cloudflare</title><style>body { margin: 0 ", "Attention Required! | Cloudflare")]
     [InlineData("<html><body>you sent Bearer <b>token</b>-of-<i>this</i>-test</body>", "you sent [secret]")]
     [InlineData("<html><body>t&#x6f;k&#x65;n-&#x6f;f-th&#x69;s-t&#x65;st</body>", "[secret]")]
-    public async Task Of_a_page_the_title_and_the_text_are_shown(string page, string excerpt) =>
+    public async Task HTML_page_is_reduced_to_its_title_and_text(string page, string excerpt) =>
         Assert.Equal(excerpt, await ExcerptOfAsync(page, "Content-Type: text/html\r\n"));
 
     [Theory]
     [InlineData("{\"error\":\"<b> is not a name\"}")]
     [InlineData("<?xml version=\"1.0\"?><fault><code>7</code></fault>")]
     [InlineData("a < b")]
-    public async Task What_is_no_page_is_shown_as_it_is(string body) => Assert.Equal(body, await ExcerptOfAsync(body));
+    public async Task Non_HTML_body_is_shown_unchanged(string body) => Assert.Equal(body, await ExcerptOfAsync(body));
 
     [Theory]
     [InlineData("gzip", "Content-Encoding: gzip\r\n")]
@@ -60,7 +60,7 @@ public sealed class AnswerBodyTests
     [InlineData("deflate", "Content-Encoding: deflate\r\n")]
     [InlineData("raw", "Content-Encoding: deflate\r\n")]
     [InlineData("br", "Content-Encoding: br\r\n")]
-    public async Task A_packed_body_is_unpacked_even_if_its_end_is_missing(string kind, string header)
+    public async Task Truncated_compressed_body_is_decompressed(string kind, string header)
     {
         var text = string.Join(' ', Enumerable.Range(0, 3_000).Select(i => $"line {i * 7919}"));
         using var packed = new MemoryStream();
@@ -98,7 +98,7 @@ public sealed class AnswerBodyTests
     }
 
     [Fact]
-    public async Task XML_names_its_character_set_itself()
+    public async Task XML_encoding_declaration_is_used()
     {
         const string xml = "<?xml version='1.0' encoding='ISO-8859-1'?><fault>déjà vu</fault>";
         Assert.Equal(xml, await ExcerptOfAsync(xml, "Content-Type: application/xml\r\n"));
@@ -108,14 +108,14 @@ public sealed class AnswerBodyTests
     [InlineData("deflate")]
     [InlineData("br")]
     [InlineData("gzip")]
-    public async Task An_answer_that_is_called_packed_and_is_not_is_shown_as_it_is(string name) =>
-        // To "deflate" its begin asks for a dictionary.
+    public async Task Body_mislabelled_as_compressed_is_shown_unchanged(string name) =>
+        // Read as a zlib header, these first bytes request a preset dictionary.
         Assert.Equal("x marks the spot", await ExcerptOfAsync("x marks the spot", $"Content-Encoding: {name}\r\n"));
 
     [Theory]
     [InlineData("{\"error\":\"\\u041e\\u0448\\u0438\\u0431\\u043a\\u0430 \\ud83d\\ude00\"}", "{\"error\":\"Ошибка 😀\"}")]
     [InlineData("{\"error\":\"it\\u0027s \\u0022here\\u0022 \\ud83d\\u202e\"}", "{\"error\":\"it's \\u0022here\\u0022 \\ud83d\\u202e\"}")]
-    public async Task Letters_that_JSON_writes_by_their_numbers_can_be_read(string body, string excerpt) => Assert.Equal(excerpt, await ExcerptOfAsync(body));
+    public async Task JSON_Unicode_escapes_are_decoded(string body, string excerpt) => Assert.Equal(excerpt, await ExcerptOfAsync(body));
 
     [Theory]
     [InlineData("""{"trace":"<long>","message":"ext_uid is unknown","path":"/hook"}""", "ext_uid is unknown")]
@@ -124,7 +124,7 @@ public sealed class AnswerBodyTests
     [InlineData("""{"stack":"<long>","fehler":"Teilnehmer unbekannt. <long>","kurz":"unbekannt"}""", "unbekannt · xxx")]
     [InlineData("""{"errorMessage":"you sent Bearer token-of-this-test","log":"<long>"}""", "you sent [secret]")]
     [InlineData("""<s:Envelope xmlns:s="<long>"><s:Body><faultstring>No such &lt;learner&gt;</faultstring></s:Body></s:Envelope>""", "No such <learner>")]
-    public async Task Of_long_JSON_or_XML_the_texts_that_tell_what_is_wrong_are_shown(string body, string excerpt) =>
+    public async Task Long_JSON_or_XML_is_reduced_to_its_error_messages(string body, string excerpt) =>
         Assert.StartsWith(excerpt, await ExcerptOfAsync(body.Replace("<long>", new string('x', 400), StringComparison.Ordinal)), StringComparison.Ordinal);
 
     [Theory]
@@ -137,7 +137,7 @@ public sealed class AnswerBodyTests
     [InlineData("Basic d2ViaG9vazpkYXRhYmFzZQ==", "who is webhook:database?", "who is [secret]?")]
     [InlineData("Bearer 12", "order 12 of 2012, {\"token\":\"12\"}", "order 12 of 2012, {\"token\":\"[secret]\"}")]
     [InlineData("Bearer 9f8e7d6c5b4a3f2e", "token 9f8e7d6c5b4a3f2e has expired", "token [secret] has expired")]
-    public void Ordinary_words_stay_though_a_header_value_holds_them(string authorization, string said, string? shown) =>
+    public void Ordinary_words_in_a_header_value_are_not_redacted(string authorization, string said, string? shown) =>
         Assert.Equal(shown ?? said, Redacted(authorization, HeaderCollection.None, said));
 
     [Theory]
@@ -147,7 +147,7 @@ public sealed class AnswerBodyTests
     [InlineData("X-Type", "application/json", "application/json expected", null)]
     [InlineData("X-Api-Key", "sunshine", "the sunshine key {\"key\":\"sunshine\"}", "the sunshine key {\"key\":\"[secret]\"}")]
     [InlineData("X-Source", "9f8e7d6c5b4a", "9f8e7d6c5b4a is unknown", "[secret] is unknown")]
-    public void Words_of_a_further_header_stay_and_what_looks_like_a_key_does_not(string name, string value, string said, string? shown) =>
+    public void Custom_header_values_are_redacted_only_if_they_look_like_keys(string name, string value, string said, string? shown) =>
         Assert.Equal(shown ?? said, Redacted(null, HeaderCollection.None.With(name, new Secret(value)), said));
 
     private static string Redacted(string? authorization, HeaderCollection headers, string text)
@@ -167,6 +167,6 @@ public sealed class AnswerBodyTests
     [InlineData("a")]
     [InlineData("ab")]
     [InlineData("abc")]
-    public void A_secret_too_short_to_leave_traces_does_no_harm(string secret) =>
+    public void Very_short_secret_does_not_garble_the_response(string secret) =>
         Assert.Equal("The end", new SecretRedactor(secret).Redact("The end"));
 }

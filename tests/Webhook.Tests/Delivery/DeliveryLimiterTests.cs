@@ -109,11 +109,11 @@ public sealed class DeliveryLimiterTests
             clock.Advance(TimeSpan.FromMilliseconds(100));
         }
 
-        Assert.Equal(DeliveryLimiter.MostInFlight(PerNode), limiter.InFlight);
+        Assert.Equal(DeliveryLimiter.MaxInFlight(PerNode), limiter.InFlight);
     }
 
     [Fact]
-    public void Leaving_twice_gives_one_permit_back()
+    public void Leaving_twice_releases_only_one_permit()
     {
         using var limiter = new DeliveryLimiter(1, 1, new FakeTimeProvider());
         var permit = limiter.Enter("host", Begin, false, _ => { });
@@ -123,10 +123,10 @@ public sealed class DeliveryLimiterTests
     }
 
     [Fact]
-    public void By_default_a_host_has_what_others_leave_and_another_one_finds_room_at_once()
+    public void Default_host_share_leaves_room_for_other_hosts()
     {
         using var limiter = new DeliveryLimiter(null, null, new FakeTimeProvider());
-        var most = DeliveryLimiter.MostInFlight(null);
+        var most = DeliveryLimiter.MaxInFlight(null);
         var granted = new Dictionary<string, int> { ["large"] = 0, ["second"] = 0, ["small"] = 0 };
         foreach (var (host, posts) in new[] { ("large", 2 * most), ("second", 2 * most), ("small", 1) })
         {
@@ -141,7 +141,7 @@ public sealed class DeliveryLimiterTests
         Assert.Equal(1, granted["small"]);
     }
 
-    /// <summary>Again and again the earliest due, first come, that breaks no cap.</summary>
+    /// <summary>Repeatedly grants the earliest waiter, by due time and then arrival, that exceeds no limit.</summary>
     private static void GrantNaively(List<Asked> model, int? perHost)
     {
         while (model.Count(a => a.Holds) < PerNode && model.Count(a => a.InFlight) < 4 * PerNode && model
@@ -164,7 +164,7 @@ public sealed class DeliveryLimiterTests
 
     private sealed record Withdraw(int Which) : Step;
 
-    /// <summary>A tenth of a second passes.</summary>
+    /// <summary>Advances the clock by 100 ms.</summary>
     private sealed record Tick : Step;
 
     private sealed class Asked(Enter request, int order)

@@ -35,7 +35,7 @@ public sealed class EgressPolicyTests
         Assert.Null(new EgressPolicy([text]).Blocks(address));
     }
 
-    /// <summary>Each leads to 169.254.169.254, the metadata service of clouds.</summary>
+    /// <summary>Each address embeds 169.254.169.254, the cloud metadata service.</summary>
     [Theory]
     [InlineData("::ffff:169.254.169.254")]
     [InlineData("::ffff:0:169.254.169.254")]
@@ -52,7 +52,7 @@ public sealed class EgressPolicyTests
     [InlineData("2001:0:5db8:d822:0:0:5601:5601")]
     [InlineData("2606:2800:220:1:0:5efe:a9fe:a9fe")]
     [InlineData("2606:2800:220:1:200:5efe:a9fe:a9fe")]
-    public void An_embedded_address_that_is_not_public_is_blocked_whatever_is_allowed_around_it(string text)
+    public void Embedded_private_address_is_blocked_even_if_the_IPv6_network_is_allowed(string text)
     {
         var address = IPAddress.Parse(text);
         var reason = new EgressPolicy(["::/0", address.ToString()]).Blocks(address);
@@ -70,7 +70,7 @@ public sealed class EgressPolicyTests
     [InlineData("64:ff9b::5db8:d822")]
     [InlineData("64:ff9b:1::5db8:d822")]
     [InlineData("64:ff9b:1:5db8:d8:2200::")]
-    public void A_public_address_that_a_translator_leads_to_is_not_blocked(string text) => Assert.Null(new EgressPolicy([]).Blocks(IPAddress.Parse(text)));
+    public void Translated_public_address_is_allowed(string text) => Assert.Null(new EgressPolicy([]).Blocks(IPAddress.Parse(text)));
 
     [Theory]
     [InlineData("93.184.216.34")]
@@ -78,7 +78,7 @@ public sealed class EgressPolicyTests
     public void A_public_address_is_not_blocked(string text) => Assert.Null(new EgressPolicy([]).Blocks(IPAddress.Parse(text)));
 
     [Fact]
-    public async Task One_bad_address_among_good_ones_blocks_the_whole_answer()
+    public async Task One_blocked_address_rejects_the_whole_DNS_response()
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new ScriptedNames([Public, IPAddress.Loopback]));
@@ -88,7 +88,7 @@ public sealed class EgressPolicyTests
     }
 
     [Fact]
-    public async Task The_address_that_was_checked_is_the_one_that_is_dialled_whatever_the_name_says_next()
+    public async Task Checked_address_is_dialled_despite_DNS_rebinding()
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new ScriptedNames([Public], [IPAddress.Parse("10.0.0.1")]));

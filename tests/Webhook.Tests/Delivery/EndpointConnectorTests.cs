@@ -6,14 +6,16 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Hosts with several addresses, of which not all take connections.</summary>
+/// <summary>Hosts with several IP addresses, only some of which accept connections.</summary>
 public sealed class EndpointConnectorTests : IDisposable
 {
     private static readonly TimeSpan Soon = TimeSpan.FromSeconds(5);
 
     private readonly List<IDisposable> _sockets = [];
 
-    /// <summary>Not one that the system picks: that is free on one address only, and other tests may use it on the others.</summary>
+    /// <summary>
+    /// Not an ephemeral port: that would be free on only one address, and other tests could be using it on the others.
+    /// </summary>
     private readonly int _port = Ports.Free();
 
     public void Dispose() => _sockets.ForEach(s => s.Dispose());
@@ -21,7 +23,7 @@ public sealed class EndpointConnectorTests : IDisposable
     [Theory]
     [InlineData(1)]
     [InlineData(4)]
-    public async Task The_next_address_is_tried_soon_when_one_does_not_answer(int silent)
+    public async Task Next_address_is_tried_quickly_when_the_first_does_not_respond(int silent)
     {
         Listen(IPAddress.Parse("127.0.0.100"));
         var addresses = Enumerable.Range(1, silent).Select(i => IPAddress.Parse($"127.0.0.{i}")).ToList();
@@ -37,7 +39,7 @@ public sealed class EndpointConnectorTests : IDisposable
     }
 
     [Fact]
-    public async Task Addresses_that_refuse_cost_no_time_and_the_last_says_why_none_was_reached()
+    public async Task Refused_connections_add_no_delay_and_the_last_error_is_reported()
     {
         Listen(IPAddress.Parse("127.0.0.100"));
         var refusing = Enumerable.Range(1, 30).Select(i => IPAddress.Parse($"127.0.0.{i}")).ToList();
@@ -47,7 +49,7 @@ public sealed class EndpointConnectorTests : IDisposable
     }
 
     [Fact]
-    public async Task Another_family_is_tried_before_the_rest_of_the_first()
+    public async Task Address_families_are_interleaved()
     {
         Listen(IPAddress.Parse("127.0.0.100"));
         var silent = Enumerable.Range(1, 9).Select(i => IPAddress.Parse($"127.0.0.{i}")).ToList();
@@ -70,7 +72,7 @@ public sealed class EndpointConnectorTests : IDisposable
     }
 
     [Fact]
-    public async Task The_caller_ends_it()
+    public async Task Cancellation_stops_connecting()
     {
         var silent = Enumerable.Range(1, 2).Select(i => IPAddress.Parse($"127.0.0.{i}")).ToArray();
         foreach (var address in silent)
@@ -94,10 +96,10 @@ public sealed class EndpointConnectorTests : IDisposable
         return socket;
     }
 
-    /// <summary>Has the system drop further packets to the address, as it does when a listener's queue is full.</summary>
+    /// <summary>Fills a listener's backlog, so that the kernel drops further connection attempts to the address.</summary>
     private async Task FallSilentAsync(IPAddress address)
     {
-        // Linux queues one connection more than the backlog says.
+        // Linux queues one more connection than the backlog specifies.
         var listener = Listen(address, backlog: 0);
         var filler = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _sockets.Add(filler);

@@ -6,7 +6,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>POSTs that leave the network through a proxy.</summary>
+/// <summary>Deliveries through a forward proxy.</summary>
 public sealed class ForwardProxyTests
 {
     private const string Thanks = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
@@ -45,7 +45,7 @@ public sealed class ForwardProxyTests
     [InlineData("http://customer.example/hook", false)]
     [InlineData("http://10.1.2.3/hook", true)]
     [InlineData("http://localhost/hook", true)]
-    public async Task The_proxy_is_not_asked_for_an_address_that_must_not_be_reached(string url, bool proxyLooksUpNames)
+    public async Task Blocked_address_is_never_sent_to_the_proxy(string url, bool proxyLooksUpNames)
     {
         await using var proxy = await ProxyServer.StartForwardAsync();
         var options = new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}", ProxyLooksUpNames = proxyLooksUpNames };
@@ -83,7 +83,7 @@ public sealed class ForwardProxyTests
     }
 
     [Fact]
-    public async Task A_proxy_that_is_not_there_is_not_taken_for_a_broken_endpoint()
+    public async Task Unreachable_proxy_is_not_blamed_on_the_endpoint()
     {
         var result = await PostAsync(new Uri("http://127.0.0.1:1/hook"), new DeliveryOptions { Proxy = $"127.0.0.1:{Ports.Free()}" });
 
@@ -99,7 +99,7 @@ public sealed class ForwardProxyTests
     [InlineData("socks5://proxy.example.com", false)]
     [InlineData("http://proxy.example.com/path", false)]
     [InlineData("http://", false)]
-    public void Only_the_address_of_an_HTTP_proxy_is_taken(string text, bool isTaken) => Assert.Equal(isTaken, ForwardProxy.Parse(text) is not null);
+    public void Only_HTTP_proxy_URLs_are_accepted(string text, bool isTaken) => Assert.Equal(isTaken, ForwardProxy.Parse(text) is not null);
 
     private static async Task<PostResult> PostAsync(Uri url, DeliveryOptions options, INameResolver? names = null, params string[] allowed)
     {

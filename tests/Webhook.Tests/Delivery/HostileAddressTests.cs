@@ -4,7 +4,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Callback URLs and name servers' answers that try to reach this machine or its network.</summary>
+/// <summary>SSRF attempts: callback URLs and DNS responses that point to this machine or its network.</summary>
 public sealed class HostileAddressTests
 {
     public static TheoryData<string> Urls() =>
@@ -34,11 +34,11 @@ public sealed class HostileAddressTests
     ];
 
     [Fact]
-    public void There_are_at_least_sixty() => Assert.True(Urls().Count + Answers().Count >= 60);
+    public void At_least_sixty_hostile_cases_are_covered() => Assert.True(Urls().Count + Answers().Count >= 60);
 
     [Theory]
     [MemberData(nameof(Urls))]
-    public async Task A_hostile_URL_has_nothing_dialled_and_says_why(string url)
+    public async Task Hostile_URL_is_blocked_before_connecting(string url)
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new LocalNames(), "203.0.113.1");
@@ -47,7 +47,7 @@ public sealed class HostileAddressTests
 
     [Theory]
     [MemberData(nameof(Answers))]
-    public async Task A_hostile_answer_of_a_name_server_has_nothing_dialled_and_says_why(string answer)
+    public async Task Hostile_DNS_response_is_blocked_before_connecting(string answer)
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new ScriptedNames(answer.Split(' ').Select(IPAddress.Parse).ToArray()), "203.0.113.1");
@@ -55,7 +55,7 @@ public sealed class HostileAddressTests
     }
 
     [Fact]
-    public async Task What_AllowedNetworks_names_is_dialled_and_its_neighbour_is_not()
+    public async Task AllowedNetworks_allows_only_the_listed_addresses()
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new LocalNames(), "127.0.0.2/32");
@@ -93,7 +93,7 @@ public sealed class HostileAddressTests
     [InlineData("https://xn--a\uFFFD.example/", true)]
     [InlineData("https://93.184.216.34/", false)]
     [InlineData("https://example.com/", false)]
-    public void A_URL_that_can_only_fail_is_foreseen(string url, bool foreseen) =>
+    public void URL_that_can_only_fail_gets_a_warning(string url, bool foreseen) =>
         Assert.Equal(foreseen, new EgressPolicy([]).Foresees(new Uri(url), out _) is not null);
 
     private static void AssertBlocked(PostResult result, NoDialler dialler)
@@ -106,7 +106,7 @@ public sealed class HostileAddressTests
     }
 
     [Fact]
-    public async Task Plain_http_that_was_allowed_once_is_not_sent_to_any_more_and_says_why()
+    public async Task Stored_http_URL_is_blocked_once_AllowHttp_is_off()
     {
         var guard = new EgressPolicy(["127.0.0.0/8"], allowHttp: false);
         var url = new Uri("http://127.0.0.1:1/hook");
@@ -117,13 +117,13 @@ public sealed class HostileAddressTests
         Assert.Null(guard.Foresees(new Uri("https://127.0.0.1:1/hook"), out _));
     }
 
-    /// <summary>Knows the names that mean this machine, as a system's resolver does.</summary>
+    /// <summary>Resolves localhost names, like a system resolver.</summary>
     private sealed class LocalNames : INameResolver
     {
         public Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation) => Task.FromResult(new[] { IPAddress.Loopback });
     }
 
-    /// <summary>The system's proxy, for one port: clients of other tests that begin meanwhile are none of its business.</summary>
+    /// <summary>A system proxy for one port only, so that it does not affect tests running in parallel.</summary>
     private sealed class ProxyFor(int port, Uri proxy) : IWebProxy
     {
         public ICredentials? Credentials { get; set; }

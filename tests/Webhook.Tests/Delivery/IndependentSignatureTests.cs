@@ -7,7 +7,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Signatures as the reference library of Standard Webhooks sees them, run with Node.js.</summary>
+/// <summary>Verifies signatures with the Standard Webhooks reference library for Node.js.</summary>
 public sealed class IndependentSignatureTests : IAsyncLifetime
 {
     private const string New = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";

@@ -29,7 +29,7 @@ public sealed class OutcomeTests
     [InlineData("HTTP/1.1 500 Oops\r\nContent-Length: 0\r\n\r\n", Outcome.Failed, 500)]
     [InlineData("HTTP/1.1 101 Switching Protocols\r\nUpgrade: x\r\nConnection: upgrade\r\n\r\n", Outcome.Failed, 101)]
     [InlineData("HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n", Outcome.Delivered, 200)]
-    public async Task An_answer_is_what_its_status_says(string answer, Outcome outcome, int status)
+    public async Task Status_code_decides_the_outcome(string answer, Outcome outcome, int status)
     {
         await using var endpoint = new RawEndpoint(answer);
         var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
@@ -49,7 +49,7 @@ public sealed class OutcomeTests
     [InlineData("202 Accepted", "120", null)]
     [InlineData("503 Busy", "Thu, 25 Feb 2021 14:00:30 GMT\r\nDate: Thu, 25 Feb 2021 14:00:00 GMT", 30)]
     [InlineData("503 Busy", "7\r\nX Powered By: test", 7)]
-    public async Task Retry_After_is_read_with_every_answer_that_is_not_2xx(string status, string header, int? seconds)
+    public async Task Retry_After_is_read_from_every_non_2xx_response(string status, string header, int? seconds)
     {
         await using var endpoint = new RawEndpoint($"HTTP/1.1 {status}\r\nRetry-After: {header}\r\nContent-Length: 0\r\n\r\n");
         var result = await Posting.PostAsync(endpoint.Url);
@@ -60,7 +60,7 @@ public sealed class OutcomeTests
     [InlineData("")]
     [InlineData("HTTP/1.1 20")]
     [InlineData("HTTP/1.1 100 Continue\r\n\r\n")]
-    public async Task An_answer_without_a_whole_status_line_in_time_has_failed_by_timeout(string begin)
+    public async Task Incomplete_status_line_times_out(string begin)
     {
         await using var endpoint = new RawEndpoint(begin);
         var result = await Posting.PostAsync(endpoint.Url, Short);
@@ -72,7 +72,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task A_deadline_that_has_passed_ends_no_POST_but_its_own()
+    public async Task Expired_deadline_does_not_affect_other_POSTs()
     {
         await using var well = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
         await using var hanging = new RawEndpoint("");
@@ -121,7 +121,7 @@ public sealed class OutcomeTests
     [InlineData("nonsense\r\n\r\n", "not valid HTTP. The endpoint may have received the event.")]
     [InlineData("HTTP/1.1 -20 No\r\n\r\n", "not valid HTTP. The endpoint may have received the event.")]
     [InlineData("close", "closed before an answer arrived. The endpoint may have received the event.")]
-    public async Task A_broken_answer_has_failed_with_its_reason(string kind, string reason)
+    public async Task Malformed_response_fails_with_a_reason(string kind, string reason)
     {
         await using var endpoint = new RawEndpoint((stream, stop) => kind switch
         {
@@ -133,7 +133,7 @@ public sealed class OutcomeTests
         Assert.Contains(reason, result.Error, StringComparison.Ordinal);
     }
 
-    /// <summary>What follows the status line, and whether the endpoint closes the connection then.</summary>
+    /// <summary>The data after the status line, and whether the endpoint then closes the connection.</summary>
     public static TheoryData<string, bool> Oddities() => new()
     {
         { "X Powered By: test\r\nContent-Length: 2\r\n\r\nok", false },
@@ -195,7 +195,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task What_an_answer_means_is_told_with_its_status_and_a_test_that_may_be_lost_is_warned_of()
+    public async Task Diagnosis_starts_with_the_status_and_a_suspicious_test_response_gets_a_warning()
     {
         await using var gateway = new RawEndpoint("HTTP/1.1 403 Forbidden\r\nContent-Length: 42\r\n\r\n{\"message\":\"Missing Authentication Token\"}");
         var refused = await Posting.PostAsync(gateway.Url);
@@ -224,7 +224,7 @@ public sealed class OutcomeTests
     [InlineData("404 Not Found", 7, null)]
     [InlineData("503 Service Unavailable", 7, null)]
     [InlineData("200 OK", 7, null)]
-    public async Task A_clock_that_may_make_the_endpoint_reject_signatures_is_named(string status, double minutes, string? error)
+    public async Task Clock_skew_is_reported_for_signed_requests(string status, double minutes, string? error)
     {
         await using var endpoint = new RawEndpoint($"HTTP/1.1 {status}\r\nDate: {Posting.Now.AddMinutes(minutes):R}\r\nContent-Length: 0\r\n\r\n");
         using var client = Posting.Poster();
@@ -234,7 +234,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task A_closed_port_and_an_unknown_host_have_failed_with_their_reasons()
+    public async Task Closed_port_and_unknown_host_fail_with_their_reasons()
     {
         int port;
         await using (var endpoint = new RawEndpoint(""))
@@ -249,7 +249,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task Where_no_name_server_answers_the_node_may_be_at_fault()
+    public async Task DNS_timeout_may_be_a_node_fault()
     {
         var hung = await Posting.PostAsync(new Uri("http://nobody.test/"), Short, names: new SilentNames());
         Assert.Equal((true, ErrorKind.NoNameServer), (hung.TimedOut, hung.ErrorKind));
@@ -261,11 +261,11 @@ public sealed class OutcomeTests
     [InlineData(SocketError.NoBufferSpaceAvailable, "memory")]
     [InlineData(SocketError.AddressNotAvailable, "port")]
     [InlineData(SocketError.ConnectionRefused, null)]
-    public void What_the_node_lacks_is_told_from_what_the_endpoint_does(SocketError error, string? lack) =>
-        Assert.Contains(lack ?? "", NodeFaultException.Of(error, AddressFamily.InterNetwork)?.Message ?? "", StringComparison.Ordinal);
+    public void Node_faults_are_distinguished_from_endpoint_failures(SocketError error, string? lack) =>
+        Assert.Contains(lack ?? "", NodeFaultException.From(error, AddressFamily.InterNetwork)?.Message ?? "", StringComparison.Ordinal);
 
     [Fact]
-    public async Task A_certificate_that_nobody_trusts_has_failed_with_its_reason()
+    public async Task Untrusted_certificate_fails_with_a_reason()
     {
         await using var endpoint = await TlsEndpoint.StartAsync();
         var result = await Posting.PostAsync(endpoint.Url);
@@ -275,7 +275,7 @@ public sealed class OutcomeTests
     }
 
     [Fact]
-    public async Task Only_the_callers_own_token_makes_it_throw()
+    public async Task Only_the_callers_cancellation_throws()
     {
         await using var endpoint = new RawEndpoint("");
         using var poster = Posting.Poster();

@@ -10,7 +10,7 @@ public sealed class PostQueueTests
     private static readonly PostRequest Request = Posting.Request(new Uri("http://host.test/"));
 
     [Fact]
-    public async Task A_POST_beyond_the_cap_begins_when_a_place_is_free()
+    public async Task POST_beyond_the_limit_starts_when_a_permit_is_free()
     {
         using var poster = new WaitingPoster();
         using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
@@ -40,7 +40,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task A_stop_gives_up_what_is_under_way_with_its_outcome_unknown()
+    public async Task Shutdown_aborts_in_flight_POSTs_with_an_unknown_outcome()
     {
         using var poster = new WaitingPoster();
         var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
@@ -50,7 +50,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task A_POST_that_breaks_off_in_a_way_that_nobody_foresaw_has_failed()
+    public async Task Unexpected_exception_is_a_failed_attempt()
     {
         using var queue = new PostQueue(new BrokenPoster(), new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
         var result = await Posting.Begin(queue, Request, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(10));
@@ -59,7 +59,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task What_the_node_lacks_is_no_attempt_and_the_health_check_says_it_until_the_POST_was_made()
+    public async Task Node_fault_is_not_an_attempt_and_degrades_health_until_the_POST_is_sent()
     {
         var clock = new CountingClock();
         var poster = new ScriptedPoster(Lacking(ErrorKind.NodeFault), Lacking(ErrorKind.NodeFault), Delivered);
@@ -69,7 +69,7 @@ public sealed class PostQueueTests
         {
             await Eventually.TrueAsync(() => PausesOf(clock) == tries, "it is held back");
             Assert.Equal((tries, "Events are accepted but not sent. It lacks something."), (poster.Made, await FaultOfAsync(queue)));
-            // Each pause is longer than the one before.
+            // Each backoff delay is longer than the previous delay.
             clock.Advance(TimeSpan.FromSeconds(tries) - TimeSpan.FromMilliseconds(1));
             Assert.Equal((tries, false), (poster.Made, post.Completion.IsCompleted));
             clock.Advance(TimeSpan.FromMilliseconds(1));
@@ -80,7 +80,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task Where_no_name_server_answers_it_is_an_attempt_only_if_the_node_delivered_something_since()
+    public async Task DNS_timeout_is_an_attempt_only_if_the_node_has_delivered_since()
     {
         var clock = new CountingClock();
         var poster = new ScriptedPoster(Lacking(ErrorKind.NoNameServer), Delivered, Lacking(ErrorKind.NoNameServer));
@@ -95,7 +95,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task A_POST_that_is_held_back_can_be_withdrawn_and_a_test_is_never_held_back()
+    public async Task POST_in_backoff_can_be_withdrawn_and_tests_never_back_off()
     {
         var clock = new FakeTimeProvider();
         using var queue = new PostQueue(new ScriptedPoster(Lacking(ErrorKind.NodeFault)), new DeliveryLimiter(1, 1, clock), clock);
@@ -108,7 +108,7 @@ public sealed class PostQueueTests
     }
 
     [Fact]
-    public async Task A_POST_under_way_that_is_not_wanted_any_more_is_not_made_again_when_the_node_lacked_something()
+    public async Task Withdrawn_in_flight_POST_is_not_retried_after_a_node_fault()
     {
         using var poster = new WaitingPoster(Lacking(ErrorKind.NodeFault));
         using var queue = new PostQueue(poster, new DeliveryLimiter(1, 1, TimeProvider.System), TimeProvider.System);
@@ -124,12 +124,12 @@ public sealed class PostQueueTests
 
     private static PostResult Lacking(ErrorKind kind) => new(Outcome.Failed, null, "It lacks something.", "", null, false, Posting.Now, TimeSpan.Zero) { ErrorKind = kind };
 
-    /// <summary>All timers but that of the limiter.</summary>
+    /// <summary>All timers except the limiter's.</summary>
     private static int PausesOf(CountingClock clock) => clock.Timers - 1;
 
     private static async Task<string?> FaultOfAsync(PostQueue queue) => (await queue.CheckHealthAsync(new HealthCheckContext())).Description;
 
-    /// <summary>Ends each POST as the test says; the last end counts for all that follow.</summary>
+    /// <summary>Returns scripted results in order, then keeps repeating the last result.</summary>
     private sealed class ScriptedPoster(params PostResult[] results) : IWebhookPoster
     {
         private int _made;

@@ -5,7 +5,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Makes posters and requests for tests.</summary>
+/// <summary>Creates HTTP clients and requests for tests.</summary>
 internal static class Posting
 {
     public static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_614_265_330);
@@ -17,7 +17,7 @@ internal static class Posting
 
     public static WebhookHttpClient Poster(DeliveryOptions options, INameResolver names, params string[] allowed) => new(options, new EgressPolicy(allowed), names, Vaults.Shared, new FixedClock());
 
-    /// <summary>A poster whose connections go to <paramref name="dialler"/>, and so nowhere.</summary>
+    /// <summary>A client that connects through <paramref name="dialler"/>, and never to the network.</summary>
     public static WebhookHttpClient Poster(NoDialler dialler, INameResolver names, params string[] allowed) =>
         new(new DeliveryOptions(), new EndpointConnector(new EgressPolicy(allowed), names, (addresses, _, _) => dialler.DialAsync(addresses)), Vaults.Shared, new FixedClock());
 
@@ -36,26 +36,26 @@ internal static class Posting
         return await poster.PostAsync(Request(url, authorization), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
     }
 
-    /// <summary>Begins a POST of a subscription that is well; gives how it ends, too.</summary>
+    /// <summary>Queues a POST for a healthy subscription, and also returns a task for its result.</summary>
     public static (IPendingPost Post, Task<PostResult?> Completion) Begin(IPostQueue queue, PostRequest request, DateTimeOffset due)
     {
         var ended = new TaskCompletionSource<PostResult?>(TaskCreationOptions.RunContinuationsAsynchronously);
         return (queue.Enqueue(request, due, isAfterTimeout: false, ended.SetResult), ended.Task);
     }
 
-    /// <summary>Wall time stands still, so that timestamps are known; elapsed time is real.</summary>
+    /// <summary>Wall-clock time is frozen, so that timestamps are predictable. Elapsed time is real.</summary>
     private sealed class FixedClock : TimeProvider
     {
         public override DateTimeOffset GetUtcNow() => Now;
     }
 }
 
-/// <summary>Connects to nobody, and notes where it was to.</summary>
+/// <summary>Records the addresses that it is asked to dial, without connecting.</summary>
 internal sealed class NoDialler
 {
     private readonly List<string> _dialled = [];
 
-    /// <summary>The addresses, in order.</summary>
+    /// <summary>The dialled addresses, in order.</summary>
     public IReadOnlyList<string> Dialled => _dialled;
 
     public Task<Stream> DialAsync(IPAddress[] addresses)
@@ -65,7 +65,7 @@ internal sealed class NoDialler
     }
 }
 
-/// <summary>A name server that never answers.</summary>
+/// <summary>A DNS resolver that never responds.</summary>
 internal sealed class SilentNames : INameResolver
 {
     public async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation)
@@ -75,7 +75,7 @@ internal sealed class SilentNames : INameResolver
     }
 }
 
-/// <summary>A name server that says what the test wants.</summary>
+/// <summary>A DNS resolver with scripted responses.</summary>
 internal sealed class ScriptedNames(params IPAddress[][] answers) : INameResolver
 {
     private int _asked;

@@ -17,7 +17,7 @@ public sealed class RequestBytesTests
     [InlineData("Bearer a,b;c=\"d\"")]
     [InlineData("a")]
     [InlineData(null)]
-    public async Task The_whole_request_is_exactly_this_byte_for_byte(string? authorization)
+    public async Task Request_matches_the_expected_bytes(string? authorization)
     {
         await using var endpoint = new RawEndpoint(Ok);
         var payload = LessonPayload.Render(Lessons.Sample("customer-1", "event-1"));
@@ -53,12 +53,12 @@ public sealed class RequestBytesTests
     }
 
     [Fact]
-    public void What_a_URL_must_not_hold_is_sent_encoded_as_the_runtime_does() =>
+    public void Invalid_URL_characters_are_percent_encoded_like_Uri_does() =>
         Gen.Char.Where(c => c is not ('.' or '%' or '#') && !char.IsControl(c)).Array[0, 20].Select(c => new string(c)).Sample(text =>
         {
             foreach (var start in new[] { "/a", "/a?b" })
             {
-                // The first percent-encoding alone would be changed by the runtime.
+                // Uri would normalize only the first of these percent-encodings.
                 var url = new Uri($"https://example.com/%7E{start}{text}z");
                 Assert.Equal($"/%7E{url.PathAndQuery[2..]}", RequestTarget.Of(url).PathAndQuery);
             }
@@ -67,7 +67,7 @@ public sealed class RequestBytesTests
     [Theory]
     [InlineData("{\"name\":\"Zoë Müller ✓ 😀\"}", "{\"name\":\"Zo\\u00eb M\\u00fcller \\u2713 \\ud83d\\ude00\"}", "application/json")]
     [InlineData("{\"name\":\"Anna\"}", "{\"name\":\"Anna\"}", "application/json")]
-    public async Task The_body_is_ASCII_which_receivers_read_right_by_any_charset(string payload, string sent, string type)
+    public async Task Body_is_ASCII_so_that_the_receivers_charset_does_not_matter(string payload, string sent, string type)
     {
         await using var endpoint = new RawEndpoint(Ok);
         using var poster = Posting.Poster();
@@ -90,7 +90,7 @@ public sealed class RequestBytesTests
     }
 
     [Fact]
-    public async Task A_test_says_so_and_a_secret_signs()
+    public async Task Test_and_signature_headers_are_sent()
     {
         await using var endpoint = new RawEndpoint(Ok);
         using var poster = Posting.Poster();
@@ -106,12 +106,12 @@ public sealed class RequestBytesTests
         var secret = new Secret("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
         var signature = WebhookSignature.Sign([secret], "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, """{"test": 2432232314}"""u8);
         Assert.Equal("v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=", signature);
-        // The first of several stands at the end, too.
+        // With several signatures, the first is repeated at the end.
         Assert.Equal($"{signature} {signature} {signature}", WebhookSignature.Sign([secret, secret], "msg_p5jXN8AQM9LWM0D4loKWxJek", 1_614_265_330, """{"test": 2432232314}"""u8));
     }
 
     [Fact]
-    public async Task Connections_are_reused_where_the_answer_was_read_whole_and_closed_where_it_was_cut()
+    public async Task Connection_is_reused_after_a_complete_response_and_closed_after_a_truncated_one()
     {
         await using var endpoint = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok");
         using var poster = Posting.Poster();

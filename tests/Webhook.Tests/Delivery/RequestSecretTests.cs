@@ -5,13 +5,13 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Secrets are sealed until the moment of a POST.</summary>
+/// <summary>Secrets stay encrypted until a POST is sent.</summary>
 public sealed class RequestSecretTests
 {
     private const string Signing = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
     [Fact]
-    public async Task A_POST_is_made_with_the_secrets_in_clear()
+    public async Task POST_is_sent_with_decrypted_secrets()
     {
         var (result, sent) = await PostAsync(Sealed(Vaults.Shared));
         Assert.Equal(Outcome.Delivered, result.Outcome);
@@ -20,7 +20,7 @@ public sealed class RequestSecretTests
     }
 
     [Fact]
-    public async Task What_cannot_be_decrypted_is_a_failed_attempt_without_a_POST_that_says_so()
+    public async Task Undecryptable_secret_fails_the_attempt_without_a_POST()
     {
         var (result, sent) = await PostAsync(Sealed(Vaults.InMemory()));
         Assert.Equal((Outcome.Failed, null, false, ErrorKind.UndecryptableSecret), (result.Outcome, result.Status, result.TimedOut, result.ErrorKind));
@@ -29,7 +29,7 @@ public sealed class RequestSecretTests
     }
 
     [Fact]
-    public async Task A_secret_set_anew_is_signed_with_though_the_one_before_it_cannot_be_decrypted()
+    public async Task New_secret_signs_even_if_the_previous_secret_is_undecryptable()
     {
         var settings = Sealed(Vaults.Shared) with { PreviousSecret = Vaults.InMemory().Seal(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
         var (result, sent) = await PostAsync(settings);

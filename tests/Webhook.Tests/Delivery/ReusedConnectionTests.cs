@@ -8,7 +8,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Endpoints that end or disturb a connection between two POSTs, when the second may already be on its way.</summary>
+/// <summary>Endpoints that close or corrupt a connection between two POSTs, possibly while the second is being sent.</summary>
 public sealed class ReusedConnectionTests
 {
     private const string Ok = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
@@ -19,7 +19,7 @@ public sealed class ReusedConnectionTests
     [InlineData("late body")]
     [InlineData("HTTP/1.1 408 Request Timeout\r\nConnection: close\r\nContent-Length: 0\r\n\r\n")]
     [InlineData("HTTP/1.1 408 Request Timeout\r\n")]
-    public async Task A_POST_that_meets_a_stale_connection_is_repeated_at_once_on_a_new_one(string second)
+    public async Task POST_on_a_stale_connection_is_resent_immediately_on_a_new_connection(string second)
     {
         var used = new ConcurrentDictionary<Stream, bool>();
         await using var endpoint = new RawEndpoint((stream, stop) => AnswerAsync(stream, used.TryAdd(stream, true) ? Ok : second, stop));
@@ -35,7 +35,7 @@ public sealed class ReusedConnectionTests
     }
 
     [Fact]
-    public async Task It_is_repeated_once_only()
+    public async Task POST_is_resent_only_once()
     {
         var requests = 0;
         await using var endpoint = new RawEndpoint((stream, stop) => AnswerAsync(stream, Interlocked.Increment(ref requests) == 1 ? Ok : "closes", stop));
@@ -46,7 +46,7 @@ public sealed class ReusedConnectionTests
     }
 
     [Fact]
-    public async Task Both_tries_share_the_deadline()
+    public async Task Resent_POST_keeps_the_original_deadline()
     {
         var requests = 0;
         await using var endpoint = new RawEndpoint(async (stream, stop) =>
@@ -70,7 +70,7 @@ public sealed class ReusedConnectionTests
     [InlineData(Ok, "closes")]
     [InlineData(Ok, "resets")]
     [InlineData("HTTP/1.1 204 No Content\r\n\r\n", "late body")]
-    public async Task What_an_endpoint_does_to_the_connection_after_its_answer_fails_no_POST(string answer, string afterwards)
+    public async Task Connection_errors_after_a_response_fail_no_POST(string answer, string afterwards)
     {
         await using var endpoint = new RawEndpoint(async (stream, stop) =>
         {
@@ -88,7 +88,7 @@ public sealed class ReusedConnectionTests
     }
 
     [Fact]
-    public async Task A_connection_is_used_as_long_as_the_hosts_name_leads_to_it()
+    public async Task Connection_is_reused_while_the_host_resolves_to_its_address()
     {
         Linux.Require("several loopback addresses");
         await using var endpoint = new RawEndpoint(Ok);
@@ -104,12 +104,12 @@ public sealed class ReusedConnectionTests
     }
 
     [Fact]
-    public async Task When_too_many_connections_are_idle_the_one_that_was_idle_longest_is_closed()
+    public async Task Oldest_idle_connection_is_closed_at_the_limit()
     {
         await using var endpoint = new RawEndpoint(Ok);
         var options = new DeliveryOptions { MaxInFlightPerNode = 1 };
         using var client = Client(options, new ScriptedNames([IPAddress.Loopback]), TimeProvider.System);
-        var most = DeliveryLimiter.MostInFlight(options.MaxInFlightPerNode);
+        var most = DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode);
         foreach (var (host, connections) in Enumerable.Range(0, most + 1).Select(i => (i, i + 1)).Append((1, most + 1)).Append((0, most + 2)))
         {
             await client.PostAsync(Posting.Request(new Uri($"http://customer-{host}.test:{endpoint.Port}/")), CancellationToken.None);

@@ -24,7 +24,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Names_whose_server_is_silent_hold_no_thread_of_the_pool_and_keep_no_other_name_waiting()
+    public async Task Hanging_lookups_block_neither_the_thread_pool_nor_other_names()
     {
         var silent = Enumerable.Range(0, NamesAtOnce).Select(i => Resolve($"silent-{i}.example")).ToList();
         Assert.Equal([IPAddress.Loopback], await Resolve("well.example"));
@@ -35,7 +35,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Whoever_wants_a_name_that_is_being_looked_up_shares_the_answer_and_the_next_one_asks_anew()
+    public async Task Concurrent_lookups_share_one_query_and_the_result_is_not_cached()
     {
         var first = Resolve("silent.example");
         var second = Resolve("SILENT.example");
@@ -47,7 +47,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task A_name_that_is_not_known_fails_for_all_who_asked_and_is_looked_up_again_afterwards()
+    public async Task Failed_lookup_fails_all_callers_and_is_not_cached()
     {
         for (var time = 1; time <= 2; time++)
         {
@@ -58,7 +58,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Who_gives_up_is_not_kept_and_does_not_take_the_answer_from_others()
+    public async Task Cancelling_one_caller_does_not_affect_the_others()
     {
         using var gaveUp = new CancellationTokenSource();
         var first = _names.ResolveAsync("silent.example", gaveUp.Token);
@@ -70,7 +70,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Beyond_what_may_be_asked_at_once_names_wait_and_get_their_answer()
+    public async Task Lookups_beyond_the_thread_limit_are_queued()
     {
         var all = Enumerable.Range(0, 10 * NamesAtOnce).Select(i => Resolve($"silent-{i}.example")).ToList();
         await Eventually.TrueAsync(() => Volatile.Read(ref _asked) == 2 * NamesAtOnce, "as many are asked as may be");
@@ -79,7 +79,7 @@ public sealed class SystemNameResolverTests : IDisposable
     }
 
     [Fact]
-    public async Task Threads_end_when_there_is_nothing_to_do_and_come_again()
+    public async Task Idle_threads_exit_and_restart_on_demand()
     {
         var threads = new DedicatedThreadTaskScheduler(2, "test", TimeSpan.FromMilliseconds(1));
         for (var time = 0; time < 3; time++)

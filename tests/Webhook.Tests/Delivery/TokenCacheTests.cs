@@ -12,7 +12,7 @@ public sealed class TokenCacheTests
     private int _asked;
 
     [Fact]
-    public async Task A_token_is_kept_until_it_ends()
+    public async Task Token_is_cached_until_it_expires()
     {
         var tokens = Cache(TimeSpan.FromMinutes(1));
         Assert.Same(await tokens.GetAsync(Client), await tokens.GetAsync(Client with { }));
@@ -26,7 +26,7 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
-    public async Task Changed_settings_and_a_failure_ask_again()
+    public async Task New_token_is_fetched_after_a_settings_change_or_a_failure()
     {
         var tokens = Cache(TimeSpan.FromMinutes(1));
         await tokens.GetAsync(Client);
@@ -40,7 +40,7 @@ public sealed class TokenCacheTests
     }
 
     [Fact]
-    public async Task Only_the_token_that_was_refused_is_forgotten()
+    public async Task Only_the_refused_token_is_evicted()
     {
         var tokens = Cache(TimeSpan.FromMinutes(1));
         var first = await tokens.GetAsync(Client);

@@ -6,7 +6,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>POSTs whose <c>Authorization</c> value is a token that is fetched for them.</summary>
+/// <summary>Deliveries that authenticate with an OAuth token.</summary>
 public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassFixture<TokenServerTests.Provider>
 {
     private const string Token = """{"access_token":"t0ken-1","token_type":"bearer","expires_in":3600}""";
@@ -14,7 +14,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     [Theory]
     [InlineData("header client")]
     [InlineData("body client")]
-    public async Task Each_POST_carries_a_token_of_the_real_server_and_many_at_once_fetch_one(string clientId)
+    public async Task Concurrent_POSTs_share_one_token_from_a_real_OAuth_server(string clientId)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         using var poster = Posting.Poster();
@@ -32,14 +32,14 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     [InlineData("header client", "guessed", null, "Not sent: the token server answered 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
     [InlineData("body client", "guessed", null, "Not sent: the token server answered 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
     [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "Not sent: the token server answered 400 invalid_scope: requested scope is not allowed. Check the scope.")]
-    public async Task What_the_real_server_refuses_is_told_with_what_to_mend(string clientId, string secret, string? scope, string problem)
+    public async Task OAuth_errors_are_reported_with_advice(string clientId, string secret, string? scope, string problem)
     {
         var result = await PostAsync(Request("http://127.0.0.1:9/hook", $"{shared.Server.Url}/token", clientId, secret, scope));
         Assert.Equal((Outcome.Failed, null, false, problem, ErrorKind.WrongAuthorization), (result.Outcome, result.Status, result.Reached, result.Error, result.ErrorKind));
     }
 
     [Fact]
-    public async Task After_a_401_the_POST_is_made_once_more_with_a_new_token()
+    public async Task POST_is_retried_once_with_a_new_token_after_a_401()
     {
         var tokens = 0;
         var refused = new HashSet<string>();
@@ -55,7 +55,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
         Assert.Equal(Outcome.Delivered, (await poster.PostAsync(request, CancellationToken.None)).Outcome);
         Assert.Equal(["Bearer t1", "Bearer t1", "Bearer t2"], Posts());
 
-        // One that refuses new tokens too gets two POSTs, and from then on one in each attempt.
+        // An endpoint that also refuses new tokens gets two POSTs at first, then one per attempt.
         refused.UnionWith(["Bearer t2", "Bearer t3", "Bearer t4"]);
         foreach (var _ in Enumerable.Range(0, 2))
         {
@@ -77,14 +77,14 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     [InlineData(429, "", "answered 429.")]
     [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "answered 400 invalid_client: No client a with secret [secret]. Check the client id and the client secret.")]
     [InlineData(400, """{"error":"unauthorized_client"}""", "answered 400 unauthorized_client. Allow this client the grant type client_credentials there.")]
-    public async Task Other_answers_are_told_without_secrets(int status, string text, string problem)
+    public async Task Other_token_responses_are_reported_without_secrets(int status, string text, string problem)
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => new Reply(status, text));
         Assert.Equal($"Not sent: the token server {problem}", (await PostAsync(Request("http://127.0.0.1:9/hook", server.Url))).Error);
     }
 
     [Fact]
-    public async Task A_token_server_that_cannot_be_reached_or_is_slow_is_named()
+    public async Task Unreachable_or_slow_token_server_is_named_in_the_error()
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => Reply.Never);
         var slow = await PostAsync(Request("http://127.0.0.1:9/hook", server.Url), timeoutMs: 300);
@@ -95,7 +95,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     }
 
     [Fact]
-    public async Task A_token_server_at_an_address_that_must_not_be_reached_is_not_asked()
+    public async Task Token_server_at_a_blocked_address_is_not_contacted()
     {
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new ScriptedNames([IPAddress.Parse("10.1.2.3")]), "127.0.0.0/8");
@@ -131,7 +131,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
         return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, Vaults.Shared.Seal(new Secret(secret)), scope) } };
     }
 
-    /// <summary>One provider for all tests of the class.</summary>
+    /// <summary>An OAuth provider shared by all tests in the class.</summary>
     public sealed class Provider : IAsyncLifetime
     {
         internal OpenIdProvider Server { get; private set; } = null!;
@@ -140,7 +140,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
 
         public Task DisposeAsync()
         {
-            // There is none where Node.js is missing.
+            // The provider is not started if Node.js is missing.
             Server?.Dispose();
             return Task.CompletedTask;
         }

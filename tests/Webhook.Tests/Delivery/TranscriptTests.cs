@@ -4,14 +4,14 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>What people see of a test's request and answer.</summary>
+/// <summary>The transcript of a test's request and response.</summary>
 public sealed class TranscriptTests
 {
     private const string Authorization = "Bearer hush+hush/42=?";
     private const string Secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
     [Fact]
-    public async Task The_request_is_shown_as_it_went_over_the_connection_but_for_the_header_value()
+    public async Task Transcript_shows_the_raw_request_with_secrets_masked()
     {
         await using var endpoint = new RawEndpoint("HTTP/1.1 422 Unprocessable Content\r\nX-Reason: none\r\nContent-Length: 8\r\n\r\nno\nthank");
         using var poster = Posting.Poster();
@@ -28,7 +28,7 @@ public sealed class TranscriptTests
     [InlineData("{\"authorization\":\"Bearer hush\\u002Bhush/42=?\"}")]
     [InlineData("<html><body>Bearer <b>hush&#x2B;hush</b>/42=?</body></html>")]
     [InlineData("QmVhcmVyIGh1c2graHVzaC80Mj0/")]
-    public async Task An_endpoint_that_shows_what_it_was_sent_betrays_nothing(string body)
+    public async Task Echoed_secrets_are_redacted(string body)
     {
         await using var endpoint = new RawEndpoint($"HTTP/1.1 200 OK\r\nX-Got: {Authorization}\r\nX-Key: {Secret}\r\nContent-Length: {body.Length}\r\n\r\n{body}");
         using var poster = Posting.Poster();
@@ -41,7 +41,7 @@ public sealed class TranscriptTests
     }
 
     [Fact]
-    public async Task Where_no_connection_stood_nothing_was_sent_and_other_POSTs_keep_no_transcript()
+    public async Task Transcript_has_no_request_without_a_connection_and_exists_only_for_tests()
     {
         using var poster = Posting.Poster();
         var closed = new RawEndpoint("");

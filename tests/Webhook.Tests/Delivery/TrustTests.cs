@@ -11,13 +11,13 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>What a node process makes of the machine's trust store and proxies, and of endpoints that play with TLS.</summary>
+/// <summary>How a node process handles the machine's trust store, system proxies and unusual TLS endpoints.</summary>
 public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode>
 {
     private readonly EndpointAuthority _authority = shared.Authority;
 
     [Fact]
-    public async Task A_certificate_of_a_trusted_authority_is_taken_until_it_expires_and_no_proxy_is_asked()
+    public async Task Trusted_certificate_is_accepted_until_it_expires_and_the_system_proxy_is_ignored()
     {
         await using var good = await TlsEndpoint.StartAsync(_authority.Issue());
         await using var expired = await TlsEndpoint.StartAsync(_authority.Issue(expired: true));
@@ -29,7 +29,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task An_endpoint_that_begins_the_TLS_handshake_anew_costs_one_failed_attempt_and_no_waiting()
+    public async Task TLS_renegotiation_fails_the_attempt_immediately()
     {
         var port = Ports.Free();
         using var server = await StartOpenSslAsync(port, "-tls1_2");
@@ -46,7 +46,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
             await answered.Task.WaitAsync(TimeSpan.FromSeconds(10));
             var testing = TestAsync("renegotiating", new Uri($"https://127.0.0.1:{port}/"));
             await received.Task.WaitAsync(TimeSpan.FromSeconds(10));
-            // The server's command to renegotiate.
+            // This command makes the server renegotiate.
             await server.StandardInput.WriteLineAsync("R");
             await server.StandardInput.FlushAsync();
             var attempt = await testing.WaitAsync(TimeSpan.FromSeconds(10));
@@ -61,7 +61,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task Endpoints_that_take_a_single_older_cipher_suite_are_reached_and_only_the_first_time_costs_another_connection()
+    public async Task Legacy_cipher_suites_work_and_need_a_second_connection_only_once()
     {
         foreach (var suite in new[]
         {
@@ -83,7 +83,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task A_new_connection_uses_the_TLS_session_of_the_last_one_again()
+    public async Task New_connections_resume_the_TLS_session()
     {
         var port = Ports.Free();
         using var server = await StartOpenSslAsync(port);
@@ -119,7 +119,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task What_is_wrong_with_an_endpoints_TLS_is_said_so_that_its_administrator_can_act()
+    public async Task TLS_errors_are_actionable()
     {
         foreach (var (setup, reason) in new (string[], string)[]
         {
@@ -150,7 +150,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task An_endpoint_that_leaves_out_its_intermediate_certificate_is_named_as_such_and_nothing_is_fetched()
+    public async Task Missing_intermediate_certificate_is_reported_and_not_downloaded()
     {
         using var intermediate = new EndpointAuthority(_authority);
         using var sent = intermediate.Certificate;
@@ -168,7 +168,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 
     [Fact]
-    public async Task A_certificate_that_a_stranger_shows_to_remoting_has_nothing_fetched()
+    public async Task Untrusted_remoting_certificate_triggers_no_downloads()
     {
         using var folder = new TempFolder();
         using var ours = ShortKeys.Open(folder.Path);
@@ -183,7 +183,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         await connection.ConnectAsync(IPAddress.Loopback, node.Setup.RemotingPort);
         await using var stream = new SslStream(connection.GetStream(), false, (_, certificate, _, _) => certificate is not null);
         var options = new SslClientAuthenticationOptions { TargetHost = "node", ClientCertificateContext = SslStreamCertificateContext.Create(shown, null, offline: true) };
-        // The node has judged the certificate when it ends the connection.
+        // The node has validated the certificate by the time it closes the connection.
         var refused = await Record.ExceptionAsync(async () =>
         {
             await stream.AuthenticateAsClientAsync(options).WaitAsync(TimeSpan.FromSeconds(20));
@@ -193,7 +193,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         Assert.Equal(0, shop.Connections);
     }
 
-    /// <summary>Where certificates say that their issuer's can be fetched; it would be there.</summary>
+    /// <summary>The issuer download URL (AIA) for test certificates. It really serves the issuer.</summary>
     private static RawEndpoint ShopOf(X509Certificate2 issuer) => new(async (stream, stop) =>
     {
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {issuer.RawData.Length}\r\n\r\n"), stop);
@@ -210,7 +210,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         return Process.Start(new ProcessStartInfo("openssl", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
     }
 
-    /// <summary>What the node says of a test POST to <paramref name="url"/>.</summary>
+    /// <summary>The node's report for a test POST to <paramref name="url"/>.</summary>
     private async Task<JsonElement> TestAsync(string id, Uri url)
     {
         await shared.Node.CreateSubscriptionAsync(id, url.AbsoluteUri);
@@ -220,15 +220,15 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     }
 }
 
-/// <summary>A node whose machine trusts one authority, and names a proxy.</summary>
+/// <summary>A node that trusts one CA and has a proxy in its environment.</summary>
 public sealed class TrustingNode : IAsyncLifetime
 {
     internal EndpointAuthority Authority { get; } = new();
 
-    /// <summary>The proxy that the environment names.</summary>
+    /// <summary>The proxy set in the environment variables.</summary>
     internal RawEndpoint Proxy { get; } = new("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
 
-    /// <summary>The home folder of the node's user.</summary>
+    /// <summary>The home directory of the node's user.</summary>
     internal TempFolder Home { get; } = new();
 
     internal NodeProcess Node { get; private set; } = null!;

@@ -13,7 +13,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     /// <summary>The output format of the commands that call the API.</summary>
     public static readonly Option<OutputFormat> Output = new("--output")
     {
-        Description = "text, or json: the API's own answer and nothing else",
+        Description = "Output format: text, or json for the raw API response",
         Recursive = true,
     };
 
@@ -79,9 +79,9 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         {
             var text = e is ApiException or DeclinedException
                 ? e.Message
-                : $"{parsed.GetValue(CommandLine.Url)} did not "
-                    + $"answer: {(e.InnerException as AuthenticationException ?? e).Message} Is a node running there? Name it "
-                    + "with --url.";
+                : $"Cannot reach {parsed.GetValue(CommandLine.Url)}: "
+                    + $"{(e.InnerException as AuthenticationException ?? e).Message} "
+                    + "Check that a node is running there, or specify one with --url.";
             Console.Error.WriteLine(TerminalText.Escape(text));
             return 1;
         }
@@ -89,8 +89,8 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
         {
             // The JSON lacks an expected field, or the field has an unexpected type.
             Console.Error.WriteLine(
-                $"{parsed.GetValue(CommandLine.Url)} answered, but not as a node of this version does. Check the address, and "
-                    + $"that node and command have the same version. {CommandLine.UrlHint}");
+                $"Unexpected response from {parsed.GetValue(CommandLine.Url)}. Check the URL, and that the node and the CLI "
+                + $"have the same version. {CommandLine.UrlHint}");
             return 1;
         }
     }
@@ -191,7 +191,7 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     {
         if ((int)response.StatusCode is >= 300 and < 400 && response.Headers.Location is { } target)
         {
-            throw new ApiException($"{(int)response.StatusCode}: {url} leads to {target}. Name the address there with --url.");
+            throw new ApiException($"{(int)response.StatusCode}: {url} redirects to {target}. Pass that URL as --url.");
         }
 
         var bytes = await response.Content.ReadAsByteArrayAsync();
@@ -204,8 +204,8 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
                 or HttpStatusCode.GatewayTimeout;
         var json = (response.StatusCode is HttpStatusCode.NoContent ? JsonElement.Parse("{}"u8) : Parse(bytes))
             ?? throw new ApiException(
-                $"{(int)response.StatusCode}, and not as a node answers. Look whether {url} leads to a node, and whether the "
-                    + $"node behind it runs. {CommandLine.UrlHint}",
+                $"{(int)response.StatusCode}: the response did not come from a node. Check that {url} points to a node, and "
+                + $"that the node is running. {CommandLine.UrlHint}",
                 isTemporary);
         return response.IsSuccessStatusCode
             ? json

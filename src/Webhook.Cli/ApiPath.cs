@@ -17,9 +17,9 @@ internal static class ApiPath
         $"{ForSubscription(subscription)}/events/{Segment(id, Ids.CheckEventId(id))}";
 
     /// <summary>An argument for a subscription id. The built-in operations subscription is accepted too.</summary>
-    public static Argument<string> SubscriptionArgument() => Argument("The subscription's id", Ids.CheckAnySubscriptionId);
+    public static Argument<string> SubscriptionArgument() => Argument("Subscription id", Ids.CheckAnySubscriptionId);
 
-    public static Argument<string> EventArgument() => Argument("The event's id", Ids.CheckEventId);
+    public static Argument<string> EventArgument() => Argument("Event id", Ids.CheckEventId);
 
     /// <summary>Adds a validator that rejects values for which <paramref name="validate"/> returns an error.</summary>
     public static Option<T> Checked<T>(this Option<T> id, Func<string, string?> validate)

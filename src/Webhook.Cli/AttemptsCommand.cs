@@ -13,9 +13,9 @@ internal static class AttemptsCommand
         var id = ApiPath.SubscriptionArgument();
         var follow = new Option<bool>("--follow")
         {
-            Description = "Go on with each attempt as it ends, until Ctrl+C; with --output json a line for each",
+            Description = "Keep printing new attempts until Ctrl+C; with --output json, one per line",
         };
-        var command = new Command("attempts", "List the latest attempts, the newest last") { id, follow };
+        var command = new Command("attempts", "List recent attempts, newest last") { id, follow };
         command.SetAction((parsed, cancellation) =>
         {
             var path = $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}/attempts";
@@ -44,7 +44,7 @@ internal static class AttemptsCommand
                 var latest = OldestFirst(await api.GetAsync(path));
                 if (known.Count > 0 && latest.Count > 0 && !latest.Exists(attempt => known.Contains(KeyOf(attempt))))
                 {
-                    Console.Error.WriteLine("There were more attempts than are kept; some are not shown.");
+                    Console.Error.WriteLine("Some attempts are not shown, because only the most recent are kept.");
                 }
 
                 latest.FindAll(attempt => !known.Contains(KeyOf(attempt))).ForEach(print);
@@ -59,7 +59,7 @@ internal static class AttemptsCommand
             {
                 if (!isDisconnected)
                 {
-                    Console.Error.WriteLine("The node does not answer any more; waiting until it does.");
+                    Console.Error.WriteLine("Lost the connection to the node; reconnecting.");
                 }
 
                 isDisconnected = true;

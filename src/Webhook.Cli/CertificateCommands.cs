@@ -6,29 +6,28 @@ namespace Webhook.Cli;
 /// <summary><c>certificates create FOLDER</c>: creates a CA, and certificates for remoting and key encryption.</summary>
 internal static class CertificateCommands
 {
-    public static Command Create() =>
-        new("certificates", "Certificates for remoting, and for the keys of secrets") { CreateCommand() };
+    public static Command Create() => new(
+        "certificates", "Create certificates for remoting and key encryption") { CreateCommand() };
 
     private static Command CreateCommand()
     {
         var folder = new Argument<string>("folder")
         {
             Description =
-                "Where the files go. The authority's key is among them, so it is not for nodes. One that is there already issues "
-                    + "the new ones",
+                "Output folder. An existing CA in it is reused. It holds the CA's private key, so do not copy it to nodes",
         };
         var names = new Option<string[]>("--name")
         {
-            Description = "A certificate's name, and that of its file; by default node, sender and secrets",
+            Description = "Certificate name, also used as the file name",
             DefaultValueFactory = _ => ["node", "sender", "secrets"],
             AllowMultipleArgumentsPerToken = true,
         };
         var password = new Option<string?>("--password")
         {
-            Description = "Password of the .pfx files; - reads it from standard input; none by default",
+            Description = "Password for the .pfx files (default: none); - reads it from standard input",
         };
         var command = new Command(
-            "create", "Make an authority (authority.pem) and a certificate with its key (NAME.pfx) for each name")
+            "create", "Create a CA (authority.pem), and a certificate with its private key (NAME.pfx) for each name")
         {
             folder,
             names,
@@ -52,8 +51,8 @@ internal static class CertificateCommands
             { } invalid)
         {
             Console.Error.WriteLine(
-                $"name: '{invalid}' cannot be used; write letters, digits, '.', '_' or '-', and not {DevelopmentCertificates.Name}."
-            );
+                $"name: '{invalid}' is invalid. Use letters, digits, '.', '_' or '-'. "
+                + $"The name {DevelopmentCertificates.Name} is reserved.");
             return 1;
         }
 
@@ -63,8 +62,8 @@ internal static class CertificateCommands
             {
                 Confirmation.Ask(
                     parsed,
-                    $"The folder has {string.Join(", ", replaced)} already. Each gets a new key, and what only the old one opens "
-                        + "is lost.");
+                    $"This overwrites {string.Join(", ", replaced)} with new keys. Data that only the old keys can decrypt "
+                    + "will be lost.");
             }
 
             using var authority = DevelopmentCertificates.Open(folder, password);

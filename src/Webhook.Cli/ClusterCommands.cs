@@ -13,32 +13,33 @@ internal static class ClusterCommands
 
     private static readonly Argument<string> Address = new("address")
     {
-        Description = "A member's address as cluster show prints it, or host:port",
+        Description = "Member address as printed by cluster show, or host:port",
     };
 
     public static Command Create() =>
-        new("cluster", "Look at the cluster and move its members")
+        new("cluster", "Inspect the cluster and manage its members")
         {
             ApiConnection.Output,
-            QueryCommand("show", "All members", ClusterScreen.Members),
-            QueryCommand("status", "The node at --url", ClusterScreen.Self),
-            QueryCommand("leader", "Address of the leader", ClusterScreen.Leader),
+            QueryCommand("show", "List all members", ClusterScreen.Members),
+            QueryCommand("status", "Show the status of the node at --url", ClusterScreen.Self),
+            QueryCommand("leader", "Show the leader's address", ClusterScreen.Leader),
             MemberCommand(
-                "leave", "Have a member hand over and leave",
-                "hands its subscriptions over and stops; it comes back when it is started again.", "was told to leave"),
+                "leave", "Remove a member gracefully",
+                "will hand off its subscriptions and exit. It rejoins when it is restarted.", "is leaving the cluster"),
             MemberCommand(
-                "down", "Declare a member dead; only for one that does not come back",
-                "is declared dead, and other nodes take its subscriptions over; if it still runs, it ends.", "was declared dead"),
+                "down", "Mark a member as down; use only if it will not come back",
+                "will be marked as down, and other nodes will take over its subscriptions. If it is still running, it will exit.",
+                "was marked as down"),
         };
 
     public static Command CreateSharding()
     {
-        var stats = new Command("region-stats", "Shards and entities on each node");
+        var stats = new Command("region-stats", "Show the shards and entities on each node");
         stats.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             api => api.GetAsync("/v1/cluster"),
             ClusterScreen.Regions));
-        return new Command("cluster-sharding", "Look at the shards") { ApiConnection.Output, stats };
+        return new Command("cluster-sharding", "Inspect cluster sharding") { ApiConnection.Output, stats };
     }
 
     private static Command QueryCommand(string verb, string description, Action<JsonElement> show)

@@ -36,7 +36,7 @@ internal static class ClusterScreen
         var regions = cluster.GetProperty("regions");
         if (regions.ValueKind != JsonValueKind.Array)
         {
-            throw new ApiException("Not all shard regions answered in time; look at cluster show, and try again.");
+            throw new ApiException("Timed out waiting for some shard regions. Check 'cluster show', then retry.");
         }
 
         var (shards, entities) = (0, 0);

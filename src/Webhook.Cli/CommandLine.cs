@@ -17,7 +17,7 @@ internal static class CommandLine
     /// <summary>The URL of the node that commands connect to.</summary>
     public static readonly Option<Uri> Url = new("--url")
     {
-        Description = $"URL of a node, not of an endpoint; by default the environment variable {UrlVariable}",
+        Description = $"URL of a node, not of an endpoint (environment variable: {UrlVariable})",
         Recursive = true,
         DefaultValueFactory = result => Environment.GetEnvironmentVariable(UrlVariable) is { Length: > 0 } text
             ? ParseUrl(result, text, $"The environment variable {UrlVariable}")
@@ -30,8 +30,8 @@ internal static class CommandLine
     public static readonly Option<string?> Key = new("--key")
     {
         Description =
-            "API key: sender is enough for event send, reader for states, and support for learners' data; all else needs "
-                + $"operator. By default the environment variable {KeyVariable}",
+            $"API key (environment variable: {KeyVariable}). Required role: sender for event send, reader for status, support "
+            + "for learner data, operator for everything else",
         Recursive = true,
     };
 
@@ -49,8 +49,8 @@ internal static class CommandLine
         return key.Length == 0 ? null
             : key.All(c => c is > ' ' and <= '~') ? key
             : throw new ApiException(
-                ($"--key, or the environment variable {KeyVariable}, holds a character that no key has: "
-                    + $"write letters, digits and signs of ASCII, without blanks and line breaks. "
+                ($"The API key in --key or {KeyVariable} contains an invalid character. "
+                    + "Use printable ASCII without spaces or line breaks. "
                     + PastedKey.FaultOf(key)).TrimEnd());
     }
 
@@ -80,7 +80,7 @@ internal static class CommandLine
     }
 
     public static RootCommand Create(NodeFactory createNode) =>
-        new("Webhook.Actors: without a command, starts a node; settings follow as --Webhook:Section:Key=value")
+        new("Webhook.Actors. Without a command, starts a node; pass settings as --Webhook:Section:Key=value")
         {
             Url,
             Key,
@@ -106,7 +106,7 @@ internal static class CommandLine
             return uri;
         }
 
-        result.AddError($"{source} is not an HTTP address; write one like http://127.0.0.1:8080.");
+        result.AddError($"{source} is not an HTTP URL. Use a URL such as http://127.0.0.1:8080.");
         return null!;
     }
 

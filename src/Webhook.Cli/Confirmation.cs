@@ -7,7 +7,7 @@ internal static class Confirmation
 {
     public static readonly Option<bool> Yes = new("--yes")
     {
-        Description = "Do it without asking; where there is no terminal, nothing is asked anyway",
+        Description = "Skip the confirmation prompt, which appears only on a terminal",
     };
 
     /// <summary>Whether the command is running on a terminal without <c>--yes</c>.</summary>
@@ -26,7 +26,7 @@ internal static class Confirmation
         }
 
         // Prompt on standard error, since standard output may be redirected to a file.
-        Console.Error.Write($"{TerminalText.Escape(effect)} Go on? [y/N] ");
+        Console.Error.Write($"{TerminalText.Escape(effect)} Continue? [y/N] ");
         if (Console.ReadLine()?.Trim().ToUpperInvariant() is not ("Y" or "YES"))
         {
             throw new DeclinedException();
@@ -35,4 +35,4 @@ internal static class Confirmation
 }
 
 /// <summary>The user declined a confirmation prompt.</summary>
-internal sealed class DeclinedException() : Exception("Nothing was done.");
+internal sealed class DeclinedException() : Exception("Aborted. Nothing was changed.");

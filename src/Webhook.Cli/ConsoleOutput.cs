@@ -129,8 +129,8 @@ internal static class ConsoleOutput
         }
 
         AnsiConsole.WriteLine(
-            $"{Text(compared.GetProperty("refused"))} refused and {Text(compared.GetProperty("accepted"))} accepted events were "
-                + $"compared{(compared.GetProperty("differences").GetArrayLength() == 0 ? "; no difference stands out" : "")}");
+            $"Compared {Text(compared.GetProperty("refused"))} refused and {Text(compared.GetProperty("accepted"))} accepted "
+            + $"events{(compared.GetProperty("differences").GetArrayLength() == 0 ? "; found no clear difference" : "")}");
     }
 
     /// <summary>Prints the events that an erasure request removed.</summary>
@@ -144,8 +144,7 @@ internal static class ConsoleOutput
         if (page.GetProperty("unanswered") is var timedOut && timedOut.GetArrayLength() > 0)
         {
             AnsiConsole.WriteLine(
-                "Not all subscriptions answered in time, and there may be more; repeat the command. No "
-                    + $"answer: {Text(timedOut)}");
+                $"The erasure may be incomplete; run the command again. These subscriptions timed out: {Text(timedOut)}");
         }
     }
 
@@ -240,7 +239,7 @@ internal static class ConsoleOutput
     {
         if (Text(page.GetProperty("next")) is { Length: > 0 } next)
         {
-            Console.WriteLine($"More with {option} {next}");
+            Console.WriteLine($"Next page: {option} {next}");
         }
     }
 

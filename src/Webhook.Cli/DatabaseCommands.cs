@@ -10,13 +10,13 @@ internal static class DatabaseCommands
     {
         var migrate = new Command(
             "migrate",
-            "Create the tables that are missing, with a node's settings, and end; for a role that may do what nodes may not")
+            "Create missing tables and exit. Takes a node's settings; use it when nodes may not create tables")
         {
             // Unmatched tokens are passed to the node as settings.
             TreatUnmatchedTokensAsErrors = false,
         };
         migrate.SetAction((parsed, cancellation) => MigrateAsync(createNode, [.. parsed.UnmatchedTokens], cancellation));
-        return new Command("database", "Prepare the database") { migrate };
+        return new Command("database", "Manage the database schema") { migrate };
     }
 
     private static async Task<int> MigrateAsync(
@@ -27,7 +27,7 @@ internal static class DatabaseCommands
             // The node is built for its services, but never started.
             await using var node = createNode(settings, argumentsOnly: false);
             await node.Services.GetRequiredService<ITableCreation>().CreateAsync(cancellation);
-            Console.WriteLine("The database has all tables.");
+            Console.WriteLine("All tables exist.");
             return 0;
         }
         catch (WrongSettingsException invalid)
@@ -37,7 +37,7 @@ internal static class DatabaseCommands
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            Console.Error.WriteLine($"The tables could not be looked at or created: {DatabaseFault.TextOf(e)}.");
+            Console.Error.WriteLine($"Failed to check or create the tables: {DatabaseFault.TextOf(e)}.");
             return 1;
         }
     }

@@ -73,7 +73,7 @@ internal sealed class DevelopmentCertificates : IDisposable
         var end = new DateTimeOffset(_certificate.NotAfter);
         if (end <= now)
         {
-            throw new CryptographicException($"The authority here ended on {end:yyyy-MM-dd}; make another one in a new folder.");
+            throw new CryptographicException($"The CA expired on {end:yyyy-MM-dd}. Create a new CA in another folder.");
         }
 
         using var rsa = RSA.Create(_keyBits);

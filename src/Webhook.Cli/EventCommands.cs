@@ -11,25 +11,25 @@ internal static class EventCommands
 {
     private static readonly Option<string> Subscription = new Option<string>("--subscription")
     {
-        Description = "The subscription's id",
+        Description = "Subscription id",
         Required = true,
     }.Checked(Ids.CheckAnySubscriptionId);
     private static readonly Argument<string> Id = ApiPath.EventArgument();
 
     public static Command Create() =>
-        new("event", "Hand over events, and see what became of them")
+        new("event", "Send and inspect events")
         {
             ApiConnection.Output, Send(), List(), Show(), Compare(), Drop(), Statement(),
         };
 
     private static Command Send()
     {
-        var file = new Argument<string>("file") { Description = "File with one event's JSON payload; - for standard input" };
+        var file = new Argument<string>("file") { Description = "JSON file with the event's payload; - for standard input" };
         var id = new Option<string?>("--id")
         {
-            Description = "The event's id; by default made of the payload, so that sending a file twice is a duplicate",
+            Description = "Event id (default: a hash of the payload, so that resending a file is a duplicate)",
         }.Checked(Ids.CheckEventId);
-        var command = new Command("send", "Hand over an event from a file") { file, Subscription, id };
+        var command = new Command("send", "Send an event from a file") { file, Subscription, id };
         command.SetAction(async (parsed, cancellation) =>
         {
             var path = parsed.GetRequiredValue(file);
@@ -67,16 +67,16 @@ internal static class EventCommands
         };
         var search = new Option<string?>("--search")
         {
-            Description = "Only with this in the event's id, or in the learner's name or e-mail address",
+            Description = "Search in the event id and the learner's name and email address",
         };
         var since = new Option<string?>("--since")
         {
-            Description = "From this time on, ISO 8601 with an offset: when it was delivered, or else accepted",
+            Description = "Only events delivered (or, if undelivered, accepted) at or after this time (ISO 8601 with an offset)",
         };
-        var until = new Option<string?>("--until") { Description = "Before this time" };
-        var after = new Option<string?>("--after") { Description = "Go on where a page ended" };
-        var limit = new Option<int>("--limit") { Description = "At most this many", DefaultValueFactory = _ => 100 };
-        var command = new Command("list", "List events: undelivered, parked and delivered ones")
+        var until = new Option<string?>("--until") { Description = "Only events before this time" };
+        var after = new Option<string?>("--after") { Description = "Cursor from the previous page" };
+        var limit = new Option<int>("--limit") { Description = "Maximum number of results", DefaultValueFactory = _ => 100 };
+        var command = new Command("list", "List queued, parked and delivered events")
         {
             Subscription,
             state,
@@ -96,7 +96,7 @@ internal static class EventCommands
 
     private static Command Show()
     {
-        var command = new Command("show", "Show an event: payload, attempts, and commands for curl and PowerShell that send it")
+        var command = new Command("show", "Show an event's payload and attempts, with curl and PowerShell commands to send it")
         {
             Id,
             Subscription,
@@ -108,7 +108,7 @@ internal static class EventCommands
 
     private static Command Compare()
     {
-        var command = new Command("compare", "Say what only refused events have in common") { Subscription };
+        var command = new Command("compare", "Show how refused events differ from accepted events") { Subscription };
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
                 parsed,
@@ -119,7 +119,7 @@ internal static class EventCommands
 
     private static Command Drop()
     {
-        var command = new Command("drop", "Drop an event that was not delivered, for good")
+        var command = new Command("drop", "Permanently drop an undelivered event")
         {
             Id,
             Subscription,
@@ -129,10 +129,10 @@ internal static class EventCommands
             parsed,
             api =>
             {
-                Confirmation.Ask(parsed, $"{parsed.GetValue(Id)} will never be delivered, and its payload is deleted.");
+                Confirmation.Ask(parsed, $"{parsed.GetValue(Id)} will never be delivered, and its payload will be deleted.");
                 return api.DeleteAsync(EventPathOf(parsed));
             },
-            _ => Console.WriteLine($"{TerminalText.Escape(parsed.GetRequiredValue(Id))} was dropped, and will not be sent.")));
+            _ => Console.WriteLine($"{TerminalText.Escape(parsed.GetRequiredValue(Id))} was dropped.")));
         return command;
     }
 
@@ -140,10 +140,10 @@ internal static class EventCommands
     {
         var since = new Option<string?>("--since")
         {
-            Description = "Accepted from this time on, ISO 8601 with an offset; by default a month before --until",
+            Description = "Only events accepted at or after this time (ISO 8601 with an offset; default: a month before --until)",
         };
-        var until = new Option<string?>("--until") { Description = "Accepted before this time; by default now" };
-        var command = new Command("statement", "Print each event with its number and what became of it, as CSV for a spreadsheet")
+        var until = new Option<string?>("--until") { Description = "Only events accepted before this time (default: now)" };
+        var command = new Command("statement", "Export a delivery statement as CSV: each event's sequence number and outcome")
         {
             Subscription,
             since,

@@ -8,10 +8,10 @@ internal static class LearnerCommands
 {
     public static Command Create()
     {
-        var email = new Option<string?>("--email") { Description = "The learner's e-mail address" };
-        var id = new Option<string?>("--id") { Description = "Or the learner's id: user.id of the events" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only list what would be erased" };
-        var erase = new Command("erase", "Erase all that is held about a learner, undelivered events too, and list what it was")
+        var email = new Option<string?>("--email") { Description = "The learner's email address" };
+        var id = new Option<string?>("--id") { Description = "The learner's id (user.id in events), instead of --email" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "List what would be erased, without erasing it" };
+        var erase = new Command("erase", "Erase all of a learner's data, including undelivered events, and list what was erased")
         {
             email,
             id,
@@ -22,7 +22,7 @@ internal static class LearnerCommands
         {
             if (string.IsNullOrWhiteSpace(result.GetValue(email)) == string.IsNullOrWhiteSpace(result.GetValue(id)))
             {
-                result.AddError("Name the learner with either --email or --id.");
+                result.AddError("Specify the learner with either --email or --id.");
             }
         });
         erase.SetAction(parsed =>
@@ -36,7 +36,7 @@ internal static class LearnerCommands
                     if (!parsed.GetValue(dryRun))
                     {
                         Confirmation.Ask(
-                            parsed, "All events of this learner are deleted for good, also those that were not delivered yet.");
+                            parsed, "This permanently deletes all of the learner's events, including undelivered events.");
                     }
 
                     // Each request is time-limited, and returns a cursor for the next request.
@@ -62,7 +62,7 @@ internal static class LearnerCommands
                     if (!ApiConnection.PrintsJson(parsed))
                     {
                         Console.WriteLine(
-                            count == 0 ? "Nothing is held about this learner."
+                            count == 0 ? "No data was found for this learner."
                             : parsed.GetValue(dryRun)
                                 ? $"{ConsoleOutput.Events(count, "would", "would")} be erased. Nothing was changed."
                             : $"{ConsoleOutput.Events(count, "was", "were")} erased.");
@@ -73,6 +73,6 @@ internal static class LearnerCommands
                 print,
                 _ => isComplete);
         });
-        return new Command("learner", "Answer a learner's request to be forgotten") { ApiConnection.Output, erase };
+        return new Command("learner", "Handle erasure requests (GDPR)") { ApiConnection.Output, erase };
     }
 }

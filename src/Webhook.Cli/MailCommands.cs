@@ -5,11 +5,11 @@ namespace Webhook.Cli;
 /// <summary><c>mail test</c>.</summary>
 internal static class MailCommands
 {
-    private static readonly Argument<string> To = new("to") { Description = "The address that gets the message" };
+    private static readonly Argument<string> To = new("to") { Description = "Recipient's email address" };
 
     public static Command Create()
     {
-        var test = new Command("test", "Send a test message by the node's mail server; exit code 1 unless the server took it")
+        var test = new Command("test", "Send a test email; exits with 1 unless the SMTP server accepts it")
         {
             To,
         };
@@ -18,6 +18,6 @@ internal static class MailCommands
             api => api.PostAsync("/v1/mail/test", new { to = parsed.GetRequiredValue(To) }),
             ConsoleOutput.Fields,
             response => response.GetProperty("sent").GetBoolean()));
-        return new Command("mail", "Try the settings for mails to customers") { ApiConnection.Output, test };
+        return new Command("mail", "Test the email settings") { ApiConnection.Output, test };
     }
 }

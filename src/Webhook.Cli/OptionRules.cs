@@ -33,7 +33,7 @@ internal static class OptionRules
             }
             catch (InvalidOperationException)
             {
-                result.AddError($"{option.Name} cannot be read; {fix}.");
+                result.AddError($"{option.Name} has an invalid value; {fix}.");
             }
         });
         return option;
@@ -45,7 +45,8 @@ internal static class OptionRules
         if (!TimeSpanText.TryParse(result.Tokens.Single().Value, out var span, out _))
         {
             result.AddError(
-                $"{(result.Parent as OptionResult)?.Option.Name} cannot be read; give a time span as {TimeSpanText.Form}.");
+                $"{(result.Parent as OptionResult)?.Option.Name} has an invalid value; use a duration in the form "
+                + $"{TimeSpanText.Form}.");
         }
 
         return span;

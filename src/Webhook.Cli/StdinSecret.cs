@@ -67,7 +67,7 @@ internal static class StdinSecret
 
         // The upstream command in the pipe may have failed, so empty input must not remove the setting.
         Console.Error.WriteLine(
-            $"{option}: standard input gave no value, so nothing was done; give one line, or write {removalSyntax} for none.");
+            $"{option}: standard input was empty, so nothing was changed. Provide a value, or use {removalSyntax} for none.");
         return false;
     }
 }

@@ -11,20 +11,20 @@ internal static class SubscriptionCommands
 {
     private static readonly Argument<string> Id = ApiPath.SubscriptionArgument();
 
-    public static Command Create() => new("subscription", "Look at subscriptions and steer them")
+    public static Command Create() => new("subscription", "Manage subscriptions")
     {
         ApiConnection.Output,
         List(), Show(), AttemptsCommand.Create(), SubscriptionSetCommand.Create(), Cancel(),
-        ActionCommand("pause", "Pause: accept and queue events, send nothing"),
-        ActionCommand("resume", "Try now; all retries are available again"),
+        ActionCommand("pause", "Pause delivery; events are still accepted and queued"),
+        ActionCommand("resume", "Resume delivery now and reset the retry count"),
         Replay(), Test(), Secret(), Preview(), Link(), Unlink(), ContactCommands.Show(), ContactCommands.Verify(),
     };
 
     private static Command List()
     {
-        var phase = new Option<string?>("--phase") { Description = "Only this phase; Idle stands for Idle and Delivering" };
+        var phase = new Option<string?>("--phase") { Description = "Filter by phase; Idle includes Delivering" };
         var after = new Option<string?>("--after") { Description = "Start after this id" };
-        var limit = new Option<int>("--limit") { Description = "At most this many", DefaultValueFactory = _ => 100 };
+        var limit = new Option<int>("--limit") { Description = "Maximum number of results", DefaultValueFactory = _ => 100 };
         var command = new Command("list", "List subscriptions by id") { phase, after, limit };
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
@@ -36,7 +36,7 @@ internal static class SubscriptionCommands
 
     private static Command Show()
     {
-        var command = new Command("show", "Show a subscription with its latest attempts") { Id };
+        var command = new Command("show", "Show a subscription and its recent attempts") { Id };
         command.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             async api =>
@@ -59,7 +59,8 @@ internal static class SubscriptionCommands
     {
         var command = new Command(
             "cancel",
-            "Stop sending and accepting; what is held is kept for Persistence:Retention, in which set continues with it")
+            "Stop accepting and delivering events. Queued events are kept for 3 days by default (Persistence:Retention); set "
+            + "restores them")
         {
             Id,
             Confirmation.Yes,
@@ -74,10 +75,9 @@ internal static class SubscriptionCommands
                     var held = await api.GetAsync(path);
                     Confirmation.Ask(
                         parsed,
-                        $"{parsed.GetValue(Id)} will neither send nor accept events. It "
-                            + $"holds {held.GetProperty("undelivered")} undelivered and {held.GetProperty("parked")} parked "
-                            + "events: "
-                            + "they are held back, and lost unless it is created again within Persistence:Retention.");
+                        $"{parsed.GetValue(Id)} will stop accepting and delivering events. Its "
+                        + $"{held.GetProperty("undelivered")} queued and {held.GetProperty("parked")} parked events will be "
+                        + "deleted unless it is created again within Persistence:Retention (3 days by default).");
                 }
 
                 return await api.DeleteAsync(path);
@@ -96,15 +96,16 @@ internal static class SubscriptionCommands
 
     private static Command Replay()
     {
-        var events = new Option<string[]>("--event") { Description = "An event's id; may be given several times" };
-        var all = new Option<bool>("--all") { Description = "All that are parked" };
+        var events = new Option<string[]>("--event") { Description = "Event id; can be repeated" };
+        var all = new Option<bool>("--all") { Description = "All parked events" };
         var since = new Option<string?>("--since")
         {
-            Description = "From this time on, ISO 8601 with an offset; delivered ones too",
+            Description = "Parked and delivered events at or after this time (ISO 8601 with an offset)",
         };
-        var until = new Option<string?>("--until") { Description = "Before this time" };
-        var dryRun = new Option<bool>("--dry-run") { Description = "Only count what --since would send again" };
-        var command = new Command("replay", "Queue events again: --event, --all, or --since with --until")
+        var until = new Option<string?>("--until") { Description = "End of the time range (exclusive)" };
+        var dryRun = new Option<bool>("--dry-run") { Description =
+            "Count the events that --since selects, without replaying them" };
+        var command = new Command("replay", "Queue events for redelivery; select them with --event, --all or --since")
         {
             Id,
             events,
@@ -123,7 +124,8 @@ internal static class SubscriptionCommands
                 {
                     var counted = await api.PostAsync(path, Body(parsed, isDryRun: true));
                     Confirmation.Ask(
-                        parsed, $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "is", "are")} sent again.");
+                        parsed,
+                        $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "will", "will")} be replayed.");
                 }
 
                 return await api.PostAsync(path, Body(parsed, parsed.GetValue(dryRun)));
@@ -143,7 +145,7 @@ internal static class SubscriptionCommands
 
     private static Command Test()
     {
-        var command = new Command("test", "POST a sample payload and report the outcome; exit code 1 unless it was delivered")
+        var command = new Command("test", "Send a test event and show the outcome; exits with 1 unless it is delivered")
         {
             Id,
         };
@@ -158,7 +160,8 @@ internal static class SubscriptionCommands
 
     private static Command Secret()
     {
-        var command = new Command("secret", "Make a signing secret and show it once; the one before it signs too for 24 hours")
+        var command = new Command(
+            "secret", "Generate or rotate the signing secret and show it once; the previous secret stays valid for 24 hours")
         {
             Id,
             Confirmation.Yes,
@@ -190,8 +193,8 @@ internal static class SubscriptionCommands
             Description = "JMESPath expression; - reads it from standard input",
             Required = true,
         };
-        var eventId = new Option<string?>("--event") { Description = "An event's id; the sample if not given" };
-        var command = new Command("preview", "Show what a transformation makes of an event; exit code 1 if it fails")
+        var eventId = new Option<string?>("--event") { Description = "Event id (default: the sample event)" };
+        var command = new Command("preview", "Preview a payload transformation; exits with 1 if it fails")
         {
             Id,
             transformation,
@@ -214,10 +217,10 @@ internal static class SubscriptionCommands
     {
         var validFor = new Option<string?>("--valid-for")
         {
-            Description = "How long, as [days.]hours:minutes:seconds; 7.00:00:00 by default, 30.00:00:00 at most",
+            Description = "Lifetime as [days.]hours:minutes:seconds (default: 7.00:00:00, maximum: 30.00:00:00)",
         };
         var command = new Command(
-            "link", "Make a link that opens this one subscription to its customer; whoever has it has the customer's rights")
+            "link", "Create a customer portal link; anyone with the link can act as the customer")
         {
             Id,
             validFor,
@@ -233,7 +236,7 @@ internal static class SubscriptionCommands
     private static Command Unlink()
     {
         var command = new Command(
-            "unlink", "Revoke all links that were made for the customer until now, and end the sessions opened with them")
+            "unlink", "Revoke all customer portal links and end their sessions")
         {
             Id,
             Confirmation.Yes,
@@ -248,8 +251,7 @@ internal static class SubscriptionCommands
                 },
                 _ =>
                     Console.WriteLine(
-                        $"No link to {TerminalText.Escape(parsed.GetRequiredValue(Id))} that was made until now opens it any "
-                            + "more.")));
+                        $"All existing links to {TerminalText.Escape(parsed.GetRequiredValue(Id))} were revoked.")));
         return command;
     }
 

@@ -12,12 +12,11 @@ internal static class SubscriptionSetCommand
         var authorization = new Option<string?>("--authorization")
         {
             Description =
-                "Value of the Authorization header; \"\" removes it, - reads it from standard input, so that no process list "
-                    + "shows it",
+                "Authorization header value; \"\" removes it, - reads it from standard input to keep it out of process lists",
         };
         var maxInFlight = new Option<int?>("--max-in-flight")
         {
-            Description = "1 keeps the order; with 2 to 32, only the events of each learner keep it",
+            Description = "Concurrency: 1 delivers in order; 2 to 32 preserves order only per learner",
         };
         var secret = new Option<string?>("--secret")
         {
@@ -26,40 +25,40 @@ internal static class SubscriptionSetCommand
         var headers = new Option<string[]>("--header")
         {
             Description =
-                "A further header; its value is read from standard input, a line for each. \"X-Api-Key:\" removes it, "
-                    + "\"X-Api-Key: value\" sets it where process lists may show it",
+                "Custom header name; the value is read from standard input, one line per header. \"X-Api-Key:\" removes the "
+                + "header; \"X-Api-Key: value\" sets it, but exposes the value in process lists",
         };
         var transformation = new Option<string?>("--transformation")
         {
-            Description = "JMESPath expression that makes the body of each POST; \"\" removes it, - reads it from standard input",
+            Description = "Payload transformation (JMESPath); \"\" removes it, - reads it from standard input",
         };
         var contact = new Option<string?>("--contact-email")
         {
-            Description = "E-mail address that is told when data stops and flows again; \"\" removes it",
+            Description = "Email address to notify when delivery stops or recovers; \"\" removes it",
         };
         var tokenUrl = new Option<string?>("--oauth-token-url")
         {
             Description =
-                "URL of a token server: each POST carries a token from there (OAuth 2 client credentials), instead of a fixed "
-                    + "Authorization value; \"\" ends that",
+                "OAuth 2 token URL (client credentials); POSTs then carry a token instead of a fixed Authorization value; \"\" "
+                + "turns OAuth off",
         };
-        var clientId = new Option<string?>("--oauth-client-id") { Description = "Id of the client that the token is for" };
+        var clientId = new Option<string?>("--oauth-client-id") { Description = "OAuth client id" };
         var clientSecret = new Option<string?>("--oauth-client-secret")
         {
-            Description = "Secret of that client; - reads it from standard input",
+            Description = "OAuth client secret; - reads it from standard input",
         };
-        var scope = new Option<string?>("--oauth-scope") { Description = "What the token is for; \"\" removes it" };
+        var scope = new Option<string?>("--oauth-scope") { Description = "OAuth scope; \"\" removes it" };
         var discard = new Option<bool?>("--discard")
         {
             Description =
-                "For a cancelled subscription that still holds events and gets another URL: true (or nothing) loses them, false "
-                    + "has them sent there",
+                "When restoring a cancelled subscription with a different URL: true (or no value) deletes its events, false "
+                + "delivers them to the new URL",
         };
         var isNew = new Option<bool>("--new")
         {
-            Description = "Only create: where the subscription is in use, change nothing and fail",
+            Description = "Fail without changes if the subscription already exists",
         };
-        var command = new Command("set", "Create a subscription or change its settings; what is not given stays")
+        var command = new Command("set", "Create or update a subscription; omitted settings are unchanged")
         {
             id,
             callback,

@@ -28,11 +28,11 @@ internal static partial class UsageErrors
         {
             if (NameOf(result) is { } name)
             {
-                yield return $"{name} cannot be read; see its description.";
+                yield return $"{name} has an invalid value.";
             }
         }
 
-        yield return $"Run '{string.Join(' ', CommandPath(parsed.CommandResult))} --help' for the usage.";
+        yield return $"Run '{string.Join(' ', CommandPath(parsed.CommandResult))} --help' for usage.";
     }
 
     private static IEnumerable<string> UnmatchedTokenErrors(ParseResult parsed)
@@ -45,7 +45,7 @@ internal static partial class UsageErrors
         var commands = parsed.CommandResult.Command.Subcommands;
         if (commands.Count > 0 && CommandWord().IsMatch(first))
         {
-            yield return $"There is no command '{first}'; write one of {string.Join(", ", commands.Select(c => c.Name))}.";
+            yield return $"Unknown command '{first}'. Available commands: {string.Join(", ", commands.Select(c => c.Name))}.";
             yield break;
         }
 
@@ -53,14 +53,14 @@ internal static partial class UsageErrors
         foreach (var option in options)
         {
             yield return option.StartsWith("--webhook", StringComparison.OrdinalIgnoreCase)
-                ? $"{option.Split('=')[0]} is a setting, which starts a node: write settings first and alone, as "
+                ? $"{option.Split('=')[0]} is a node setting. To start a node, pass settings without a command, as "
                     + "--Webhook:Section:Key=value."
-                : $"{option.Split('=', ':')[0]} is no option of this command.";
+                : $"Unknown option {option.Split('=', ':')[0]}.";
         }
 
         if (options.Count == 0)
         {
-            yield return "There are more values than this command takes; put one that holds blanks in quotes.";
+            yield return "Too many arguments. Put values that contain spaces in quotes.";
         }
     }
 

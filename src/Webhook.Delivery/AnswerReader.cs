@@ -6,12 +6,16 @@ namespace Webhook.Delivery;
 internal static class AnswerReader
 {
     private const int MaxRedirectTargetLength = 256;
-    private const string Answered = "The endpoint answered ";
+    private const string StatusPrefix = "HTTP ";
+
+    // compat: 0.5 and older stored errors that start with this text and the status code.
+    private const string LegacyStatusPrefix = "The endpoint answered ";
     private const int StatusLength = 3;
 
     /// <summary>The error for a 401 response to a newly fetched OAuth token.</summary>
     public const string TokenRefused =
-        $"{Answered}401 to a new token. Check that the token server, the client and its scope are those that it expects.";
+        "HTTP 401 Unauthorized. The endpoint refused a new OAuth token. Check that the token URL, client id and scope are what "
+        + "the endpoint expects.";
 
     /// <summary>How many characters of the body are diagnosed. Error messages appear near the start.</summary>
     private const int MaxDiagnosedLength = 4_096;
@@ -43,12 +47,13 @@ internal static class AnswerReader
         HttpResponseMessage response, AnswerBody body, PostRequest request, DateTimeOffset now)
     {
         var summary = Summarize(response, body, request);
-        var status = $"{Answered}{summary.Status}";
+        var status = HttpStatusText.Describe(summary.Status);
         if (summary.Status / 100 == 3)
         {
             return summary.Header("Location") is { Length: > 0 } location
                 ? ExplainRedirect(status, location, summary, request)
-                : (ErrorKind.EndpointSetup, $"{status}, a redirect without a target. It must answer 2xx itself.");
+                : (ErrorKind.EndpointSetup,
+                $"{status}. The redirect has no Location header. The endpoint must return 2xx directly.");
         }
 
         // Typical status codes for a failed signature check, including 500 for an unhandled verification error.
@@ -59,8 +64,9 @@ internal static class AnswerReader
         {
             return (
                 ErrorKind.Other,
-                $"{status}. Its clock is {Minutes(skew.Duration())} {(skew < TimeSpan.Zero ? "behind" : "ahead of")} ours, so it "
-                    + "may take the signature for expired: synchronize it.");
+                $"{status}. The endpoint's clock is {Minutes(skew.Duration())} "
+                + $"{(skew < TimeSpan.Zero ? "behind" : "ahead of")} ours, so it may treat signatures as expired. Synchronize "
+                + "its clock.");
         }
 
         return AnswerRules.Explain(summary) is var (kind, advice) ? (kind, $"{status}. {advice}") : (ErrorKind.Other, null);
@@ -74,9 +80,11 @@ internal static class AnswerReader
 
     /// <summary>Reduces an error to its HTTP status. The rest may quote the response, which may echo the payload.</summary>
     public static string? WithoutAnswer(string? problem) =>
-        problem?.StartsWith(Answered, StringComparison.Ordinal) == true
-            ? $"{problem[..(Answered.Length + StatusLength)]}."
-            : problem;
+        problem is null ? null
+        : problem.StartsWith(LegacyStatusPrefix, StringComparison.Ordinal)
+            ? $"{problem[..(LegacyStatusPrefix.Length + StatusLength)]}."
+        : problem.StartsWith(StatusPrefix, StringComparison.Ordinal) ? $"{problem.Split('.', 2)[0]}."
+        : problem;
 
     private static EndpointAnswer Summarize(HttpResponseMessage response, AnswerBody body, PostRequest request)
     {
@@ -99,13 +107,13 @@ internal static class AnswerReader
     {
         var to = Uri.TryCreate(request.CallbackUrl, location, out var absolute) ? absolute : null;
         var (kind, advice) = to is null
-            ? (ErrorKind.EndpointSetup, ". It must answer 2xx itself.")
+            ? (ErrorKind.EndpointSetup, ". The endpoint must return 2xx directly.")
             : RedirectRules.Explain(
                 new EndpointRedirect(summary.Status, request.CallbackUrl, to, summary.Header("Set-Cookie").Length > 0));
         // Redact before truncating, or the start of a truncated secret would remain.
         var target = WholeCharacters.Shorten(
             SecretRedactor.Of(request).Redact(to?.AbsoluteUri ?? location), MaxRedirectTargetLength);
-        return (kind, $"{status} and redirects to {target}. Redirects are not followed{advice}");
+        return (kind, $"{status}. The endpoint redirects to {target}. Redirects are not followed{advice}");
     }
 
     private static string Minutes(TimeSpan time) =>

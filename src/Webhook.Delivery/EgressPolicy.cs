@@ -20,7 +20,7 @@ public sealed class EgressPolicy
     ];
 
     /// <summary>The end of the error message for a reserved address. Customers see it, so it names no setting.</summary>
-    private const string Advice = "is private or otherwise reserved; use one that is reachable from the internet";
+    private const string Advice = "is private or otherwise reserved; use an address that is reachable from the internet";
 
     private readonly IPNetwork[] _allowed;
     private readonly bool _allowHttp;
@@ -34,7 +34,7 @@ public sealed class EgressPolicy
         _allowed =
         [
             .. allowedNetworks.Select(n =>
-                Networks.Parse(n) ?? throw new FormatException($"'{n}' is neither a network in CIDR form nor an address.")),
+                Networks.Parse(n) ?? throw new FormatException($"'{n}' is neither a CIDR network nor an IP address.")),
         ];
         _allowHttp = allowHttp;
     }
@@ -58,7 +58,7 @@ public sealed class EgressPolicy
         var embedded = EmbeddedIPv4.Of(address);
         if (embedded.Addresses.FirstOrDefault(a => !IsAllowed(a)) is { } inner)
         {
-            return $"the address {address} leads to {inner}, which {Advice}";
+            return $"the address {address} embeds {inner}, which {Advice}";
         }
 
         return embedded.IsTranslated || IsAllowed(address)
@@ -82,7 +82,7 @@ public sealed class EgressPolicy
 
         if (HostName.InAscii(url)?.TrimEnd('.') is not { } host)
         {
-            return "Every POST to this URL will fail: its host is no name by the rules for international names (IDNA).";
+            return "Every POST to this URL will fail: its host is not a valid internationalized domain name (IDNA).";
         }
 
         if (AddressOf(host.Trim('[', ']')) is { } address && Blocks(address) is { } reason)

@@ -141,7 +141,7 @@ internal sealed class EndpointTls
             if (certificateError is not null && !HasTrustedRoots())
             {
                 throw new NodeFaultException(
-                    "This node trusts no certificate authority: its certificate store is empty or cannot be read.");
+                    "This node trusts no CA: its certificate store is empty or unreadable.");
             }
 
             throw new TlsException(certificateError ?? DescribeHandshakeError(e, wantsCertificate), e)
@@ -178,25 +178,26 @@ internal sealed class EndpointTls
         AlertOf(failure) is { } alert ? DescribeHandshakeError(failure, wantsCertificate: alert is 42 or 116) : null;
 
     private static string DescribeHandshakeError(Exception failure, bool wantsCertificate) =>
-        AlertOf(failure) switch
+        "TLS handshake failed: " + AlertOf(failure) switch
         {
             // Alert numbers are defined in RFC 8446, section 6.
             40 or 42 or 116 when wantsCertificate =>
-                "the endpoint asks for a client certificate, and this service has none. Have its server take POSTs to this URL "
-                    + "without one; signatures show who sent them.",
-            70 => "the endpoint offers only TLS 1.1 or older. Turn on TLS 1.2 or 1.3 on its server.",
+                "the endpoint requires a client certificate, which this service does not support. Allow POSTs to this URL "
+                + "without one, and verify signatures to authenticate them.",
+            70 => "the endpoint supports only TLS 1.1 or older. Enable TLS 1.2 or 1.3 on the server.",
             40 =>
-                "the endpoint's server shares no cipher suite or TLS version with this service. Turn on TLS 1.2 or 1.3 with the "
-                    + "suites that current browsers use.",
+                "no shared cipher suite or TLS version. Enable TLS 1.2 or 1.3 on the server, with the cipher suites that "
+                + "current browsers use.",
             112 =>
-                "the endpoint's server has no site of this host name. Correct the URL, or add the name to its TLS configuration.",
-            { } alert => $"the endpoint's server refused the secure connection (TLS alert {alert}). Its log should say why.",
+                "the server does not recognize the host name (SNI). Correct the URL, or add the name to the server's TLS "
+                + "configuration.",
+            { } alert => $"the server sent TLS alert {alert}. Check the server's log.",
             null when failure is AuthenticationException { InnerException: null } =>
-                "the endpoint does not speak TLS at this port. Correct the port in the URL, or turn on HTTPS there.",
+                "the endpoint does not use TLS on this port. Correct the port in the URL, or enable HTTPS on it.",
             null when failure is IOException =>
-                "the endpoint closed the connection instead of securing it. Check that HTTPS is turned on at this port, and that "
-                    + "no firewall is between.",
-            null => $"the secure connection could not be set up ({failure.GetBaseException().Message.Split(':')[^1].Trim()}).",
+                "the endpoint closed the connection. Check that HTTPS is enabled on this port, and that no firewall is "
+                + "blocking it.",
+            null => $"{failure.GetBaseException().Message.Split(':')[^1].Trim().TrimEnd('.')}.",
         };
 
     /// <summary>OpenSSL reports an alert as 1000 plus the alert's number, in the low 23 bits of the error code.</summary>
@@ -215,9 +216,9 @@ internal sealed class EndpointTls
 
     private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain, string host) =>
         LacksIssuer(chain)
-            ? "the endpoint does not send its intermediate certificate; have its server send the full chain, which is its own "
-                + "certificate followed by every intermediate one."
-            : $"the endpoint's certificate is not valid: {string.Join(", ", CertificateProblems(errors, chain, host))}.";
+            ? "TLS certificate chain is incomplete: the intermediate certificate is missing. Configure the server to send the "
+                + "full chain: its own certificate, followed by every intermediate certificate."
+            : $"TLS certificate {string.Join(" and ", CertificateProblems(errors, chain, host).DefaultIfEmpty("is invalid"))}.";
 
     /// <summary>
     /// Whether the endpoint sent only its leaf certificate, and that certificate has an issuer download URL (AIA).
@@ -248,7 +249,7 @@ internal sealed class EndpointTls
         var leaf = chain?.ChainElements.FirstOrDefault()?.Certificate;
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
         {
-            yield return $"it is for {NamesIn(leaf)}, not for {host} (RemoteCertificateNameMismatch)";
+            yield return $"is for {NamesIn(leaf)}, not for {host} (RemoteCertificateNameMismatch)";
         }
 
         foreach (var flag in chain?.ChainStatus.Select(s => s.Status).Distinct() ?? [])
@@ -256,14 +257,14 @@ internal sealed class EndpointTls
             yield return flag switch
             {
                 X509ChainStatusFlags.NotTimeValid when leaf?.NotAfter < DateTime.Now =>
-                    $"it expired on {FormatDate(leaf.NotAfter)} (NotTimeValid)",
+                    $"expired on {FormatDate(leaf.NotAfter)} (NotTimeValid)",
                 X509ChainStatusFlags.NotTimeValid when leaf?.NotBefore > DateTime.Now =>
-                    $"it is valid from {FormatDate(leaf.NotBefore)} on (NotTimeValid)",
+                    $"is not valid until {FormatDate(leaf.NotBefore)} (NotTimeValid)",
                 X509ChainStatusFlags.NotTimeValid =>
-                    "the certificate of its issuer has expired or is not valid yet (NotTimeValid)",
+                    "has an issuer certificate that is expired or not yet valid (NotTimeValid)",
                 X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain =>
-                    $"it is signed by itself or by a private authority, and not by one that is publicly trusted ({flag})",
-                _ => flag.ToString(),
+                    $"is not trusted: it is self-signed or issued by a private CA ({flag})",
+                _ => $"is invalid ({flag})",
             };
         }
     }

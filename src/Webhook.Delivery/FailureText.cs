@@ -18,39 +18,38 @@ internal static class FailureText
         {
             var seconds = $"{timeout.TotalSeconds:0.###} s";
             return isSent
-                ? $"No answer arrived within {seconds}. {MayHaveReceived} It has {seconds} to answer: have it answer first, and do "
-                    + "what takes long afterwards."
-                : $"No connection to the endpoint could be made within {seconds}. Check the host name and port, and that its "
-                    + "firewall lets this service in.";
+                ? $"Timed out after {seconds} waiting for a response. {MayHaveReceived} The endpoint should respond first and "
+                    + "do slow work afterwards."
+                : $"Timed out after {seconds} while connecting. Check the host name and port, and that the endpoint's firewall "
+                    + "allows requests from this service.";
         }
 
-        var text = "The connection was closed before an answer arrived.";
+        var text = "Connection closed before a response arrived.";
         for (var e = failure; e is not null; e = e.InnerException)
         {
             switch (e)
             {
                 case BlockedAddressException blocked:
-                    return $"Not sent: {blocked.Message}.";
+                    return $"Blocked: {blocked.Message}.";
                 case ProxyException proxy:
                     return proxy.Message;
                 case NodeFaultException fault:
                     return fault.Message;
                 case TlsException tls:
-                    return $"TLS failed: {tls.Message}";
+                    return tls.Message;
                 case SocketException socket when !isSent:
                     return Describe(socket.SocketErrorCode);
                 case HttpIOException { HttpRequestError: HttpRequestError.InvalidResponse }
                     or HttpRequestException { HttpRequestError: HttpRequestError.InvalidResponse }:
-                    text = "The answer is not valid HTTP.";
+                    text = "Invalid HTTP response.";
                     break;
                 default:
                     break;
             }
         }
 
-        return EndpointTls.DescribeAlert(failure) is { } refusal ? $"TLS failed: {refusal}"
-            : isSent ? $"{text} {MayHaveReceived}"
-            : $"The connection failed ({failure.GetBaseException().GetType().Name}).";
+        return EndpointTls.DescribeAlert(failure)
+            ?? (isSent ? $"{text} {MayHaveReceived}" : $"Connection failed ({failure.GetBaseException().GetType().Name}).");
     }
 
     public static ErrorKind KindOf(Exception? failure) => failure switch
@@ -66,10 +65,11 @@ internal static class FailureText
 
     private static string Describe(SocketError error) => error switch
     {
-        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain => "The host name could not be resolved.",
-        SocketError.ConnectionRefused => "The connection was refused: nothing listens at that address and port.",
-        SocketError.HostUnreachable or SocketError.NetworkUnreachable => "The host cannot be reached from here.",
-        SocketError.TimedOut => "The connection could not be made in time.",
-        _ => $"The connection failed ({error}).",
+        SocketError.HostNotFound or SocketError.NoData or SocketError.TryAgain =>
+            "DNS lookup failed. The host name could not be resolved.",
+        SocketError.ConnectionRefused => "Connection refused. Nothing is listening at that address and port.",
+        SocketError.HostUnreachable or SocketError.NetworkUnreachable => "Host unreachable. There is no route to its IP address.",
+        SocketError.TimedOut => "Connection timed out.",
+        _ => $"Connection failed ({error}).",
     };
 }

@@ -67,14 +67,14 @@ internal sealed class ForwardProxy
                 throw status switch
                 {
                     401 or 407 => new ProxyException(
-                        $"The proxy of this service wants other credentials ({status}). Its operators have to correct them.",
+                        $"Proxy authentication failed (HTTP {status}). This service's operators need to correct the credentials.",
                         ErrorKind.NodeFault),
                     >= 500 => new ProxyException(
-                        $"The proxy of this service could not reach the endpoint ({status}). Check the host name and port, "
-                            + "and that a firewall lets this service in."),
+                        $"Proxy could not reach the endpoint (HTTP {status}). Check the host name and port, and that the "
+                        + "endpoint's firewall allows requests from this service."),
                     _ => new ProxyException(
-                        $"The proxy of this service does not allow connections to port {port} of this host ({status}). Its "
-                            + "operators can allow it."),
+                        $"Proxy denied the connection to port {port} of this host (HTTP {status}). This service's operators "
+                        + "can allow it."),
                 };
             }
 
@@ -103,7 +103,8 @@ internal sealed class ForwardProxy
         catch (Exception e) when (e is SocketException or OperationCanceledException && !cancellation.IsCancellationRequested)
         {
             var error = (e as SocketException)?.SocketErrorCode ?? SocketError.TimedOut;
-            throw new ProxyException($"The proxy of this service cannot be reached ({error}).", ErrorKind.NodeFault);
+            throw new ProxyException(
+                $"Proxy unreachable ({error}). This service cannot connect to its outbound proxy.", ErrorKind.NodeFault);
         }
     }
 
@@ -129,7 +130,7 @@ internal sealed class ForwardProxy
             && int.TryParse(status, NumberStyles.None, CultureInfo.InvariantCulture, out var code)
                 ? code
                 : throw new ProxyException(
-                    "The proxy of this service did not answer as an HTTP proxy does.", ErrorKind.NodeFault);
+                    "Proxy returned an invalid HTTP response.", ErrorKind.NodeFault);
     }
 }
 

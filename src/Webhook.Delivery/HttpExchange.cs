@@ -184,7 +184,7 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
                 idle.Remove(this);
                 if (_isStale)
                 {
-                    throw new IOException("The connection cannot be used again.");
+                    throw new IOException("The connection cannot be reused.");
                 }
             }
 

@@ -12,11 +12,11 @@ internal sealed class NodeFaultException(string reason) : IOException(reason)
     /// <param name="family">The address family of the destination.</param>
     public static NodeFaultException? From(SocketError error, AddressFamily family) => error switch
     {
-        SocketError.TooManyOpenSockets => new("This node has no free file handle. Raise its limit of open files (ulimit -n)."),
-        SocketError.NoBufferSpaceAvailable => new("This node has no memory for another connection."),
+        SocketError.TooManyOpenSockets => new("This node is out of file handles. Raise its open file limit (ulimit -n)."),
+        SocketError.NoBufferSpaceAvailable => new("This node is out of memory for new connections."),
         // A machine without IPv6 connectivity reports the same error, so check for a route first.
         SocketError.AddressNotAvailable when family == AddressFamily.InterNetwork || HasRoute(family) =>
-            new("This node has no free port. Widen its range (net.ipv4.ip_local_port_range)."),
+            new("This node is out of local ports. Widen net.ipv4.ip_local_port_range."),
         SocketError.AddressNotAvailable or SocketError.NetworkUnreachable or SocketError.NetworkDown when !HasRoute(null) =>
             new("This node has no route to any network."),
         _ => null,

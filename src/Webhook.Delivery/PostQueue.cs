@@ -41,7 +41,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         Task.FromResult(
             Volatile.Read(ref _delayedPosts) == 0
                 ? HealthCheckResult.Healthy()
-                : HealthCheckResult.Degraded($"Events are accepted but not sent. {_fault}"));
+                : HealthCheckResult.Degraded($"Events are being accepted but not delivered. {_fault}"));
 
     /// <summary>Aborts all in-flight POSTs, leaving their outcomes unknown.</summary>
     public void Dispose()
@@ -109,7 +109,8 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             {
                 // Report unexpected errors as failures. Without a result, the POST would be retried in a tight loop forever.
                 result = new PostResult(
-                    Outcome.Failed, null, $"The exchange with the endpoint broke off ({e.GetType().Name}).", "", null, false,
+                    Outcome.Failed, null, $"The exchange with the endpoint broke off ({e.GetType().Name}).",
+                    $"Request failed unexpectedly ({e.GetType().Name}).", null, false,
                     DateTimeOffset.UtcNow, TimeSpan.Zero)
                 {
                     ErrorKind = e is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.Other,
@@ -181,7 +182,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         {
             ErrorKind.NodeFault => result.Error,
             ErrorKind.NoNameServer when Volatile.Read(ref _deliveredAt) < startedAt =>
-                "No name server answers this node. Check its network, and the servers that it asks.",
+                "DNS is not responding on this node. Check its network and its DNS servers.",
             _ => null,
         };
     }

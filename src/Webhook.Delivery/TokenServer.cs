@@ -90,7 +90,7 @@ internal sealed class TokenServer : IDisposable
         catch (CryptographicException)
         {
             return new TokenAnswer(
-                null, "the client secret for the token server cannot be decrypted. Set it again.", ErrorKind.UndecryptableSecret);
+                null, "the client secret cannot be decrypted. Set it again.", ErrorKind.UndecryptableSecret);
         }
         catch (Exception e)
         {
@@ -160,7 +160,7 @@ internal sealed class TokenServer : IDisposable
         {
             // Do not show the body, which may contain a token under another name.
             return new TokenAnswer(
-                null, $"the token server answered {status} without an access_token. Check the token URL.",
+                null, $"the token server returned HTTP {status} without an access_token. Check the token URL.",
                 ErrorKind.WrongAuthorization);
         }
 
@@ -184,12 +184,12 @@ internal sealed class TokenServer : IDisposable
         {
             "invalid_client" => " Check the client id and the client secret.",
             "invalid_scope" => " Check the scope.",
-            "unauthorized_client" or "unsupported_grant_type" => " Allow this client the grant type client_credentials there.",
+            "unauthorized_client" or "unsupported_grant_type" => " Allow the client_credentials grant for this client.",
             null when !isTransient => " Check the token URL.",
             _ => "",
         };
         return new TokenAnswer(
-            null, $"the token server answered {status}{detail}.{advice}",
+            null, $"the token server returned HTTP {status}{detail}.{advice}",
             isTransient ? ErrorKind.EndpointSetup : ErrorKind.WrongAuthorization);
     }
 
@@ -197,10 +197,10 @@ internal sealed class TokenServer : IDisposable
     {
         var kind = timedOut && exchange.IsResolving ? ErrorKind.NoNameServer : FailureText.KindOf(failure);
         var reason =
-            timedOut ? $"the token server did not answer within {_timeout.TotalSeconds:0.###} s."
+            timedOut ? $"the token server timed out after {_timeout.TotalSeconds:0.###} s."
             : failure.GetBaseException() is BlockedAddressException blocked
-                ? $"the token server must not be reached: {blocked.Message}."
-            : $"the token server cannot be reached. {FailureText.Describe(failure, isSent: false, _timeout, timedOut: false)}";
+                ? $"the token URL is blocked: {blocked.Message}."
+            : $"the token server is unreachable. {FailureText.Describe(failure, isSent: false, _timeout, timedOut: false)}";
         return new TokenAnswer(null, reason, kind is ErrorKind.UnknownHost ? ErrorKind.WrongAuthorization : kind)
         {
             TimedOut = timedOut,

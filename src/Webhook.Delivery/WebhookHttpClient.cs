@@ -129,7 +129,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             {
                 return NotSent(
                     Outcome.TransformationFailed,
-                    $"the transformation failed. {error} Correct it in the settings, and send the event again.");
+                    $"Transformation failed. {error} Correct the transformation, then replay the event.");
             }
 
             body = transformed.Body;
@@ -153,13 +153,13 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         catch (CryptographicException)
         {
             return NotSent(
-                Outcome.Failed, "a header value or the signing secret cannot be decrypted. Set the value again.",
+                Outcome.Failed, "Secret cannot be decrypted. Set the header values and the signing secret again.",
                 ErrorKind.UndecryptableSecret);
         }
     }
 
     private PostResult NotSent(Outcome outcome, string reason, ErrorKind kind = ErrorKind.Other) =>
-        new(outcome, null, $"Not sent: {reason}", "", null, TimedOut: false, _clock.GetUtcNow(), TimeSpan.Zero)
+        new(outcome, null, reason, "", null, TimedOut: false, _clock.GetUtcNow(), TimeSpan.Zero)
         {
             ErrorKind = kind,
         };
@@ -178,7 +178,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             var left = _timeout - _clock.GetElapsedTime(start);
             if (token.Authorization is null || left <= TimeSpan.Zero)
             {
-                var reason = token.Error ?? "the token server took all the time that an attempt has.";
+                var reason = $"OAuth token request failed: {token.Error ?? "it used up the attempt's timeout."}";
                 return refused ?? NotSent(Outcome.Failed, reason, token.ErrorKind) with
                 {
                     TimedOut = token.TimedOut || token.Authorization is not null,
@@ -197,7 +197,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             {
                 return result with
                 {
-                    Error = $"{result.Error} Before that, getting a token took {TimeText.Short(_timeout - left)}.",
+                    Error = $"{result.Error} Fetching the OAuth token took {TimeText.Short(_timeout - left)} of the attempt's "
+                        + "timeout.",
                 };
             }
 

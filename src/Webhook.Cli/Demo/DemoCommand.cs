@@ -8,7 +8,7 @@ internal static class DemoCommand
     public static Command Create(NodeFactory createNode)
     {
         var command = new Command(
-            "demo", "Show the main job live: a node, an endpoint that fails by script, and a sender in a process of its own");
+            "demo", "Run a self-contained demo of delivery and retries, with a node, a sender and failing endpoints");
         command.SetAction((_, cancellation) => RunAsync(createNode, cancellation));
         return command;
     }
@@ -29,7 +29,7 @@ internal static class DemoCommand
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            ledger.Print("The demo did not end in time; what is missing stands in the table.");
+            ledger.Print("The demo timed out. The table shows which events are missing.");
         }
 
         ledger.PrintTable();

@@ -31,8 +31,7 @@ internal sealed class DemoLedger(TimeProvider clock)
             entry.ArrivedAt ??= clock.GetElapsedTime(_start);
         }
 
-        Print(
-            $"POST       {subscription}/{eventId}: endpoint answers {status}", status is >= 200 and <= 299 ? "green" : "yellow");
+        Print($"POST       {subscription}/{eventId}: HTTP {status}", status is >= 200 and <= 299 ? "green" : "yellow");
     }
 
     public void Print(string text, string color = "default")
@@ -55,9 +54,9 @@ internal sealed class DemoLedger(TimeProvider clock)
             var entry = _entries.GetValueOrDefault(key) ?? new Entry();
             if (!entry.IsAccepted || entry.Deliveries != 1 || entry.Posts < posts.Min || entry.Posts > posts.Max)
             {
-                yield return $"{key.Subscription}/{key.EventId} should be accepted and arrive once. Its receipt "
-                    + $"is {entry.Receipt ?? "none"}; deliveries: {entry.Deliveries}, POSTs: {entry.Posts}, "
-                    + $"expected: {(posts.Min == posts.Max ? $"{posts.Max}" : $"{posts.Min} to {posts.Max}")}.";
+                yield return $"{key.Subscription}/{key.EventId} should have been accepted and delivered once. Receipt: "
+                    + $"{entry.Receipt ?? "none"}, deliveries: {entry.Deliveries}, POSTs: {entry.Posts}, expected POSTs: "
+                    + $"{(posts.Min == posts.Max ? $"{posts.Max}" : $"{posts.Min} to {posts.Max}")}.";
             }
         }
     }
@@ -65,7 +64,7 @@ internal sealed class DemoLedger(TimeProvider clock)
     public void PrintTable()
     {
         var table = new Table().Border(TableBorder.Rounded);
-        table.AddColumns("subscription", "event", "receipt", "POSTs", "arrived after", "result");
+        table.AddColumns("subscription", "event", "receipt", "POSTs", "delivered after", "result");
         foreach (var ((subscription, eventId), entry) in _entries.OrderBy(e => e.Key.Subscription, StringComparer.Ordinal)
                 .ThenBy(e => e.Key.EventId, StringComparer.Ordinal))
         {
@@ -73,7 +72,7 @@ internal sealed class DemoLedger(TimeProvider clock)
                 !entry.IsAccepted ? "not accepted"
                 : entry.ArrivedAt is null ? "LOST"
                 : entry.Deliveries == 1 ? "delivered"
-                : "delivered again";
+                : "delivered more than once";
             var arrived = entry.ArrivedAt is { } at ? $"{at.TotalSeconds:0.00} s" : "";
             table.AddRow(subscription, eventId, entry.Receipt ?? "none", $"{entry.Posts}", arrived, result);
         }

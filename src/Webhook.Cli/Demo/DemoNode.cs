@@ -15,7 +15,7 @@ internal sealed class DemoNode : IAsyncDisposable
     }
 
     /// <summary>The demo's retry interval. The product's default is five minutes.</summary>
-    public const string Interval = "00:00:02";
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     public Uri Url => new(_node.Urls.Single());
 

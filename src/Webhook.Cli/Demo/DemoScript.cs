@@ -7,8 +7,8 @@ namespace Webhook.Cli.Demo;
 /// </summary>
 internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpoint endpoint, DemoLedger ledger)
 {
-    private const string Healthy = "well";
-    private const string Flaky = "stumbling";
+    private const string Healthy = "healthy";
+    private const string Flaky = "flaky";
     private const string Down = "down";
     private const string Picky = "picky";
 
@@ -35,7 +35,8 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
     public async Task RunAsync(CancellationToken cancellation)
     {
         ledger.Print(
-            $"The sender is process {sender.ProcessId}; a retry waits {DemoNode.Interval} here instead of five minutes.");
+            $"Sender is process {sender.ProcessId}. "
+            + $"The retry interval is {DemoNode.Interval.TotalSeconds} s instead of 5 minutes.");
         var failuresLeft = 2;
         endpoint.RespondWith(Flaky, eventId => eventId == "lesson-1" && Interlocked.Decrement(ref failuresLeft) >= 0 ? 500 : 200);
         endpoint.RespondWith(Down, _ => 503);
@@ -84,7 +85,7 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         {
             _wokeDown = true;
             endpoint.RespondWith(Down, _ => 200);
-            ledger.Print($"{Down} is repaired; new data wakes the subscription:", "bold");
+            ledger.Print($"{Down} is fixed; a new event ends the suspension:", "bold");
             await sender.SendAsync(Down, "lesson-4");
         }
 
@@ -92,7 +93,7 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         {
             _replayed = true;
             endpoint.RespondWith(Picky, _ => 200);
-            ledger.Print($"{Picky} is repaired; the parked event is replayed:", "bold");
+            ledger.Print($"{Picky} is fixed; replaying the parked event:", "bold");
             await api.PostAsync($"/v1/subscriptions/{Picky}/replay", new { all = true });
         }
     }
@@ -102,16 +103,18 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         var retry = view.GetProperty("retry");
         return phase switch
         {
+            // Number 0 is a short throttling delay, which uses up no retry.
+            "Waiting" when retry.GetProperty("number").GetInt32() == 0 => $"retrying shortly: {retry.GetProperty("last_error")}",
             "Waiting" =>
-                $"waits for retry {retry.GetProperty("number")} of {retry.GetProperty("of")}, due "
-                    + $"at {retry.GetProperty("due_at").GetDateTimeOffset():HH:mm:ss.ff} UTC: {retry.GetProperty("last_error")}",
+                $"retrying in {DemoNode.Interval.TotalSeconds} s (retry {retry.GetProperty("number")} of "
+                + $"{retry.GetProperty("of")}): {retry.GetProperty("last_error")}",
             "Suspended" =>
-                $"suspended with {view.GetProperty("undelivered")} undelivered: nothing is sent until there is new data",
-            _ when parked > 0 => "one event refused four times is parked; the others went past it",
+                $"suspended with {view.GetProperty("undelivered")} events queued until new data arrives",
+            _ when parked > 0 => "1 event is parked after repeated refusals; the others were delivered",
             _ when view.GetProperty("next_due_at").ValueKind == JsonValueKind.String && phase == "Idle" =>
-                $"a refused event is deferred until {view.GetProperty("next_due_at").GetDateTimeOffset():HH:mm:ss.ff} UTC",
+                $"1 refused event is deferred until {view.GetProperty("next_due_at").GetDateTimeOffset():HH:mm:ss.ff} UTC",
             _ when view.GetProperty("undelivered").GetInt32() == 0 && view.GetProperty("delivered").GetInt64() > 0 =>
-                "all delivered",
+                "all events delivered",
             _ => null,
         };
     }

@@ -15,7 +15,7 @@ internal static class DemoSenderCommand
     public static Command Create()
     {
         var contact = new Argument<string>("contact-point");
-        var command = new Command(Name, "The sender process that demo starts") { contact };
+        var command = new Command(Name, "The demo's sender process") { contact };
         command.Hidden = true;
         command.SetAction((parsed, cancellation) => RunAsync(parsed.GetRequiredValue(contact), cancellation));
         return command;

@@ -7,7 +7,7 @@ namespace Webhook.Cli.Sample;
 internal static class SampleCommands
 {
     public static Command Create() =>
-        new("sample", "Two ends for trying out a cluster: a customer's endpoint and an event sender") { Endpoint(), Sender() };
+        new("sample", "Run a sample endpoint or event sender to try out a cluster") { Endpoint(), Sender() };
 
     private static Command Endpoint()
     {
@@ -16,9 +16,9 @@ internal static class SampleCommands
             Description = "Scheme, host and port to listen on",
             DefaultValueFactory = _ => "http://127.0.0.1:9000",
         };
-        var failEvery = new Option<int>("--fail-every") { Description = "Answer 500 to every Nth POST; 0 for never" };
-        failEvery.Demand(n => n >= 0, "is negative", "give 0 or more");
-        var command = new Command("endpoint", "Take POSTs on any path and print each, until stopped") { listen, failEvery };
+        var failEvery = new Option<int>("--fail-every") { Description = "Return 500 for every Nth POST; 0 for never" };
+        failEvery.Demand(n => n >= 0, "is negative", "use 0 or more");
+        var command = new Command("endpoint", "Accept POSTs on any path and print them until stopped") { listen, failEvery };
         command.SetAction((parsed, cancellation) =>
             SampleEndpoint.RunAsync(parsed.GetRequiredValue(listen), parsed.GetValue(failEvery), cancellation));
         return command;
@@ -28,25 +28,25 @@ internal static class SampleCommands
     {
         var contact = new Option<string[]>("--contact-point")
         {
-            Description = "A node's remoting address as host:port; may be given several times",
+            Description = "A node's remoting address (host:port); can be repeated",
             Required = true,
         };
         var subscription = new Option<string>("--subscription")
         {
-            Description = "The subscription's id",
+            Description = "Subscription id",
             DefaultValueFactory = _ => "sample",
         }.Checked(Ids.CheckAnySubscriptionId);
         var callback = new Option<string?>("--callback-url")
         {
-            Description = "Create the subscription with this callback URL first, at --url with --key",
+            Description = "First create the subscription with this callback URL, using --url and --key",
         };
         var every = new Option<TimeSpan>("--every")
         {
-            Description = "Time between two events",
+            Description = "Interval between events",
             DefaultValueFactory = _ => TimeSpan.FromSeconds(1),
             CustomParser = OptionRules.ReadTimeSpan,
         };
-        var count = new Option<int>("--count") { Description = "End after so many events; 0 for never" };
+        var count = new Option<int>("--count") { Description = "Exit after this many events; 0 for no limit" };
         var host = new Option<string>("--host-name")
         {
             Description = "Address to listen on for receipts",
@@ -54,15 +54,15 @@ internal static class SampleCommands
         };
         var publicHost = new Option<string?>("--public-host-name")
         {
-            Description = "Name that nodes reach this process by, where it is another",
+            Description = "Host name that nodes use to reach this process, if different from --host-name",
         };
         var outbox = new Option<string?>("--outbox")
         {
-            Description = "A SQLite file that keeps events until the cluster has them, as a service's own database does",
+            Description = "SQLite file to use as a transactional outbox, which keeps events until the cluster accepts them",
         };
-        every.Demand(t => t > TimeSpan.Zero, "is not above 00:00:00", "give a time span such as 00:00:01");
-        count.Demand(n => n >= 0, "is negative", "give 0 or more");
-        var command = new Command("sender", "Hand over an event at a steady pace and print each receipt, until stopped")
+        every.Demand(t => t > TimeSpan.Zero, "must be positive", "use a duration such as 00:00:01");
+        count.Demand(n => n >= 0, "is negative", "use 0 or more");
+        var command = new Command("sender", "Send events at a fixed interval and print each receipt until stopped")
         {
             contact, subscription, callback, every, count, host, publicHost, outbox,
         };

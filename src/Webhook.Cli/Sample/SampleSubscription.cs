@@ -26,7 +26,7 @@ internal static class SampleSubscription
             }
             catch (HttpRequestException e)
             {
-                problem = $"{url} does not answer yet: {e.Message}";
+                problem = $"Waiting for {url}: {e.Message}";
             }
             catch (ApiException e) when (e.IsTemporary)
             {

@@ -71,7 +71,7 @@ internal static class ExactJson
                 ? number.Type == JTokenType.Integer
                     ? number.Value<long>().ToString(CultureInfo.InvariantCulture)
                     : JsonSerializer.Serialize(value)
-                : throw new TransformationException("The result holds a number beyond all bounds."));
+                : throw new TransformationException("The result contains a number that is out of range."));
 
     private static JToken TokenOf(JsonElement value)
     {

@@ -48,7 +48,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
                 ? builder.SyntaxErrorAt(
                     int.Parse(error.Groups[1].Value, CultureInfo.InvariantCulture),
                     int.Parse(error.Groups[2].Value, CultureInfo.InvariantCulture), error.Groups[3].Value)
-                : new TransformationException($"It is not a JMESPath expression. {TransformationException.Describe(e)}");
+                : new TransformationException($"Invalid JMESPath expression. {TransformationException.Describe(e)}");
         }
     }
 
@@ -143,7 +143,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         var name = ((JmesPathIdentifier)_parts.Pop().Inner).Name;
         if (_items.Peek().Exists(item => item.Name == name))
         {
-            throw new TransformationException($"The name {name} stands twice in one object; choose another.", PositionOf(name));
+            throw new TransformationException($"Duplicate key {name} in an object. Use a different name.", PositionOf(name));
         }
 
         _items.Peek().Add((name, value));
@@ -178,7 +178,8 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         if (!_functions.Contains(name))
         {
             throw new TransformationException(
-                $"There is no function {name}. There are {string.Join(", ", _functions.Names.Order(StringComparer.Ordinal))}.",
+                $"Unknown function {name}. Available functions: "
+                + $"{string.Join(", ", _functions.Names.Order(StringComparer.Ordinal))}.",
                 PositionOf($"{name}("));
         }
 
@@ -205,7 +206,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         _parts.Push(
             depth <= MaxDepth
                 ? new MeteredExpression(part, _meter, depth)
-                : throw new TransformationException($"More than {MaxDepth} parts stand in each other; say it in fewer steps.")
+                : throw new TransformationException($"The expression is nested more than {MaxDepth} levels deep. Simplify it.")
         );
     }
 
@@ -247,12 +248,12 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         var position = Math.Min(start + column, _text.Length) + 1;
         return near.Length == 0
             ? new TransformationException(
-                "The expression ends too early: something is missing, such as a closing bracket.", _text.Length + 1)
-            : new TransformationException($"“{near}” is not expected here.", position);
+                "Unexpected end of expression. Check for a missing closing bracket.", _text.Length + 1)
+            : new TransformationException($"Unexpected “{near}”.", position);
     }
 
     private TransformationException Unsupported(string text, string what) =>
-        new($"{what} is not supported here; JMESPath is taken as jmespath.org describes it.", PositionOf(text));
+        new($"{what} is not supported. Use standard JMESPath, as specified at jmespath.org.", PositionOf(text));
 
     private int? PositionOf(string text) => _text.IndexOf(text, StringComparison.Ordinal) is >= 0 and var at ? at + 1 : null;
 }

@@ -43,7 +43,7 @@ public static class PayloadTransformer
             return body.Length <= MaxBodyBytes
                 ? new TransformedPayload(body, null, null)
                 : new TransformedPayload(
-                    default, $"The result has {body.Length} bytes; at most {MaxBodyBytes} are sent. Select less.", null);
+                    default, $"The result is {body.Length} bytes; the limit is {MaxBodyBytes}. Select fewer fields.", null);
         }
         catch (TransformationException e)
         {
@@ -78,7 +78,7 @@ internal sealed class TransformationExpression(JmesPathExpression expression, Wo
                 if (result.Type == JTokenType.Null)
                 {
                     throw new TransformationException(
-                        "The result is null: the expression selects nothing of this event. Check the names of the fields.");
+                        "The result is null: the expression selects nothing from this event. Check the field names.");
                 }
 
                 ExactJson.Write(writer, result);

@@ -80,7 +80,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
                     ? pick(items.OrderBy(item => item.Key.Value<double>()).Select(item => item.Item))
                 : items.TrueForAll(item => item.Key.Type == JTokenType.String)
                     ? pick(items.OrderBy(item => item.Key.Value<string>(), StringComparer.Ordinal).Select(item => item.Item))
-                : throw new TransformationException($"The function {Name} puts only numbers in order, or only texts.");
+                : throw new TransformationException($"The function {Name} requires all numbers or all strings.");
         }
     }
 

@@ -29,7 +29,7 @@ internal sealed class WorkMeter
         if (_remaining < 0)
         {
             throw new TransformationException(
-                "The expression takes too much work for this event. Select less, or say it in fewer steps.");
+                "The expression is too expensive for this event. Select less data, or simplify it.");
         }
     }
 

@@ -36,7 +36,7 @@ public sealed class CertificateCommandTests : IDisposable
         using var authority = ShortKeys.Open(_folder.Path);
         using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(18)), null);
         Assert.InRange(late.NotAfter, DateTime.Now.AddMonths(23), DateTime.Now.AddMonths(25));
-        Assert.Contains("make another one", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(3))).Message, StringComparison.Ordinal);
+        Assert.Contains("expired", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(3))).Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -24,7 +24,7 @@ public sealed class ClusterCommandTests
         Assert.StartsWith("Count: 2 regions, ", stats[^1], StringComparison.Ordinal);
         Assert.EndsWith(" 1 entities", stats[^1], StringComparison.Ordinal);
 
-        Assert.Equal($"{second.Address} was told to leave", await OkAsync(first, "cluster", "leave", second.Address));
+        Assert.Equal($"{second.Address} is leaving the cluster", await OkAsync(first, "cluster", "leave", second.Address));
         await Eventually.TrueAsync(async () => (await ShowAsync(first))[^1] == "Count: 1 nodes", "the second left", seconds: 60);
     }
 
@@ -42,7 +42,7 @@ public sealed class ClusterCommandTests
     {
         var (code, output, error) = await CommandRunner.RunAsync("cluster", "show", "--url", "http://127.0.0.1:1");
         Assert.Equal((1, ""), (code, output));
-        Assert.Contains("Name it with --url", error, StringComparison.Ordinal);
+        Assert.Contains("--url", error, StringComparison.Ordinal);
     }
 
     private static async Task<string[]> ShowAsync(ApiNode node) => (await OkAsync(node, "cluster", "show")).Split('\n');

@@ -21,16 +21,16 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("--authorisation is no option", "subscription", "set", "customer-1", "--authorisation", Secret)]
-    [InlineData("--authorisation is no option", "subscription", "set", "customer-1", $"--authorisation={Secret}")]
-    [InlineData("--authorisation is no option", "subscription", "set", "customer-1", $"--authorisation:{Secret}")]
-    [InlineData("There are more values", "subscription", "set", "customer-1", Secret)]
-    [InlineData("--max-in-flight cannot be read", "subscription", "set", "customer-1", "--max-in-flight", Secret)]
-    [InlineData("--Webhook:ApiKeys:0:Key is a setting", "subscription", "list", $"--Webhook:ApiKeys:0:Key={Secret}")]
-    [InlineData("There is no command 'lst'; write one of list, show", "subscription", "lst", Secret)]
+    [InlineData("Unknown option --authorisation", "subscription", "set", "customer-1", "--authorisation", Secret)]
+    [InlineData("Unknown option --authorisation", "subscription", "set", "customer-1", $"--authorisation={Secret}")]
+    [InlineData("Unknown option --authorisation", "subscription", "set", "customer-1", $"--authorisation:{Secret}")]
+    [InlineData("Too many arguments", "subscription", "set", "customer-1", Secret)]
+    [InlineData("--max-in-flight has an invalid value", "subscription", "set", "customer-1", "--max-in-flight", Secret)]
+    [InlineData("--Webhook:ApiKeys:0:Key is a node setting", "subscription", "list", $"--Webhook:ApiKeys:0:Key={Secret}")]
+    [InlineData("Unknown command 'lst'. Available commands: list, show", "subscription", "lst", Secret)]
     [InlineData("Argument 2 is no setting", "--Webhook:Http:Url=http://127.0.0.1:0", Secret)]
     [InlineData("Webhook:ApiKeys:0:Name is missing", $"--Webhook:ApiKeys:0:Key={Secret}", "--Logging:LogLevel:Default=Debug")]
-    [InlineData("--key, or the environment variable WEBHOOK_KEY, holds a character that no key has", "subscription", "list", "--key", $"{Secret} é")]
+    [InlineData("The API key in --key or WEBHOOK_KEY contains an invalid character", "subscription", "list", "--key", $"{Secret} é")]
     public async Task A_wrong_command_line_is_explained_without_its_values(string fault, params string[] command)
     {
         var (code, output, error) = await CommandRunner.RunWithKeyAsync(Secret, command);
@@ -48,7 +48,7 @@ public sealed class CommandLineTests
             await File.WriteAllTextAsync(file, Secret);
             var (code, _, error) = await CommandRunner.RunWithKeyAsync(Secret, "subscription", "set", "customer-1", "--authorization", $"@{file}", "--url", "http://127.0.0.1:1");
             Assert.Equal(1, code);
-            Assert.StartsWith("http://127.0.0.1:1/ did not answer", error, StringComparison.Ordinal);
+            Assert.StartsWith("Cannot reach http://127.0.0.1:1/", error, StringComparison.Ordinal);
         }
         finally
         {
@@ -57,9 +57,9 @@ public sealed class CommandLineTests
     }
 
     [Theory]
-    [InlineData("[]", "200, and not as a node answers.", "subscription", "list")]
-    [InlineData("{}", " answered, but not as a node of this version does.", "subscription", "show", "customer-1")]
-    [InlineData("""{"members":7}""", " answered, but not as a node of this version does.", "cluster", "show")]
+    [InlineData("[]", "200: the response did not come from a node", "subscription", "list")]
+    [InlineData("{}", "Unexpected response from", "subscription", "show", "customer-1")]
+    [InlineData("""{"members":7}""", "Unexpected response from", "cluster", "show")]
     public async Task Response_from_another_server_is_explained(string json, string sentence, params string[] command)
     {
         await using var program = await OtherProgram.StartAsync(Results.Text(json, "application/json"));
@@ -75,7 +75,7 @@ public sealed class CommandLineTests
         await using var program = await OtherProgram.StartAsync(Results.Redirect("https://webhooks.example.com/v1/subscriptions"));
         var (code, output, error) = await CommandRunner.RunWithKeyAsync(Secret, "subscription", "list", "--url", program.Url);
         Assert.Equal((1, ""), (code, output));
-        Assert.StartsWith($"302: {program.Url}/ leads to https://webhooks.example.com/v1/subscriptions.", error, StringComparison.Ordinal);
+        Assert.StartsWith($"302: {program.Url}/ redirects to https://webhooks.example.com/v1/subscriptions.", error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -20,8 +20,8 @@ public sealed class ConfirmationTests : IDisposable
 
         var (code, screen) = await OnTerminalAsync("\n", cancel);
         Assert.Equal(1, code);
-        Assert.Contains("holds 1 undelivered and 0 parked events", screen, StringComparison.Ordinal);
-        Assert.Contains("Nothing was done.", screen, StringComparison.Ordinal);
+        Assert.Contains("1 queued and 0 parked events", screen, StringComparison.Ordinal);
+        Assert.Contains("Aborted", screen, StringComparison.Ordinal);
         Assert.NotEqual("Cancelled", await PhaseAsync(node));
 
         (code, _) = await OnTerminalAsync("y\n", cancel);
@@ -58,7 +58,7 @@ public sealed class ConfirmationTests : IDisposable
         var (code, screen) = await OnTerminalAsync("n\n", "cluster", verb, "10.1.0.7:4053", "--url", "http://127.0.0.1:1");
         Assert.Equal(1, code);
         Assert.Contains("10.1.0.7:4053", screen, StringComparison.Ordinal);
-        Assert.Contains("Nothing was done.", screen, StringComparison.Ordinal);
+        Assert.Contains("Aborted", screen, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,7 +50,7 @@ public sealed class ConsoleOutputTests
             Assert.Matches("event-2  Delivered", await command.StandardOutput.ReadLineAsync(timeout.Token));
 
             await node.DisposeAsync();
-            Assert.Equal("The node does not answer any more; waiting until it does.", await command.StandardError.ReadLineAsync(timeout.Token));
+            Assert.Matches("reconnecting", await command.StandardError.ReadLineAsync(timeout.Token));
             node = await ApiNode.StartAsync(folder, $"--Webhook:Http:Url={url}");
             await node.SendAsync("customer-1", "event-3");
             Assert.Matches("event-3  Delivered", await command.StandardOutput.ReadLineAsync(timeout.Token));

@@ -12,7 +12,7 @@ public sealed class LearnerCommandTests
 
         var (code, _, error) = await RunAsync("learner", "erase", "--email", "sample@example.com", "--id", "1");
         Assert.Equal(1, code);
-        Assert.StartsWith("Name the learner with either --email or --id.", error, StringComparison.Ordinal);
+        Assert.StartsWith("Specify the learner with either --email or --id.", error, StringComparison.Ordinal);
         Assert.Matches(@"customer-1 +event-1 +undelivered(.*\n)+1 event would be erased\. Nothing was changed\.", (await RunAsync("learner", "erase", "--id", "1", "--dry-run")).Output);
         Assert.Matches(@"customer-1 +event-1 +undelivered(.*\n)+1 event was erased\.", (await RunAsync("learner", "erase", "--email", "sample@example.com")).Output);
         Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("undelivered").GetInt32());

@@ -41,7 +41,7 @@ public sealed class NarrowTerminalTests
     {
         var next = new string('x', 128);
         var page = JsonSerializer.SerializeToElement(new { subscriptions = Array.Empty<object>(), next });
-        Assert.Contains($"More with --after {next}", Print(width: 80, () => ConsoleOutput.SubscriptionList(page)), StringComparison.Ordinal);
+        Assert.Contains($"Next page: --after {next}", Print(width: 80, () => ConsoleOutput.SubscriptionList(page)), StringComparison.Ordinal);
     }
 
     private static string Print(int width, Action print)

@@ -52,12 +52,12 @@ public sealed class SampleCommandTests
     [InlineData("--contact-point: ContactPoints holds 'nonsense'", "sample", "sender", "--contact-point", "nonsense")]
     [InlineData("--host-name: HostName is 127.0.0.1", "sample", "sender", "--contact-point", "198.51.100.7:4053")]
     [InlineData("--public-host-name: PublicHostName is localhost", "sample", "sender", "--contact-point", "198.51.100.7:4053", "--public-host-name", "localhost")]
-    [InlineData("--every is not above 00:00:00", "sample", "sender", "--contact-point", "a:1", "--every", "00:00:00")]
+    [InlineData("--every must be positive", "sample", "sender", "--contact-point", "a:1", "--every", "00:00:00")]
     [InlineData("--count is negative", "sample", "sender", "--contact-point", "a:1", "--count", "-1")]
     [InlineData("--fail-every is negative", "sample", "endpoint", "--fail-every", "-1")]
     [InlineData("--listen: ", "sample", "endpoint", "--listen", "ftp://127.0.0.1")]
     [InlineData("--listen: ", "sample", "endpoint", "--listen", "http://192.0.2.1:9000")]
-    [InlineData("--url is not an HTTP address", "cluster", "show", "--url", "node-1")]
+    [InlineData("--url is not an HTTP URL", "cluster", "show", "--url", "node-1")]
     public async Task A_wrong_option_is_named(string fault, params string[] command)
     {
         var (code, _, error) = await CommandRunner.RunAsync(command);
@@ -66,9 +66,9 @@ public sealed class SampleCommandTests
     }
 
     [Theory]
-    [InlineData("--count cannot be read; give 0 or more.", "sample", "sender", "--contact-point", "a:1", "--count", "many")]
-    [InlineData("--every cannot be read; give a time span", "sample", "sender", "--contact-point", "a:1", "--every", "soon")]
-    [InlineData("--fail-every cannot be read", "sample", "endpoint", "--fail-every", "x")]
+    [InlineData("--count has an invalid value; use 0 or more", "sample", "sender", "--contact-point", "a:1", "--count", "many")]
+    [InlineData("--every has an invalid value; use a duration", "sample", "sender", "--contact-point", "a:1", "--every", "soon")]
+    [InlineData("--fail-every has an invalid value", "sample", "endpoint", "--fail-every", "x")]
     public async Task Invalid_option_value_is_reported_with_the_expected_form(string fault, params string[] command)
     {
         var (code, _, error) = await CommandRunner.RunAsync(command);

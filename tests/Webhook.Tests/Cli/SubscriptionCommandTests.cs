@@ -44,7 +44,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         await Eventually.TrueAsync(async () => (listed = await OkAsync(node, "subscription", "list", "--phase", "Paused")).Contains("customer-1", StringComparison.Ordinal), "the list shows it as paused", seconds: 60);
         Assert.Matches(@"customer-1 +127\.0\.0\.1.* +Paused", listed);
         Assert.Matches(@"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d", await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
-        Assert.Contains("No link to customer-1 that was made until now opens it any more.", await OkAsync(node, "subscription", "unlink", "customer-1"), StringComparison.Ordinal);
+        Assert.Contains("customer-1 were revoked", await OkAsync(node, "subscription", "unlink", "customer-1"), StringComparison.Ordinal);
         await OkAsync(node, "subscription", "resume", "customer-1");
         await OkAsync(node, "subscription", "replay", "customer-1", "--event", "event-1");
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt64() == 2, "it is delivered after the replay");
@@ -61,7 +61,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         {
             var (code, _, error) = await CommandRunner.RunWithInputAsync(input, [.. set, "--authorization", "-"]);
             Assert.Equal(1, code);
-            Assert.StartsWith("--authorization: standard input gave no value", error, StringComparison.Ordinal);
+            Assert.StartsWith("--authorization: standard input was empty", error, StringComparison.Ordinal);
             Assert.True((await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("authorization_set").GetBoolean());
         }
 
@@ -128,7 +128,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         await FailsAsync(node, "--id: ", "event", "send", file, "--subscription", "customer-1", "--id", "é\n", "--key", Key);
         var (code, _, error) = await RunAsync(node, "subscription", "list", "--key", "ключ");
         Assert.Equal(1, code);
-        Assert.StartsWith("--key, or the environment variable WEBHOOK_KEY, ", error, StringComparison.Ordinal);
+        Assert.StartsWith("The API key in --key or WEBHOOK_KEY ", error, StringComparison.Ordinal);
     }
 
     private static Task<(int Code, string Output, string Error)> RunAsync(ApiNode node, params string[] arguments) =>

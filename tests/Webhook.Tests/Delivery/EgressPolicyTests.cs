@@ -56,7 +56,7 @@ public sealed class EgressPolicyTests
     {
         var address = IPAddress.Parse(text);
         var reason = new EgressPolicy(["::/0", address.ToString()]).Blocks(address);
-        Assert.Contains("leads to 169.254.169.254", reason, StringComparison.Ordinal);
+        Assert.Contains("embeds 169.254.169.254", reason, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -35,7 +35,7 @@ public sealed class ForwardProxyTests
 
         var result = await PostAsync(endpoint.Url, new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}" });
 
-        Assert.StartsWith("TLS failed: ", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("TLS certificate ", result.Error, StringComparison.Ordinal);
         Assert.Contains($"CONNECT 127.0.0.1:{endpoint.Url.Port} ", proxy.Log, StringComparison.Ordinal);
         Assert.Equal(0, endpoint.Requests);
     }
@@ -52,7 +52,7 @@ public sealed class ForwardProxyTests
 
         var result = await PostAsync(new Uri(url), options, new ScriptedNames([IPAddress.Parse("10.1.2.3")]));
 
-        Assert.StartsWith("Not sent: the address 10.1.2.3 is private", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Blocked: the address 10.1.2.3 is private", result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("Request", proxy.Log, StringComparison.Ordinal);
     }
 
@@ -65,7 +65,7 @@ public sealed class ForwardProxyTests
             new Uri("http://customer.invalid/hook"), new DeliveryOptions { Proxy = $"127.0.0.1:{proxy.Port}", ProxyLooksUpNames = true }, new ScriptedNames());
 
         Assert.Contains("CONNECT customer.invalid:80 ", proxy.Log, StringComparison.Ordinal);
-        Assert.StartsWith("The proxy of this service could not reach the endpoint (5", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Proxy could not reach the endpoint (HTTP 5", result.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -78,7 +78,7 @@ public sealed class ForwardProxyTests
         var refused = await PostAsync(endpoint.Url, new DeliveryOptions { Proxy = $"http://node:guessed@127.0.0.1:{proxy.Port}" });
 
         Assert.Equal(Outcome.Failed, refused.Outcome);
-        Assert.StartsWith("The proxy of this service wants other credentials (4", refused.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Proxy authentication failed (HTTP 4", refused.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("guessed", refused.Error, StringComparison.Ordinal);
     }
 
@@ -87,7 +87,7 @@ public sealed class ForwardProxyTests
     {
         var result = await PostAsync(new Uri("http://127.0.0.1:1/hook"), new DeliveryOptions { Proxy = $"127.0.0.1:{Ports.Free()}" });
 
-        Assert.Equal("The proxy of this service cannot be reached (ConnectionRefused).", result.Error);
+        Assert.Equal("Proxy unreachable (ConnectionRefused). This service cannot connect to its outbound proxy.", result.Error);
         Assert.False(result.Reached);
     }
 

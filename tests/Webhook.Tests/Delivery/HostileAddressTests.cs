@@ -61,7 +61,7 @@ public sealed class HostileAddressTests
         using var poster = Posting.Poster(dialler, new LocalNames(), "127.0.0.2/32");
         await poster.PostAsync(Posting.Request(new Uri("http://127.0.0.2/")), CancellationToken.None);
         var blocked = await poster.PostAsync(Posting.Request(new Uri("http://127.0.0.1/")), CancellationToken.None);
-        Assert.Equal("Not sent: the address 127.0.0.1 is private or otherwise reserved; use one that is reachable from the internet.", blocked.Error);
+        Assert.Equal("Blocked: the address 127.0.0.1 is private or otherwise reserved; use an address that is reachable from the internet.", blocked.Error);
         Assert.Equal("127.0.0.2", Assert.Single(dialler.Dialled));
     }
 
@@ -99,7 +99,7 @@ public sealed class HostileAddressTests
     private static void AssertBlocked(PostResult result, NoDialler dialler)
     {
         Assert.Equal((Outcome.Failed, null), (result.Outcome, result.Status));
-        Assert.StartsWith("Not sent: ", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("Blocked: ", result.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("Webhook:", result.Error, StringComparison.Ordinal);
         Assert.Contains("AllowedNetworks", OperatorHint.For(result.ErrorKind), StringComparison.Ordinal);
         Assert.Empty(dialler.Dialled);
@@ -112,7 +112,7 @@ public sealed class HostileAddressTests
         var url = new Uri("http://127.0.0.1:1/hook");
         using var poster = new WebhookHttpClient(new DeliveryOptions(), guard, new SystemNameResolver(new DeliveryOptions()), Vaults.Shared, TimeProvider.System);
         var result = await poster.PostAsync(Posting.Request(url, "secret"), CancellationToken.None);
-        Assert.Equal((Outcome.Failed, "Not sent: plain http:// is not allowed; use https://."), (result.Outcome, result.Error));
+        Assert.Equal((Outcome.Failed, "Blocked: plain http:// is not allowed; use https://."), (result.Outcome, result.Error));
         Assert.Equal("Every POST to this URL will fail: plain http:// is not allowed; use https://.", guard.Foresees(url, out _));
         Assert.Null(guard.Foresees(new Uri("https://127.0.0.1:1/hook"), out _));
     }

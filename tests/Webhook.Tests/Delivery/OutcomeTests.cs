@@ -65,9 +65,8 @@ public sealed class OutcomeTests
         await using var endpoint = new RawEndpoint(begin);
         var result = await Posting.PostAsync(endpoint.Url, Short);
         Assert.Equal((Outcome.Failed, true, true), (result.Outcome, result.TimedOut, result.Reached));
-        Assert.Equal(
-            "No answer arrived within 0.4 s. The endpoint may have received the event. It has 0.4 s to answer: have it answer first, and do what takes long afterwards.",
-            result.Error);
+        Assert.StartsWith("Timed out after 0.4 s", result.Error, StringComparison.Ordinal);
+        Assert.Contains("may have received the event", result.Error, StringComparison.Ordinal);
         Assert.True(result.Duration < TimeSpan.FromSeconds(10), $"took {result.Duration}");
     }
 
@@ -117,10 +116,10 @@ public sealed class OutcomeTests
     }
 
     [Theory]
-    [InlineData("220 mail.example.com ESMTP", "not valid HTTP")]
-    [InlineData("nonsense\r\n\r\n", "not valid HTTP. The endpoint may have received the event.")]
-    [InlineData("HTTP/1.1 -20 No\r\n\r\n", "not valid HTTP. The endpoint may have received the event.")]
-    [InlineData("close", "closed before an answer arrived. The endpoint may have received the event.")]
+    [InlineData("220 mail.example.com ESMTP", "Invalid HTTP response")]
+    [InlineData("nonsense\r\n\r\n", "Invalid HTTP response. The endpoint may have received the event.")]
+    [InlineData("HTTP/1.1 -20 No\r\n\r\n", "Invalid HTTP response. The endpoint may have received the event.")]
+    [InlineData("close", "closed before a response arrived. The endpoint may have received the event.")]
     public async Task Malformed_response_fails_with_a_reason(string kind, string reason)
     {
         await using var endpoint = new RawEndpoint((stream, stop) => kind switch
@@ -182,11 +181,11 @@ public sealed class OutcomeTests
     }
 
     [Theory]
-    [InlineData("302 Found", "/login?next=%2Fhook", "The endpoint answered 302 and redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and this one leads to a sign-in page")]
+    [InlineData("302 Found", "/login?next=%2Fhook", "HTTP 302 Found. The endpoint redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and this one leads to a sign-in page")]
     [InlineData("302 Found", "/hook\r\nSet-Cookie: seen=1", "redirects to http://127.0.0.1:<port>/hook. Redirects are not followed, and this one leads back to the same URL: the endpoint wants a cookie")]
-    [InlineData("308 Permanent Redirect", "https://example.com/hook/", "The endpoint answered 308 and redirects to https://example.com/hook/. Redirects")]
+    [InlineData("308 Permanent Redirect", "https://example.com/hook/", "HTTP 308 Permanent Redirect. The endpoint redirects to https://example.com/hook/. Redirects")]
     [InlineData("301 Moved", "/?token=token-of-this-test", "redirects to http://127.0.0.1:<port>/?token=[secret]. Redirects")]
-    [InlineData("304 Not Modified", "", "The endpoint answered 304, a redirect without a target.")]
+    [InlineData("304 Not Modified", "", "HTTP 304 Not Modified. The redirect has no Location header.")]
     public async Task A_redirect_names_its_target(string status, string target, string error)
     {
         await using var endpoint = new RawEndpoint($"HTTP/1.1 {status}\r\nLocation: {target}\r\nContent-Length: 0\r\n\r\n");
@@ -200,7 +199,7 @@ public sealed class OutcomeTests
         await using var gateway = new RawEndpoint("HTTP/1.1 403 Forbidden\r\nContent-Length: 42\r\n\r\n{\"message\":\"Missing Authentication Token\"}");
         var refused = await Posting.PostAsync(gateway.Url);
         Assert.Equal(ErrorKind.WrongUrl, refused.ErrorKind);
-        Assert.StartsWith("The endpoint answered 403. API gateways say this when they have no route", refused.Error, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP 403 Forbidden. API gateways say this when they have no route", refused.Error, StringComparison.Ordinal);
 
         await using var page = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 22\r\n\r\n<title>Sign in</title>");
         using var poster = Posting.Poster();
@@ -208,18 +207,26 @@ public sealed class OutcomeTests
         Assert.Null((await poster.PostAsync(Posting.Request(page.Url), CancellationToken.None)).Warning);
     }
 
+    [Theory]
+    [InlineData("HTTP 302 Found. The endpoint redirects to https://example.com/?name=Ann.", "HTTP 302 Found.")]
+    [InlineData("HTTP 419.", "HTTP 419.")]
+    [InlineData("The endpoint answered 302 and redirects to https://example.com/?name=Ann.", "The endpoint answered 302.")]
+    [InlineData("Connection refused. Nothing is listening.", "Connection refused. Nothing is listening.")]
+    public void Response_details_are_stripped_from_current_and_legacy_errors(string error, string stripped) =>
+        Assert.Equal(stripped, AnswerReader.WithoutAnswer(error));
+
     [Fact]
     public async Task A_certificate_for_another_host_names_both()
     {
         using var authority = new EndpointAuthority();
         await using var endpoint = await TlsEndpoint.StartAsync(authority.Issue());
         var result = await Posting.PostAsync(new Uri($"https://shop.test:{endpoint.Url.Port}/"), names: new ScriptedNames([IPAddress.Loopback]));
-        Assert.Contains("it is for localhost, 127.0.0.1, not for shop.test", result.Error, StringComparison.Ordinal);
+        Assert.Contains("is for localhost, 127.0.0.1, not for shop.test", result.Error, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("401 Unauthorized", -7, "The endpoint answered 401. Its clock is 7 min behind ours")]
-    [InlineData("400 Bad Request", 180, "The endpoint answered 400. Its clock is 3 h ahead of ours")]
+    [InlineData("401 Unauthorized", -7, "HTTP 401 Unauthorized. The endpoint's clock is 7 min behind ours")]
+    [InlineData("400 Bad Request", 180, "HTTP 400 Bad Request. The endpoint's clock is 3 h ahead of ours")]
     [InlineData("401 Unauthorized", 0.5, null)]
     [InlineData("404 Not Found", 7, null)]
     [InlineData("503 Service Unavailable", 7, null)]
@@ -270,7 +277,7 @@ public sealed class OutcomeTests
         await using var endpoint = await TlsEndpoint.StartAsync();
         var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal((Outcome.Failed, false), (result.Outcome, result.Reached));
-        Assert.Contains("TLS failed", result.Error, StringComparison.Ordinal);
+        Assert.Contains("TLS certificate", result.Error, StringComparison.Ordinal);
         Assert.Equal(0, endpoint.Requests);
     }
 

@@ -29,9 +29,9 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     }
 
     [Theory]
-    [InlineData("header client", "guessed", null, "Not sent: the token server answered 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
-    [InlineData("body client", "guessed", null, "Not sent: the token server answered 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
-    [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "Not sent: the token server answered 400 invalid_scope: requested scope is not allowed. Check the scope.")]
+    [InlineData("header client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
+    [InlineData("body client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
+    [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "OAuth token request failed: the token server returned HTTP 400 invalid_scope: requested scope is not allowed. Check the scope.")]
     public async Task OAuth_errors_are_reported_with_advice(string clientId, string secret, string? scope, string problem)
     {
         var result = await PostAsync(Request("http://127.0.0.1:9/hook", $"{shared.Server.Url}/token", clientId, secret, scope));
@@ -61,7 +61,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
         {
             var result = await poster.PostAsync(request, CancellationToken.None);
             Assert.Equal((Outcome.Failed, 401, ErrorKind.WrongAuthorization), (result.Outcome, result.Status, result.ErrorKind));
-            Assert.StartsWith("The endpoint answered 401 to a new token.", result.Error, StringComparison.Ordinal);
+            Assert.StartsWith("HTTP 401 Unauthorized. The endpoint refused a new OAuth token.", result.Error, StringComparison.Ordinal);
         }
 
         Assert.Equal(["Bearer t2", "Bearer t3", "Bearer t4"], Posts().Skip(3));
@@ -70,17 +70,17 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     }
 
     [Theory]
-    [InlineData(200, """{"token":"t0ken-1"}""", "answered 200 without an access_token. Check the token URL.")]
-    [InlineData(200, "<html><title>Sign in</title></html>", "answered 200 without an access_token. Check the token URL.")]
-    [InlineData(404, "<html><title>Not here</title></html>", "answered 404: Not here. Check the token URL.")]
-    [InlineData(503, "", "answered 503.")]
-    [InlineData(429, "", "answered 429.")]
-    [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "answered 400 invalid_client: No client a with secret [secret]. Check the client id and the client secret.")]
-    [InlineData(400, """{"error":"unauthorized_client"}""", "answered 400 unauthorized_client. Allow this client the grant type client_credentials there.")]
+    [InlineData(200, """{"token":"t0ken-1"}""", "returned HTTP 200 without an access_token. Check the token URL.")]
+    [InlineData(200, "<html><title>Sign in</title></html>", "returned HTTP 200 without an access_token. Check the token URL.")]
+    [InlineData(404, "<html><title>Not here</title></html>", "returned HTTP 404: Not here. Check the token URL.")]
+    [InlineData(503, "", "returned HTTP 503.")]
+    [InlineData(429, "", "returned HTTP 429.")]
+    [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "returned HTTP 400 invalid_client: No client a with secret [secret]. Check the client id and the client secret.")]
+    [InlineData(400, """{"error":"unauthorized_client"}""", "returned HTTP 400 unauthorized_client. Allow the client_credentials grant for this client.")]
     public async Task Other_token_responses_are_reported_without_secrets(int status, string text, string problem)
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => new Reply(status, text));
-        Assert.Equal($"Not sent: the token server {problem}", (await PostAsync(Request("http://127.0.0.1:9/hook", server.Url))).Error);
+        Assert.Equal($"OAuth token request failed: the token server {problem}", (await PostAsync(Request("http://127.0.0.1:9/hook", server.Url))).Error);
     }
 
     [Fact]
@@ -88,10 +88,10 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => Reply.Never);
         var slow = await PostAsync(Request("http://127.0.0.1:9/hook", server.Url), timeoutMs: 300);
-        Assert.Equal(("Not sent: the token server did not answer within 0.3 s.", true), (slow.Error, slow.TimedOut));
+        Assert.Equal(("OAuth token request failed: the token server timed out after 0.3 s.", true), (slow.Error, slow.TimedOut));
 
         var closed = await PostAsync(Request("http://127.0.0.1:9/hook", $"http://127.0.0.1:{Ports.Free()}/token"));
-        Assert.Equal("Not sent: the token server cannot be reached. The connection was refused: nothing listens at that address and port.", closed.Error);
+        Assert.Equal("OAuth token request failed: the token server is unreachable. Connection refused. Nothing is listening at that address and port.", closed.Error);
     }
 
     [Fact]
@@ -100,7 +100,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
         var dialler = new NoDialler();
         using var poster = Posting.Poster(dialler, new ScriptedNames([IPAddress.Parse("10.1.2.3")]), "127.0.0.0/8");
         var result = await poster.PostAsync(Request("http://127.0.0.1:9/hook", "http://login.example/token"), CancellationToken.None);
-        Assert.StartsWith("Not sent: the token server must not be reached: the address 10.1.2.3 is private", result.Error, StringComparison.Ordinal);
+        Assert.StartsWith("OAuth token request failed: the token URL is blocked: the address 10.1.2.3 is private", result.Error, StringComparison.Ordinal);
         Assert.Equal(ErrorKind.ReservedAddress, result.ErrorKind);
         Assert.Empty(dialler.Dialled);
     }

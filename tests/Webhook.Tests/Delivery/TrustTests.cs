@@ -51,7 +51,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
             await server.StandardInput.FlushAsync();
             var attempt = await testing.WaitAsync(TimeSpan.FromSeconds(10));
             Assert.Equal("Failed", attempt.GetProperty("outcome").GetString());
-            Assert.DoesNotContain("within", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
+            Assert.DoesNotContain("Timed out", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
         }
         finally
         {
@@ -123,10 +123,10 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
     {
         foreach (var (setup, reason) in new (string[], string)[]
         {
-            (["-tls1_2", "-Verify", "1"], "the endpoint asks for a client certificate, and this service has none."),
-            (["-tls1_3", "-Verify", "1"], "the endpoint asks for a client certificate, and this service has none."),
-            (["-tls1_1", "-cipher", "DEFAULT@SECLEVEL=0"], "the endpoint offers only TLS 1.1 or older."),
-            (["-tls1_2", "-cipher", "ECDHE-ECDSA-ARIA128-GCM-SHA256"], "the endpoint's server shares no cipher suite or TLS version with this service."),
+            (["-tls1_2", "-Verify", "1"], "the endpoint requires a client certificate"),
+            (["-tls1_3", "-Verify", "1"], "the endpoint requires a client certificate"),
+            (["-tls1_1", "-cipher", "DEFAULT@SECLEVEL=0"], "the endpoint supports only TLS 1.1"),
+            (["-tls1_2", "-cipher", "ECDHE-ECDSA-ARIA128-GCM-SHA256"], "no shared cipher suite"),
         })
         {
             var port = Ports.Free();
@@ -135,7 +135,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
             {
                 await server.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(10));
                 var attempt = await TestAsync($"endpoint-{port}", new Uri($"https://127.0.0.1:{port}/"));
-                Assert.StartsWith($"TLS failed: {reason}", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
+                Assert.StartsWith($"TLS handshake failed: {reason}", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
             }
             finally
             {
@@ -146,7 +146,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
 
         await using var plain = await ScriptedEndpoint.StartAsync();
         var unsecured = await TestAsync("plain", new Uri(plain.Url.Replace("http://", "https://", StringComparison.Ordinal)));
-        Assert.StartsWith("TLS failed: the endpoint does not speak TLS at this port.", unsecured.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("TLS handshake failed: the endpoint does not use TLS", unsecured.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -160,7 +160,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
 
         var failed = await TestAsync("forgetful", forgetful.Url);
         Assert.Equal(
-            "TLS failed: the endpoint does not send its intermediate certificate; have its server send the full chain, which is its own certificate followed by every intermediate one.",
+            "TLS certificate chain is incomplete: the intermediate certificate is missing.",
             failed.GetProperty("error").GetString());
         Assert.Equal("Delivered", (await TestAsync("whole", whole.Url)).GetProperty("outcome").GetString());
         Assert.Equal((0, 0, 1), (shop.Connections, forgetful.Requests, whole.Requests));

@@ -3,38 +3,40 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>Cancel, pause and resume.</summary>
+/// <summary>Rules for cancelling, pausing and resuming a subscription.</summary>
 internal static class ActionRules
 {
     public static Decision Cancel(SubscriptionState state, DateTimeOffset now) =>
-        Missing(state)
+        IfMissing(state)
         ?? (state.CancelledAt is null ? Changed(new SubscriptionCancelled(now) { RetainedFrom = now }) : Unchanged);
 
     public static Decision Pause(SubscriptionState state, DateTimeOffset now) =>
-        Missing(state) ?? Cancelled(state) ?? (state.IsPaused ? Unchanged : Changed(new SubscriptionPaused(now)));
+        IfMissing(state) ?? IfCancelled(state) ?? (state.IsPaused ? Unchanged : Changed(new SubscriptionPaused(now)));
 
     public static Decision Resume(SubscriptionState state, ResumeSubscription command, DateTimeOffset now) =>
-        Missing(state)
-        ?? Cancelled(state)
-        ?? (command.ByCustomer && state.IsPaused ? new Decision([], new Answer.Of(CommandRejected.PausedByOperator)) : null)
+        IfMissing(state)
+        ?? IfCancelled(state)
+        ?? (command.ByCustomer && state.IsPaused
+            ? new Decision([], new CommandReply.Direct(CommandRejected.PausedByOperator))
+            : null)
         ?? (
             state.IsPaused || state.IsSuspended || state.Retry is not null || !state.Held.Deferred.IsEmpty
                 ? Changed(new SubscriptionResumed("by hand", now))
                 : Unchanged);
 
-    /// <summary>The rejection of a command for a subscription that was never created, or null.</summary>
-    public static Decision? Missing(SubscriptionState state) =>
+    /// <summary>Returns a rejection if the subscription was never created; otherwise null.</summary>
+    public static Decision? IfMissing(SubscriptionState state) =>
         state.Generation == 0
             ? Decision.Rejected(CommandFault.NotFound, "id", SubscriptionRules.NoSubscription)
             : null;
 
-    /// <summary>The rejection of a command that a cancelled subscription cannot take, or null.</summary>
-    public static Decision? Cancelled(SubscriptionState state) =>
+    /// <summary>Returns a rejection if the subscription is cancelled; otherwise null.</summary>
+    public static Decision? IfCancelled(SubscriptionState state) =>
         state.IsCancelled
             ? Decision.Rejected(CommandFault.Conflict, "id", "The subscription is cancelled; create it again first.")
             : null;
 
-    private static Decision Unchanged => new([], new Answer.View(Stored: null));
+    private static Decision Unchanged => new([], new CommandReply.View(Stored: null));
 
-    private static Decision Changed(SubscriptionEvent happened) => new([happened], new Answer.View(Stored: null));
+    private static Decision Changed(SubscriptionEvent record) => new([record], new CommandReply.View(Stored: null));
 }

@@ -3,26 +3,26 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>What a command leads to: records to persist, and an answer to give once they are durable.</summary>
-/// <param name="Events">In order; empty when nothing changes.</param>
-/// <param name="Answer">What to answer; null for outcomes, which nobody waits for.</param>
-public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, Answer? Answer)
+/// <summary>The result of a command: records to persist, and a reply to send once they are durable.</summary>
+/// <param name="Events">The records in order; empty if nothing changes.</param>
+/// <param name="Reply">The reply; null for commands that the subscription issues itself.</param>
+public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandReply? Reply)
 {
-    /// <summary>Nothing happens and nobody is told.</summary>
+    /// <summary>No records and no reply.</summary>
     public static readonly Decision Nothing = new([], null);
 
-    /// <summary>Nothing happens, and the answer says why.</summary>
+    /// <summary>No records, and a reply that explains the rejection.</summary>
     public static Decision Rejected(CommandFault reason, string? field, string detail) =>
-        new([], new Answer.Of(new CommandRejected(reason, field, detail)));
+        new([], new CommandReply.Direct(new CommandRejected(reason, field, detail)));
 }
 
-/// <summary>The answer to a command.</summary>
-public abstract record Answer
+/// <summary>The reply to a command.</summary>
+public abstract record CommandReply
 {
-    /// <summary>An answer that is known already.</summary>
-    public sealed record Of(object Message) : Answer;
+    /// <summary>A reply whose message is known when the command is decided.</summary>
+    public sealed record Direct(object Message) : CommandReply;
 
-    /// <summary>The subscription's view once the records are durable.</summary>
-    /// <param name="Stored">Whether it answers a <c>PUT</c>, and if so, whether that created it.</param>
-    public sealed record View(bool? Stored) : Answer;
+    /// <summary>A reply with the subscription's view, built once the records are durable.</summary>
+    /// <param name="Stored">For a <c>PUT</c>, whether the subscription was created; null for other commands.</param>
+    public sealed record View(bool? Stored) : CommandReply;
 }

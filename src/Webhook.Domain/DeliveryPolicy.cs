@@ -1,38 +1,42 @@
 namespace Webhook.Domain;
 
-/// <summary>The rules' configurable numbers.</summary>
-/// <param name="Interval">From the start of a failed attempt to its retry; also how long a refused event is deferred.</param>
-/// <param name="Retries">How many retries follow a failure before the subscription is suspended.</param>
-/// <param name="EventLimit">The most events a subscription may hold.</param>
-/// <param name="Retention">How long delivered events, and what a cancelled subscription holds, stay in the journal.</param>
-/// <param name="AllowHttp">Whether callback URLs may be plain <c>http</c>.</param>
+/// <summary>The configurable limits and timings of the delivery rules.</summary>
+/// <param name="Interval">
+/// The time from the start of a failed attempt to its retry, and how long a refused event is deferred.
+/// </param>
+/// <param name="Retries">The number of retries before the subscription is suspended.</param>
+/// <param name="EventLimit">The maximum number of queued and parked events in a subscription.</param>
+/// <param name="Retention">How long delivered events and a cancelled subscription's events stay in the journal.</param>
+/// <param name="AllowHttp">Whether callback URLs may use plain HTTP.</param>
 public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLimit, TimeSpan Retention, bool AllowHttp)
 {
-    /// <summary>The most payload bytes a subscription may hold: 16 MiB.</summary>
+    /// <summary>The maximum total payload size of a subscription's queued and parked events.</summary>
     public const long HeldBytes = 16L * 1024 * 1024;
 
-    /// <summary>From the first to the last event of a summary, when a quiet subscription's are put together.</summary>
+    /// <summary>The longest period that one summary can cover when a quiet subscription's summaries are merged.</summary>
     public static readonly TimeSpan LongestSummary = TimeSpan.FromDays(7);
 
-    /// <summary>How long statements tell of an event; a few days more where its summary has later ones.</summary>
+    /// <summary>
+    /// How long events appear in delivery statements. An event stays a few days longer if its summary also has newer events.
+    /// </summary>
     public TimeSpan Statement { get; init; } = TimeSpan.FromDays(90);
 
-    /// <summary>Summaries from before this time go when records go that were written before another.</summary>
+    /// <summary>The cutoff for deleting summaries, given the cutoff for deleting records.</summary>
     public DateTimeOffset SummariesBefore(DateTimeOffset recordsBefore) =>
         Statement < Retention ? recordsBefore : recordsBefore + Retention - Statement - LongestSummary;
 
-    /// <summary>The longest wait that a <c>Retry-After</c> can ask for.</summary>
-    public static readonly TimeSpan LongestRetryAfter = TimeSpan.FromHours(1);
+    /// <summary>The cap on an endpoint's <c>Retry-After</c>.</summary>
+    public static readonly TimeSpan MaxRetryAfter = TimeSpan.FromHours(1);
 
-    /// <summary>How many different events must be refused in a row before a refusal counts as a failure.</summary>
-    public const int RefusalsInARow = 5;
+    /// <summary>After this many different events are refused in a row, further refusals count as failures.</summary>
+    public const int MaxConsecutiveRefusals = 5;
 
-    /// <summary>How long a replaced signing secret stays valid beside the new one.</summary>
+    /// <summary>How long the previous signing secret stays valid after a rotation.</summary>
     public static readonly TimeSpan SecretOverlap = TimeSpan.FromHours(24);
 
     /// <summary>
-    /// The longest that a delivery waits for others to share its record. A late timer and the writing come on top, within
-    /// <see cref="InFlightAttempts.UnrecordedFor"/>.
+    /// How long a delivery may be buffered to share a record. Timer delay and the write itself must also fit within
+    /// <see cref="InFlightAttempts.MaxUnrecordedTime"/>.
     /// </summary>
     public TimeSpan CoalescingDelay { get; init; } = TimeSpan.FromMilliseconds(80);
 }

@@ -3,74 +3,76 @@ using System.Text;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Keeps the subscription's row in the list up to date. The row is written when what it shows changes. The count of undelivered
-/// events changes with each event, so it is written when it was wrong for five seconds.
+/// Keeps the subscription's row in the subscription list up to date. Most changes are written immediately. The queued count
+/// changes with every event, so it is written only after it has been stale for five seconds.
 /// </summary>
 internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfter, ISubscriptionEffects effects)
 {
-    /// <summary>The longest text in a row: not every database has columns for longer ones.</summary>
-    private const int TextLength = 250;
+    /// <summary>The maximum length of a text column that all supported databases accept.</summary>
+    private const int MaxTextLength = 250;
 
     private static readonly TimeSpan CountDelay = TimeSpan.FromSeconds(5);
 
-    /// <summary>What the row shows; null before that is known, and while nothing has happened since it was assumed.</summary>
-    private Shown? _shown;
+    /// <summary>The row's last known contents. Null until the row is first written or compared.</summary>
+    private RowFields? _fields;
 
-    /// <summary>Undelivered events, as the row has it.</summary>
+    /// <summary>The queued count in the stored row.</summary>
     private int _undelivered;
     private bool _isTimerSet;
 
-    /// <summary>Whether the count was right at any time since the timer was set.</summary>
-    private bool _wasRight;
+    /// <summary>Whether the stored count was correct at any time since the timer was set.</summary>
+    private bool _wasCorrect;
 
-    /// <summary>While the row is only assumed: in ticks of UTC, when it is written all the same; 0 once it was written.</summary>
+    /// <summary>When (in UTC ticks) a row that is only assumed to be correct must be rewritten; 0 once it is written.</summary>
     private long _assumedUntil;
 
-    /// <summary>The state that was looked at last for something to report.</summary>
-    private SubscriptionState? _lookedAt;
+    /// <summary>The last state that was checked for changes.</summary>
+    private SubscriptionState? _lastChecked;
 
     /// <summary>
-    /// Takes the row of a quiet subscription for right: it was written as it last left memory. It is written again when it next
-    /// does, or with the first thing that happens after as long. If it delivered something shortly before, the node probably
-    /// crashed. Then the row is written at once.
+    /// After recovery, assumes that an idle subscription's row is correct, since it was written at passivation. The row is
+    /// rewritten at the next passivation, or on the first change after the idle timeout. A recent delivery suggests that the node
+    /// crashed, so in that case the row is written immediately.
     /// </summary>
     public void Assume(SubscriptionState durable, DateTimeOffset now)
     {
-        var wasAsleep = durable.DeliveredAt is not { } delivered || now - delivered >= passivateAfter;
-        if (wasAsleep && durable.Generation > 0 && durable.Held.Count == 0 && ShownOf(durable, now).Phase == Phase.Idle)
+        var wasPassivated = durable.DeliveredAt is not { } delivered || now - delivered >= passivateAfter;
+        if (wasPassivated && durable.Generation > 0 && durable.Held.Count == 0 && GetFields(durable, now).Phase == Phase.Idle)
         {
-            _lookedAt = durable;
+            _lastChecked = durable;
             _assumedUntil = (now + passivateAfter).UtcTicks;
         }
     }
 
-    /// <summary>Updates the row if it is no longer true, or <paramref name="always"/>.</summary>
-    /// <param name="durable">What it is to show.</param>
-    /// <param name="now">UTC.</param>
-    /// <param name="isSending">Whether an event is being POSTed or recorded. The count may be off by one then: most are delivered
-    /// in a moment.</param>
-    /// <param name="always">Whether to write it in any case.</param>
+    /// <summary>Writes the row if it is out of date.</summary>
+    /// <param name="durable">The state to show.</param>
+    /// <param name="now">The current time.</param>
+    /// <param name="isSending">
+    /// Whether an event is being delivered or recorded. A count that is off by one is then tolerated, since most deliveries
+    /// finish quickly.
+    /// </param>
+    /// <param name="always">Whether to write the row even if it is unchanged.</param>
     public void Report(SubscriptionState durable, DateTimeOffset now, bool isSending = false, bool always = false)
     {
         always |= _assumedUntil > 0 && now.UtcTicks >= _assumedUntil;
-        // Only a wait for a retry makes another phase of one and the same state, as time goes by.
-        if (durable.Generation == 0 || (!always && ReferenceEquals(durable, _lookedAt) && durable.Retry is null))
+        // An unchanged state can change its phase over time only while a retry is scheduled.
+        if (durable.Generation == 0 || (!always && ReferenceEquals(durable, _lastChecked) && durable.Retry is null))
         {
             return;
         }
 
         if (_assumedUntil > 0)
         {
-            _shown ??= ShownOf(_lookedAt!, now);
+            _fields ??= GetFields(_lastChecked!, now);
         }
 
-        _lookedAt = durable;
-        var shown = ShownOf(durable, now);
+        _lastChecked = durable;
+        var fields = GetFields(durable, now);
         var undelivered = durable.Held.Outbox.Count;
-        // When all is delivered, that is told at once.
-        if (!always && _shown == shown && (undelivered > 0 || _undelivered == 0))
+        // An empty queue is reported immediately.
+        if (!always && _fields == fields && (undelivered > 0 || _undelivered == 0))
         {
-            _wasRight |= undelivered == _undelivered;
+            _wasCorrect |= undelivered == _undelivered;
             if (!_isTimerSet && Math.Abs(undelivered - _undelivered) > (isSending ? 1 : 0))
             {
                 SetTimer();
@@ -79,30 +81,28 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             return;
         }
 
-        (_shown, _undelivered, _assumedUntil) = (shown, undelivered, 0);
+        (_fields, _undelivered, _assumedUntil) = (fields, undelivered, 0);
         effects.UpdateList(new SubscriptionListRow(
             id,
-            WholeCharacters.Shorten(durable.Settings!.Host, TextLength),
-            shown.Phase.ToString(),
+            WholeCharacters.Shorten(durable.Settings!.Host, MaxTextLength),
+            fields.Phase.ToString(),
             undelivered,
             durable.Held.Parked.Count,
             SubscriptionViews.NextDueAt(durable),
-            shown.Generation,
+            fields.Generation,
             durable.Sequence)
         {
-            FailingSince = shown.FailingSince == 0 ? null : new DateTimeOffset(shown.FailingSince, TimeSpan.Zero),
-            HasContact = shown.HasContact,
-            LastError = ErrorOf(OperatorHint.AddTo(shown.LastError, SubscriptionViews.LastErrorKind(durable))),
+            FailingSince = fields.FailingSince == 0 ? null : new DateTimeOffset(fields.FailingSince, TimeSpan.Zero),
+            HasContact = fields.HasContact,
+            LastError = SanitizeError(OperatorHint.AddTo(fields.LastError, SubscriptionViews.LastErrorKind(durable))),
         });
     }
 
-    /// <summary>
-    /// The count was wrong some seconds ago: writes it if it was wrong since, even if nothing happens any more.
-    /// </summary>
-    public void CountIsDue(SubscriptionState durable, DateTimeOffset now)
+    /// <summary>Handles the count timer: writes the count if it has been stale ever since the timer was set.</summary>
+    public void CountTimerFired(SubscriptionState durable, DateTimeOffset now)
     {
         _isTimerSet = false;
-        if (!_wasRight)
+        if (!_wasCorrect)
         {
             CorrectCount(durable, now);
         }
@@ -112,7 +112,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         }
     }
 
-    /// <summary>Writes the row if its count is wrong, however little.</summary>
+    /// <summary>Writes the row if its queued count is off at all.</summary>
     public void CorrectCount(SubscriptionState durable, DateTimeOffset now)
     {
         if (durable.Held.Outbox.Count != _undelivered)
@@ -123,20 +123,21 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
 
     private void SetTimer()
     {
-        (_isTimerSet, _wasRight) = (true, false);
+        (_isTimerSet, _wasCorrect) = (true, false);
         effects.SetTimer(SubscriptionTimer.ListCount, CountDelay);
     }
 
     /// <summary>
-    /// An error as it fits into a row. An endpoint's words may be in it, and no database takes a NUL or half a character.
+    /// Sanitizes and truncates an error. It can quote the endpoint's response, and databases reject NUL characters and split
+    /// surrogate pairs.
     /// </summary>
-    private static string? ErrorOf(string? error) =>
+    private static string? SanitizeError(string? error) =>
         error is null
             ? null
-            : WholeCharacters.Shorten(string.Concat(error.EnumerateRunes().Where(rune => !Rune.IsControl(rune))), TextLength);
+            : WholeCharacters.Shorten(string.Concat(error.EnumerateRunes().Where(rune => !Rune.IsControl(rune))), MaxTextLength);
 
-    /// <summary>Why the latest of the events that are deferred or parked was not delivered; null when there are none.</summary>
-    private static string? RefusalOf(SubscriptionState durable)
+    /// <summary>The latest error of a deferred or parked event; null if there is no such event.</summary>
+    private static string? LastRefusal(SubscriptionState durable)
     {
         if (durable.Held.Deferred.Count + durable.Held.Parked.Count == 0)
         {
@@ -155,10 +156,10 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         return "Events were not delivered; their attempts say why.";
     }
 
-    private static Shown ShownOf(SubscriptionState durable, DateTimeOffset now)
+    private static RowFields GetFields(SubscriptionState durable, DateTimeOffset now)
     {
         var phase = SubscriptionViews.PhaseOf(durable, 0, now);
-        return new Shown(
+        return new RowFields(
             phase == Phase.Delivering ? Phase.Idle : phase,
             durable.Held.Parked.Count,
             durable.Settings!.CallbackUrl,
@@ -166,26 +167,25 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             durable.Generation,
             durable.FailingSince?.UtcTicks ?? 0,
             durable.Settings.ContactEmail is not null,
-            durable.LastError ?? RefusalOf(durable));
+            durable.LastError ?? LastRefusal(durable));
     }
 
-    /// <summary>
-    /// What the list shows but for the count of undelivered events, which changes with each; times in ticks of UTC, 0 for none.
-    /// </summary>
-    private readonly record struct Shown(
+    /// <summary>The fields whose change triggers an immediate write. Times are UTC ticks, with 0 for none.</summary>
+    private readonly record struct RowFields(
         Phase Phase, int Parked, string Url, long DueAt, int Generation, long FailingSince, bool HasContact, string? LastError);
 }
 
-/// <summary>What the list shows of a subscription without waking it.</summary>
+/// <summary>A subscription's entry in the subscription list.</summary>
 /// <param name="Id">The subscription's id.</param>
-/// <param name="Host">Host of the callback URL.</param>
-/// <param name="Phase">Name of the phase; <c>Idle</c> stands for Idle and Delivering.</param>
-/// <param name="Undelivered">Events in the outbox when the row was reported.</param>
-/// <param name="Parked">Parked events when the row was reported.</param>
-/// <param name="DueAt">When something becomes due by itself, UTC; null when nothing does.</param>
+/// <param name="Host">The host name of the callback URL.</param>
+/// <param name="Phase">The subscription's phase. <c>Idle</c> also covers <c>Delivering</c>.</param>
+/// <param name="Undelivered">The number of queued events when the entry was last updated.</param>
+/// <param name="Parked">The number of parked events when the entry was last updated.</param>
+/// <param name="DueAt">When the next retry or deferred event is due, in UTC; null if nothing is scheduled.</param>
 /// <param name="Generation">The subscription's generation.</param>
-/// <param name="SequenceNumber">The journal's sequence number that this rests on; an older row never replaces a newer
-/// one.</param>
+/// <param name="SequenceNumber">
+/// The journal sequence number that the entry reflects. An older entry never replaces a newer entry.
+/// </param>
 public sealed record SubscriptionListRow(
     string Id,
     string Host,
@@ -196,12 +196,12 @@ public sealed record SubscriptionListRow(
     int Generation,
     long SequenceNumber)
 {
-    /// <summary>When the first attempt failed since the latest delivery, UTC; null when none did.</summary>
+    /// <summary>The time of the first failure since the last delivery, in UTC; null if there was none.</summary>
     public DateTimeOffset? FailingSince { get; init; }
 
-    /// <summary>Whether somebody is told by mail when it is suspended.</summary>
+    /// <summary>Whether the subscription has a contact email address for outage notifications.</summary>
     public bool HasContact { get; init; }
 
-    /// <summary>Why the latest attempt failed, or why an event is deferred or parked, in words; null when all is well.</summary>
+    /// <summary>Why the last attempt failed, or why an event is deferred or parked; null if there is no problem.</summary>
     public string? LastError { get; init; }
 }

@@ -18,7 +18,7 @@ public sealed partial class SubscriptionMachine
     public long MissingRecords { get; private set; }
 
     /// <summary>The durable state, in the form that the snapshot store keeps.</summary>
-    public SubscriptionSnapshot Snapshot => _snapshots.Of(Durable);
+    public SubscriptionSnapshot Snapshot => _snapshots.CreateSnapshot(Durable);
 
     /// <summary>Whether a POST was started whose outcome is not durable yet.</summary>
     public bool HasUnrecordedAttempts => HasOpenAttempts || _writes.IsWritingAttempt;

@@ -84,7 +84,7 @@ public sealed partial class SubscriptionMachine
         switch (message)
         {
             case SubscriptionQuery query:
-                _effects.Reply(replyTo, SubscriptionViews.Answer(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
+                _effects.Reply(replyTo, SubscriptionViews.Query(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
                 break;
             case SubscriptionCommand command when InFlight.IsStopping || LacksMemoryFor(command):
                 _effects.Reply(replyTo, TemporaryRejection(command));
@@ -108,7 +108,7 @@ public sealed partial class SubscriptionMachine
                 if (Ahead.RetryEpoch != epoch)
                 {
                     // Settings changed or an operator resumed: reset throttling.
-                    InFlight = InFlight.With(Pace.Unknown);
+                    InFlight = InFlight.With(Throttle.None);
                 }
 
                 break;
@@ -220,8 +220,8 @@ public sealed partial class SubscriptionMachine
             OnAttemptFailed(outcome, now);
         }
 
-        InFlight = InFlight.With(InFlight.Pace.BeginPause(now));
-        _readySince = InFlight.Pace.Pausing?.Until ?? now;
+        InFlight = InFlight.With(InFlight.Throttle.BeginPause(now));
+        _readySince = InFlight.Throttle.CurrentPause?.Until ?? now;
         Drive(now);
     }
 
@@ -230,7 +230,7 @@ public sealed partial class SubscriptionMachine
         InFlight = InFlight.EndDelivered(outcome.Attempt, now);
         if (outcome.Attempt.RetryEpoch == Ahead.RetryEpoch)
         {
-            InFlight = InFlight.With(InFlight.Pace.AfterDelivery(Ahead.Retry));
+            InFlight = InFlight.With(InFlight.Throttle.AfterDelivery(Ahead.Retry));
         }
 
         _writes.AddDelivery(outcome, InFlight, now);
@@ -243,7 +243,7 @@ public sealed partial class SubscriptionMachine
     {
         if (InFlight.FailureAwaitingProbe is { } first
             && first.Attempt.RetryEpoch == outcome.Attempt.RetryEpoch
-            && !RetryRules.AsksForTime(outcome.Result))
+            && !RetryRules.RequestsDelay(outcome.Result))
         {
             var concurrent = first.ConcurrentFailures.Add(outcome);
             InFlight = InFlight with { FailureAwaitingProbe = first with { ConcurrentFailures = concurrent } };
@@ -252,10 +252,10 @@ public sealed partial class SubscriptionMachine
 
         // The rules must see recent deliveries: they mean that the endpoint may only be busy.
         _writes.FlushDeliveries(now);
-        var failure = outcome with { CountsAtOnce = InFlight.Pace.CountsAtOnce };
+        var failure = outcome with { CountsImmediately = InFlight.Throttle.CountsImmediately };
         if (AttemptRules.Counts(_policy, Ahead, failure, now))
         {
-            InFlight = InFlight.With(InFlight.Pace.AfterProblem(Ahead.Retry));
+            InFlight = InFlight.With(InFlight.Throttle.AfterFailure(Ahead.Retry));
         }
 
         if (AttemptRules.NeedsProbe(_policy, Ahead, failure, now))
@@ -300,7 +300,7 @@ public sealed partial class SubscriptionMachine
                 Stop(now);
                 return;
             case SubscriptionTimer.ListCount:
-                _list.CountIsDue(Durable, now);
+                _list.CountTimerFired(Durable, now);
                 return;
         }
 
@@ -365,7 +365,7 @@ public sealed partial class SubscriptionMachine
         InFlight = InFlight.End(probe.Attempt) with { FailureAwaitingProbe = null };
         if (probe.Result.Outcome != Outcome.Delivered)
         {
-            InFlight = InFlight.With(InFlight.Pace.AfterFailedProbe(probe.Attempt.Position));
+            InFlight = InFlight.With(InFlight.Throttle.AfterFailedProbe(probe.Attempt.Position));
         }
 
         Record(failure with { Probe = probe }, now);
@@ -403,10 +403,10 @@ public sealed partial class SubscriptionMachine
         }
     }
 
-    private object ToMessage(Answer reply, DateTimeOffset now) => reply switch
+    private object ToMessage(CommandReply reply, DateTimeOffset now) => reply switch
     {
-        Answer.Of of => of.Message,
-        Answer.View { Stored: { } created } => new SubscriptionStored(created, View(now)),
+        CommandReply.Direct direct => direct.Message,
+        CommandReply.View { Stored: { } created } => new SubscriptionStored(created, View(now)),
         _ => View(now),
     };
 
@@ -422,11 +422,11 @@ public sealed partial class SubscriptionMachine
         && !_memory.AdmitsEvents
         && Ahead.IsActive
         && !(command is AcceptEvent e
-            && (AcceptanceRules.Knows(Ahead, e.EventId) || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)));
+            && (AcceptanceRules.IsKnown(Ahead, e.EventId) || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)));
 
     private void StartTest(object replyTo)
     {
-        if ((ActionRules.Missing(Durable) ?? ActionRules.Cancelled(Durable))?.Answer is Answer.Of rejected)
+        if ((ActionRules.IfMissing(Durable) ?? ActionRules.IfCancelled(Durable))?.Reply is CommandReply.Direct rejected)
         {
             _effects.Reply(replyTo, rejected.Message);
         }
@@ -462,7 +462,7 @@ public sealed partial class SubscriptionMachine
         if (!InFlight.IsStopping && _notifications.Next(Durable) is { } notification)
         {
             _notifications = _notifications.Begin(Durable, notification);
-            _effects.NotifyOperators(NotificationBody.EventOf(_id, notification));
+            _effects.NotifyOperators(NotificationBody.CreateEvent(_id, notification));
         }
     }
 
@@ -472,11 +472,11 @@ public sealed partial class SubscriptionMachine
         _notifications = _notifications.End(receipt, out var isAcknowledged);
         if (isAcknowledged)
         {
-            Record(new RecordNotified(_id, _notifications.Done), now);
+            Record(new RecordNotified(_id, _notifications.HandledUpTo), now);
         }
-        else if (_notifications.Waits)
+        else if (_notifications.IsBackingOff)
         {
-            _effects.SetTimer(SubscriptionTimer.Notification, _notifications.Wait);
+            _effects.SetTimer(SubscriptionTimer.Notification, _notifications.RetryDelay);
         }
 
         Drive(now);

@@ -5,20 +5,15 @@ using Webhook.Domain.Notifications;
 namespace Webhook.Domain;
 
 /// <summary>
-/// The rules of a subscription: what a command leads to, and what a record makes of the state. The time and the configured
-/// numbers are passed in, and everything that a record says about time is decided in <see cref="Decide"/>, so that
-/// <see cref="Apply"/> needs neither.
+/// A subscription's pure rules: <see cref="Decide"/> turns a command into journal records, and <see cref="Apply"/> turns a record
+/// into the next state. All times are computed in <see cref="Decide"/>, so recovery needs neither the clock nor the policy.
 /// </summary>
 public static class SubscriptionRules
 {
-    /// <summary>The answer about a subscription that does not exist.</summary>
+    /// <summary>The error message for an unknown subscription id.</summary>
     public const string NoSubscription = "No subscription has this id; create it first.";
 
-    /// <summary>Decides on <paramref name="state"/>, which may run ahead of what is durable.</summary>
-    /// <param name="policy">The configured numbers.</param>
-    /// <param name="state">All that was decided so far.</param>
-    /// <param name="command">What is asked for.</param>
-    /// <param name="now">The present time, UTC.</param>
+    /// <summary>Decides on a command. <paramref name="state"/> may include records that are not durable yet.</summary>
     public static Decision Decide(
         DeliveryPolicy policy,
         SubscriptionState state,
@@ -43,72 +38,71 @@ public static class SubscriptionRules
                 nameof(command), command.GetType().Name, "No rule says what this command does."),
         };
 
-    /// <summary>The state after <paramref name="happened"/>.</summary>
-    public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent happened) =>
-        happened.Parts.Aggregate(BeginRecord(state), ApplyPartAndNote);
+    public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent record) =>
+        record.Parts.Aggregate(BeginRecord(state), ApplyAndNotify);
 
-    /// <summary>The state with one more record, before any part of that is applied.</summary>
+    /// <summary>Advances the sequence number, before the record's parts are applied.</summary>
     internal static SubscriptionState BeginRecord(SubscriptionState state) => state with { Sequence = state.Sequence + 1 };
 
     /// <summary>
-    /// Applies one part of the latest record, and notes what operators are to be told of it. Most records have one part.
+    /// Applies one part of a record, and queues any operator notification that it causes. Most records have one part.
     /// </summary>
-    internal static SubscriptionState ApplyPartAndNote(SubscriptionState next, SubscriptionEvent happened) =>
-        NotificationRules.Note(next, ApplyPart(next, happened), happened);
+    internal static SubscriptionState ApplyAndNotify(SubscriptionState next, SubscriptionEvent record) =>
+        NotificationRules.Note(next, ApplyPart(next, record), record);
 
-    private static SubscriptionState ApplyPart(SubscriptionState next, SubscriptionEvent happened) =>
-        happened switch
+    private static SubscriptionState ApplyPart(SubscriptionState next, SubscriptionEvent record) =>
+        record switch
         {
             // The tombstone of a dropped or erased event. Only a recovery without a snapshot reads it.
             EventAccepted { EventId: "" } e => next with { LastNumber = Math.Max(next.LastNumber, e.Number) },
             EventAccepted e => Accepted(next, e),
             EventsDelivered e => Delivered(next, e),
             OperatorsNotified or EventsSummarized => next,
-            _ => ApplyOther(WithNewControlVersion(next), happened),
+            _ => ApplyOther(WithNewControlVersion(next), record),
         };
 
-    private static SubscriptionState ApplyOther(SubscriptionState next, SubscriptionEvent happened) =>
-        happened switch
+    private static SubscriptionState ApplyOther(SubscriptionState next, SubscriptionEvent record) =>
+        record switch
         {
             EventRefused e => Refused(next, e),
             TransformationFailed e => next with
             {
                 Held = next.Held.Park(e.Attempt.EventId),
-                Attempts = LatestAttempts.After(next.Attempts, e.Attempt),
+                Attempts = RecentAttempts.Append(next.Attempts, e.Attempt),
             },
             AttemptFailed e => Failed(next, e),
             SubscriptionCreated e => Created(next, e),
             SettingsChanged e => Changed(next, e),
             SubscriptionRecreated e => Recreated(next, e),
-            SubscriptionCancelled e => WithAllRetries(next) with { IsCancelled = true, CancelledAt = e.RetainedFrom },
-            SubscriptionPaused => WithAllRetries(next) with { IsPaused = true },
-            SubscriptionResumed { IsNewData: true } e => WithoutSuspension(next, e.At),
-            // The time that the endpoint asked for goes on.
-            SubscriptionResumed { Cause: ReplayRules.Cause } e => WithoutRefusals(WithoutSuspension(next, e.At)),
-            SubscriptionResumed => WithoutRefusals(WithAllRetries(next)) with { IsPaused = false },
-            ParkedEventReplayed e => WithoutRefusals(WithoutSuspension(Replayed(next, e), e.At)),
-            DeliveredEventReplayed e => WithoutSuspension(Replayed(next, e), e.At),
+            SubscriptionCancelled e => ResetRetries(next) with { IsCancelled = true, CancelledAt = e.RetainedFrom },
+            SubscriptionPaused => ResetRetries(next) with { IsPaused = true },
+            SubscriptionResumed { IsNewData: true } e => EndSuspension(next, e.At),
+            // A replay does not cut the endpoint's Retry-After short.
+            SubscriptionResumed { Cause: ReplayRules.Cause } e => ResetRefusals(EndSuspension(next, e.At)),
+            SubscriptionResumed => ResetRefusals(ResetRetries(next)) with { IsPaused = false },
+            ParkedEventReplayed e => ResetRefusals(EndSuspension(Replayed(next, e), e.At)),
+            DeliveredEventReplayed e => EndSuspension(Replayed(next, e), e.At),
             EventDropped e => Dropped(next, e),
             EventsErased e => Erased(next, e),
             EventsNumbered => Numbered(next),
             _ => throw new ArgumentOutOfRangeException(
-                nameof(happened), happened.GetType().Name, "No rule says what this record does."),
+                nameof(record), record.GetType().Name, "No rule says what this record does."),
         };
 
     private static SubscriptionState Accepted(SubscriptionState next, EventAccepted e)
     {
-        var held = NewlyHeld(next, e.EventId, e.At, e.Payload) with { Number = e.Number, TraceParent = e.TraceParent };
+        var held = CreateQueuedEvent(next, e.EventId, e.At, e.Payload) with { Number = e.Number, TraceParent = e.TraceParent };
         var accepted = next with
         {
-            Held = next.Held.Queue(held),
+            Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
             Remembered = next.Remembered.Add(new RememberedId(e.EventId, held.Hash, e.At, held.PayloadRecord)),
         };
-        return next.IsSuspended ? WithNewControlVersion(WithoutSuspension(accepted, e.At)) : accepted;
+        return next.IsSuspended ? WithNewControlVersion(EndSuspension(accepted, e.At)) : accepted;
     }
 
-    private static QueuedEvent NewlyHeld(
+    private static QueuedEvent CreateQueuedEvent(
         SubscriptionState next,
         string eventId,
         DateTimeOffset at,
@@ -117,7 +111,7 @@ public static class SubscriptionRules
 
     private static SubscriptionState Replayed(SubscriptionState next, DeliveredEventReplayed e)
     {
-        var held = NewlyHeld(next, e.EventId, e.AcceptedAt ?? e.At, e.Payload) with
+        var held = CreateQueuedEvent(next, e.EventId, e.AcceptedAt ?? e.At, e.Payload) with
         {
             Number = e.Number,
             IsReplayed = true,
@@ -125,7 +119,7 @@ public static class SubscriptionRules
         };
         return next with
         {
-            Held = next.Held.Queue(held),
+            Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
         };
@@ -150,9 +144,9 @@ public static class SubscriptionRules
         var held = next.Held.RemoveAll(e.Deliveries);
         return next with
         {
-            // An endpoint that was only busy may take what it refused meanwhile.
+            // If the endpoint was only busy, the events that it just refused are due again.
             Held = restores && next.Retry is { ShortWaits: > 0 } ? held.EndDeferrals(next.ConsecutiveRefusals) : held,
-            Attempts = LatestAttempts.After(next.Attempts, e.Deliveries, static d => d.Attempt),
+            Attempts = RecentAttempts.Append(next.Attempts, e.Deliveries, static d => d.Attempt),
             Delivered = next.Delivered + e.Deliveries.Count,
             DeliveredAt = e.At,
             FailingSince = null,
@@ -175,12 +169,12 @@ public static class SubscriptionRules
             Held = e.EventIds.Aggregate(next.Held, (held, eventId) => held.Remove(eventId)),
             Attempts = [.. next.Attempts.Select(a => e.EventIds.Contains(a.EventId) ? a.WithoutAnswer() : a)],
             LastError = next.Attempts.FirstOrDefault(a => e.EventIds.Contains(a.EventId) && a.Problem == next.LastError)
-                is { } told
-                ? told.WithoutAnswer().Problem
+                is { } erased
+                ? erased.WithoutAnswer().Problem
                 : next.LastError,
         };
 
-    /// <summary>An answer may repeat the payload.</summary>
+    /// <summary>Also removes the event's response excerpts, which can echo the payload.</summary>
     private static SubscriptionState Dropped(SubscriptionState next, EventDropped e) => next with
     {
         Held = next.Held.Remove(e.EventId),
@@ -193,7 +187,7 @@ public static class SubscriptionRules
         next with
         {
             Held = next.Held.Refuse(e.Attempt.EventId, e.Deferral, next.Delivered),
-            Attempts = LatestAttempts.After(next.Attempts, e.Attempt),
+            Attempts = RecentAttempts.Append(next.Attempts, e.Attempt),
             ConsecutiveRefusals = next.Held.Find(e.Attempt.EventId) is { Refusals: 0 }
                 ? next.ConsecutiveRefusals.Add(e.Attempt.EventId)
                 : next.ConsecutiveRefusals,
@@ -207,7 +201,7 @@ public static class SubscriptionRules
 
     private static SubscriptionState Failed(SubscriptionState next, AttemptFailed e)
     {
-        var recorded = next with { Attempts = LatestAttempts.After(next.Attempts, e.Attempt) };
+        var recorded = next with { Attempts = RecentAttempts.Append(next.Attempts, e.Attempt) };
         return e.Consequence switch
         {
             FailureConsequence.None => recorded,
@@ -222,7 +216,9 @@ public static class SubscriptionRules
         };
     }
 
-    /// <summary>All counters go on across generations, so that nothing old is taken for new.</summary>
+    /// <summary>
+    /// Counters continue across generations, so that stale outcomes and cursors are never mistaken for current ones.
+    /// </summary>
     private static SubscriptionState Created(SubscriptionState next, SubscriptionCreated e) => new()
     {
         Sequence = next.Sequence,
@@ -235,11 +231,9 @@ public static class SubscriptionRules
         Settings = e.Settings,
     };
 
-    /// <summary>
-    /// What it holds and remembers stays; what the endpoint did with it so far says nothing about the next attempts.
-    /// </summary>
+    /// <summary>Keeps the events and the deduplication window, and resets retries and refusals.</summary>
     private static SubscriptionState Recreated(SubscriptionState next, SubscriptionRecreated e) =>
-        WithoutRefusals(WithAllRetries(next)) with
+        ResetRefusals(ResetRetries(next)) with
         {
             Generation = next.Generation + 1,
             Settings = e.Settings,
@@ -249,21 +243,21 @@ public static class SubscriptionRules
             LastError = null,
         };
 
-    /// <summary>Another endpoint gets all retries, and the old one's refusals say nothing about it.</summary>
+    /// <summary>A change that affects the request resets retries and refusals, which concerned the old endpoint.</summary>
     private static SubscriptionState Changed(SubscriptionState next, SettingsChanged e) =>
         e.IsOtherEndpoint
-            ? WithoutRefusals(WithAllRetries(next)) with { Settings = e.Settings }
+            ? ResetRefusals(ResetRetries(next)) with { Settings = e.Settings }
             : next with { Settings = e.Settings };
 
-    /// <summary>New data and replays end a suspension, but not the time that the endpoint asked for.</summary>
-    private static SubscriptionState WithoutSuspension(SubscriptionState next, DateTimeOffset at) =>
-        !next.IsSuspended ? next : WithAllRetries(next) with { Retry = next.Retry?.Wait.Until > at ? next.Retry : null };
+    /// <summary>Ends a suspension, but still honors the endpoint's <c>Retry-After</c>.</summary>
+    private static SubscriptionState EndSuspension(SubscriptionState next, DateTimeOffset at) =>
+        !next.IsSuspended ? next : ResetRetries(next) with { Retry = next.Retry?.Wait.Until > at ? next.Retry : null };
 
-    /// <summary>Refused events are due at once, and their refusals are forgotten.</summary>
-    private static SubscriptionState WithoutRefusals(SubscriptionState next) =>
+    /// <summary>Makes deferred events due immediately and resets their refusal counts.</summary>
+    private static SubscriptionState ResetRefusals(SubscriptionState next) =>
         next with { Held = next.Held.EndDeferrals(), ConsecutiveRefusals = next.ConsecutiveRefusals.Clear() };
 
-    private static SubscriptionState WithAllRetries(SubscriptionState next) =>
+    private static SubscriptionState ResetRetries(SubscriptionState next) =>
         next with { RetryEpoch = next.RetryEpoch + 1, Retry = null, IsSuspended = false };
 
     private static SubscriptionState WithNewControlVersion(SubscriptionState next) =>

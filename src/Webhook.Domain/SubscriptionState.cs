@@ -3,140 +3,142 @@ using Webhook.Domain.Notifications;
 
 namespace Webhook.Domain;
 
-/// <summary>
-/// All that a subscription's records say about it. Immutable; made only by <see cref="SubscriptionRules.Apply"/>.
-/// </summary>
+/// <summary>A subscription's immutable state, built from its journal records by <see cref="SubscriptionRules.Apply"/>.</summary>
 public sealed record SubscriptionState
 {
-    /// <summary>How many attempts are kept to be shown.</summary>
-    public const int AttemptsKept = 20;
+    /// <summary>The number of recent attempts kept for display.</summary>
+    public const int MaxRecentAttempts = 20;
 
-    /// <summary>A subscription that was never created.</summary>
+    /// <summary>The state of a subscription that was never created.</summary>
     public static readonly SubscriptionState Initial = new();
 
-    /// <summary>How many records made this state; the journal's sequence number of the last one.</summary>
+    /// <summary>The journal sequence number of the last applied record.</summary>
     public long Sequence { get; init; }
 
     /// <summary>
-    /// The latest position that an event got: one more for each event, and at least the number of the record that queued it, as
-    /// it was when each record queued one at most.
+    /// The last queue position assigned. It grows with each event and is never below the sequence number of the record that
+    /// queued the event, because older formats used that number as the position.
     /// </summary>
     public long LastPosition { get; init; }
 
-    /// <summary>
-    /// The latest event's number: one more for each event that was accepted, whatever becomes of it, and across generations.
-    /// </summary>
+    /// <summary>The sequence number of the last accepted event. Numbers have no gaps and continue across generations.</summary>
     public long LastNumber { get; init; }
 
     /// <summary>
-    /// The highest number up to which each event was once delivered, parked, dropped or erased. It never falls: an event that is
-    /// sent again has been one of these.
+    /// The highest sequence number up to which every event was once delivered, parked, dropped or erased. It never decreases,
+    /// even after a replay.
     /// </summary>
     public long CompleteUntil => (Held.FirstPending ?? LastNumber + 1) - 1;
 
-    /// <summary>0: never created; each creation adds one.</summary>
+    /// <summary>Incremented each time the subscription is created; 0 if it never was.</summary>
     public int Generation { get; init; }
 
-    /// <summary>Sequence number of the record that created it empty; the journal's earlier records are not its own.</summary>
+    /// <summary>
+    /// The record that last created the subscription empty. Earlier records belong to a previous owner of the id.
+    /// </summary>
     public long CreationRecord { get; init; }
 
-    /// <summary>Sequence number of the record that erased a learner's events last; 0 for none.</summary>
+    /// <summary>The sequence number of the last erasure record; 0 if there is none.</summary>
     public long ErasureRecord { get; init; }
 
     /// <summary>
-    /// Counts changes of the retry state by anything but a success: an outcome from an earlier epoch is only recorded.
+    /// Incremented when anything but a delivery changes the retry state. A failure from an earlier epoch is recorded but does not
+    /// count.
     /// </summary>
     public long RetryEpoch { get; init; }
 
     /// <summary>
-    /// Counts the records after which an attempt may start only once they are durable: all but acceptances and deliveries.
+    /// Incremented by each record that must be durable before the next attempt starts, which excludes accepted events and
+    /// deliveries.
     /// </summary>
     public long ControlVersion { get; init; }
 
-    /// <summary>The settings; null before the first creation.</summary>
+    /// <summary>Null until the subscription is first created.</summary>
     public SubscriptionSettings? Settings { get; init; }
 
-    /// <summary>Sends and accepts nothing until it is created again.</summary>
+    /// <summary>A cancelled subscription neither accepts nor delivers events until it is created again.</summary>
     public bool IsCancelled { get; init; }
 
     // compat: 0.3
     /// <summary>
-    /// Since when what a cancelled subscription holds is kept for the retention, UTC. Null when it is not cancelled, and when an
-    /// earlier version cancelled it; the retention then begins when a newer node first opens the database.
+    /// The start of a cancelled subscription's retention period. Null if the subscription is not cancelled, or if 0.3 cancelled
+    /// it; the period then starts when a newer node first opens the database.
     /// </summary>
     public DateTimeOffset? CancelledAt { get; init; }
 
-    /// <summary>Held by hand.</summary>
+    /// <summary>Whether an operator has paused delivery.</summary>
     public bool IsPaused { get; init; }
 
-    /// <summary>The last retry failed.</summary>
+    /// <summary>Whether delivery has stopped because the last retry failed.</summary>
     public bool IsSuspended { get; init; }
 
-    /// <summary>The retry under way; null when nothing failed since the last success.</summary>
+    /// <summary>The scheduled or running retry; null if nothing has failed since the last delivery.</summary>
     public Retry? Retry { get; init; }
 
-    /// <summary>The outbox and the parked events.</summary>
+    /// <summary>The queued and parked events.</summary>
     public EventQueue Held { get; init; } = EventQueue.None;
 
-    /// <summary>The ids that tell a duplicate.</summary>
+    /// <summary>Recently accepted event ids, for detecting duplicates.</summary>
     public DeduplicationWindow Remembered { get; init; } = DeduplicationWindow.None;
 
-    /// <summary>Different events refused since the last delivery, up to <see cref="DeliveryPolicy.RefusalsInARow"/>.</summary>
+    /// <summary>
+    /// Ids of the events refused since the last delivery, up to <see cref="DeliveryPolicy.MaxConsecutiveRefusals"/>.
+    /// </summary>
     public ImmutableHashSet<string> ConsecutiveRefusals { get; init; } = ImmutableHashSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Deliveries since <see cref="CreationRecord"/>; an event that was sent again counts each time.</summary>
+    /// <summary>The number of deliveries since <see cref="CreationRecord"/>, including replays.</summary>
     public long Delivered { get; init; }
 
-    /// <summary>When the latest delivery was recorded, UTC; null when there was none.</summary>
+    /// <summary>When the last delivery was recorded; null if there was none.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
     /// <summary>The latest attempts, oldest first.</summary>
     public ImmutableArray<AttemptRecord> Attempts { get; init; } = [];
 
-    /// <summary>The last failure since the last success; null when all is well.</summary>
+    /// <summary>The error of the last failed attempt; null once the endpoint works again.</summary>
     public string? LastError { get; init; }
 
-    /// <summary>When the first attempt failed since the latest delivery, UTC; null when none did.</summary>
+    /// <summary>The time of the first failure since the last delivery; null if there was none.</summary>
     public DateTimeOffset? FailingSince { get; init; }
 
-    /// <summary>What operators are to be told. Most subscriptions have nothing, and share one object for it.</summary>
+    /// <summary>The state of operator notifications. Most subscriptions have none and share one empty instance.</summary>
     public OperatorNotifications Notifications
     {
         get;
         init => field = value.IsNone ? OperatorNotifications.None : value;
     } = OperatorNotifications.None;
 
-    /// <summary>Whether there is a subscription that is not cancelled.</summary>
+    /// <summary>Whether the subscription exists and is not cancelled.</summary>
     public bool IsActive => Generation > 0 && !IsCancelled;
 
-    /// <summary>Whether nothing is sent, whatever the time.</summary>
+    /// <summary>Whether delivery is stopped until a command or a new event restarts it.</summary>
     public bool IsHeldBack => !IsActive || IsPaused || IsSuspended;
 
-    /// <summary>Whether it was cancelled so long ago that what it held is no longer kept.</summary>
+    /// <summary>Whether the subscription is cancelled and its retention period has passed.</summary>
     public bool HasExpired(TimeSpan retention, DateTimeOffset now) => now - CancelledAt >= retention;
 
-    /// <summary>Whether the last attempt timed out; such subscriptions share a quarter of the permits.</summary>
+    /// <summary>Whether the last attempt timed out. Such subscriptions share a quarter of the concurrency permits.</summary>
     public bool LastTimedOut => Attempts is [.., { TimedOut: true }];
 }
 
-/// <summary>Where a subscription stands; always derived from its state, never stored in it.</summary>
+/// <summary>The delivery status of a subscription.</summary>
 public enum Phase
 {
-    /// <summary>Nothing to send now.</summary>
+    /// <summary>No event is due.</summary>
     Idle,
 
-    /// <summary>An attempt is in flight or may start.</summary>
+    /// <summary>An attempt is in flight or about to start.</summary>
     Delivering,
 
-    /// <summary>An attempt failed; nothing starts before the retry is due.</summary>
+    /// <summary>An attempt failed, and the subscription is waiting for the retry.</summary>
     Waiting,
 
-    /// <summary>The last retry failed; nothing is sent until there is new data or somebody steps in.</summary>
+    /// <summary>The last retry failed. Delivery restarts on a new event, a settings change, a resume or a replay.</summary>
     Suspended,
 
-    /// <summary>Held by hand: accepts and queues.</summary>
+    /// <summary>An operator paused delivery. Events are still accepted and queued.</summary>
     Paused,
 
-    /// <summary>Sends and accepts nothing; what it holds stays readable.</summary>
+    /// <summary>The subscription neither accepts nor delivers events. Its stored events remain readable.</summary>
     Cancelled,
 }

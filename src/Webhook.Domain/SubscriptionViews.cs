@@ -2,23 +2,25 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Domain;
 
-/// <summary>What people see of the state.</summary>
+/// <summary>Builds query replies from a subscription's state.</summary>
 public static class SubscriptionViews
 {
-    /// <summary>The most that a page may have on its way between nodes, in bytes: below the largest frame of remoting.</summary>
-    private const int PageBytes = 230_000;
+    /// <summary>The maximum serialized size of a page, which keeps it below Akka remoting's frame size.</summary>
+    private const int MaxPageBytes = 230_000;
 
-    /// <summary>The most that a page has of an event beside its id, in bytes.</summary>
-    private const int EventBytes = 265;
+    /// <summary>An upper bound on the serialized size of an event in a page, excluding its id and learner.</summary>
+    private const int MaxEventBytes = 265;
 
-    /// <summary>Payload bytes that one query searches at most: the subscription delivers nothing meanwhile.</summary>
-    private const int SearchedBytes = 1024 * 1024;
+    /// <summary>
+    /// Limits the payload bytes that one query searches, because searching blocks the subscription's deliveries.
+    /// </summary>
+    private const int MaxSearchedBytes = 1024 * 1024;
 
-    /// <summary>Answers a query from what is durable.</summary>
-    public static ISubscriptionReply Answer(
+    /// <summary>Replies to a query from the durable state.</summary>
+    public static ISubscriptionReply Query(
         SubscriptionQuery query, DeliveryPolicy policy, SubscriptionState durable, string node, int attempts, DateTimeOffset now)
     {
-        if (ActionRules.Missing(durable)?.Answer is Domain.Answer.Of { Message: CommandRejected missing })
+        if (ActionRules.IfMissing(durable)?.Reply is CommandReply.Direct { Message: CommandRejected missing })
         {
             return missing;
         }
@@ -41,7 +43,7 @@ public static class SubscriptionViews
         foreach (var held in (query.Parked ? durable.Held.Parked : durable.Held.Outbox).Values.SkipWhile(e =>
                 e.Position <= query.After))
         {
-            if (searched > SearchedBytes)
+            if (searched > MaxSearchedBytes)
             {
                 return new EventList(events, last);
             }
@@ -55,15 +57,15 @@ public static class SubscriptionViews
 
             var learner = Learner.In(held.Payload);
             searched += query.Search is null && query.Learner is null ? 0 : held.Payload.Length;
-            if ((query.Search is { } text && !Learner.IsFound(text, held.EventId, held.Number, learner))
+            if ((query.Search is { } text && !Learner.MatchesSearch(text, held.EventId, held.Number, learner))
                 || query.Learner?.IsIn(held.Payload) == false)
             {
                 continue;
             }
 
             var view = Event(held, query.Parked) with { Learner = learner?.ForList() };
-            bytes += EventBytes + held.EventId.Length + (view.Learner?.BytesAtMost ?? 0);
-            if (events.Count == query.Limit || bytes > PageBytes)
+            bytes += MaxEventBytes + held.EventId.Length + (view.Learner?.MaxBytes ?? 0);
+            if (events.Count == query.Limit || bytes > MaxPageBytes)
             {
                 return new EventList(events, before);
             }
@@ -93,10 +95,10 @@ public static class SubscriptionViews
         };
     }
 
-    /// <summary>Where a subscription stands at <paramref name="now"/>.</summary>
-    /// <param name="state">Its durable state.</param>
-    /// <param name="attempts">How many attempts are in flight or wait for a permit.</param>
-    /// <param name="now">UTC.</param>
+    /// <summary>
+    /// Derives the phase, which is never stored. <paramref name="attempts"/> counts attempts in flight, including those waiting
+    /// for a concurrency permit.
+    /// </summary>
     public static Phase PhaseOf(SubscriptionState state, int attempts, DateTimeOffset now) =>
         state switch
         {
@@ -110,7 +112,7 @@ public static class SubscriptionViews
             _ => Phase.Idle,
         };
 
-    /// <summary>The whole view; only of a subscription that was created.</summary>
+    /// <summary>Builds the view of a subscription, which must have been created.</summary>
     public static SubscriptionView View(
         DeliveryPolicy policy, SubscriptionState state, string id, string node, int attempts, DateTimeOffset now)
     {
@@ -128,7 +130,7 @@ public static class SubscriptionViews
             state.Held.Parked.Count,
             state.Delivered,
             NextDueAt(state),
-            RetryOf(policy, state),
+            ToRetryView(policy, state),
             node)
         {
             FailingSince = state.FailingSince,
@@ -141,7 +143,7 @@ public static class SubscriptionViews
         };
     }
 
-    /// <summary>A held event in a list.</summary>
+    /// <summary>Builds the list entry for a queued or parked event.</summary>
     public static EventView Event(QueuedEvent held, bool parked) => new(
         held.EventId,
         parked ? "parked" : "undelivered",
@@ -155,7 +157,7 @@ public static class SubscriptionViews
         Number = held.Number,
     };
 
-    /// <summary>When something becomes due by itself, or null.</summary>
+    /// <summary>When the next retry or deferred event is due; null if nothing is scheduled.</summary>
     public static DateTimeOffset? NextDueAt(SubscriptionState state)
     {
         if (state.IsHeldBack || state.Held.Outbox.IsEmpty)
@@ -163,22 +165,24 @@ public static class SubscriptionViews
             return null;
         }
 
-        DateTimeOffset? back = state.Held.Deferred.IsEmpty ? null : state.Held.Deferred.Min.Until;
+        DateTimeOffset? firstDeferral = state.Held.Deferred.IsEmpty ? null : state.Held.Deferred.Min.Until;
         if (state.Retry is not { } retry)
         {
-            return back;
+            return firstDeferral;
         }
 
-        // A retry needs an event to send: where all are deferred, the first of them to become due makes it.
-        return state.Held.Deferred.Count < state.Held.Outbox.Count || back < retry.Wait.Until ? retry.Wait.Until : back;
+        // A retry needs an event to send. If all events are deferred, it waits for the first deferral to end.
+        return state.Held.Deferred.Count < state.Held.Outbox.Count || firstDeferral < retry.Wait.Until
+            ? retry.Wait.Until
+            : firstDeferral;
     }
 
-    /// <summary>What kind of error the last one is.</summary>
+    /// <summary>The category of the last error, taken from the attempt that has the same message.</summary>
     public static ErrorKind LastErrorKind(SubscriptionState state) =>
         state.Attempts.LastOrDefault(attempt => attempt.Problem is { } problem && problem == state.LastError)?.ErrorKind
         ?? ErrorKind.Other;
 
-    private static RetryView? RetryOf(DeliveryPolicy policy, SubscriptionState state) =>
+    private static RetryView? ToRetryView(DeliveryPolicy policy, SubscriptionState state) =>
         state is { IsSuspended: false, Retry: null, LastError: null }
             ? null
             : new RetryView(

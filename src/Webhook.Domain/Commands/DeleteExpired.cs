@@ -1,11 +1,9 @@
 namespace Webhook.Domain.Commands;
 
-/// <summary>
-/// Asks a subscription to delete the payloads that have had their time. Answer, when that is done: <see cref="ExpiredDeleted"/>.
-/// </summary>
-/// <param name="SubscriptionId">The id.</param>
-/// <param name="EndedBefore">What was delivered, or cancelled, before this time has had its retention.</param>
+/// <summary>Asks a subscription to delete expired payloads. Replies with <see cref="ExpiredDeleted"/> when finished.</summary>
+/// <param name="SubscriptionId">The subscription's id.</param>
+/// <param name="EndedBefore">Payloads delivered or cancelled before this time have expired.</param>
 public sealed record DeleteExpired(string SubscriptionId, DateTimeOffset EndedBefore) : ISubscriptionMessage;
 
-/// <summary>The payloads are deleted.</summary>
+/// <summary>Confirms that expired or erased payloads were deleted.</summary>
 public sealed record ExpiredDeleted(string SubscriptionId) : ISubscriptionReply;

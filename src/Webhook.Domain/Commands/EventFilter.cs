@@ -1,33 +1,35 @@
 namespace Webhook.Domain.Commands;
 
-/// <summary>Which events are wanted.</summary>
+/// <summary>Search criteria for events.</summary>
 /// <param name="State">One of <see cref="States"/>.</param>
-/// <param name="Search">Only those with this in their id, or in the learner's name or e-mail address, or with
-/// this number, such as <c>#17</c>.</param>
-/// <param name="Since">Only from this time on: of a delivered event it is the latest delivery that counts, of others the
-/// acceptance.</param>
-/// <param name="Until">Only before this time.</param>
+/// <param name="Search">
+/// Text to find in the event id or the learner's name or email address, or a sequence number such as <c>#17</c>.
+/// </param>
+/// <param name="Since">
+/// The inclusive start time. Delivered events are matched by their last delivery, other events by their acceptance.
+/// </param>
+/// <param name="Until">The exclusive end time.</param>
 public sealed record EventFilter(string State, string? Search = null, DateTimeOffset? Since = null, DateTimeOffset? Until = null)
 {
-    /// <summary>Accepted, and neither delivered nor parked; the deferred ones too.</summary>
+    /// <summary>Queued events, including deferred events.</summary>
     public const string Undelivered = "undelivered";
 
-    /// <summary>Those of the undelivered that were refused, and come again later.</summary>
+    /// <summary>Queued events that were refused and will be retried.</summary>
     public const string Deferred = "deferred";
 
-    /// <summary>Refused too often.</summary>
+    /// <summary>Events that were refused too often or failed their transformation.</summary>
     public const string Parked = "parked";
 
-    /// <summary>Delivered, as long as the journal tells of it.</summary>
+    /// <summary>Delivered events that are still in the journal.</summary>
     public const string Delivered = "delivered";
 
-    /// <summary>First what is undelivered, then what is parked, then what was delivered.</summary>
+    /// <summary>Queued, parked and delivered events, in that order.</summary>
     public const string All = "all";
 
-    /// <summary>What <see cref="State"/> may be.</summary>
+    /// <summary>The valid values of <see cref="State"/>.</summary>
     public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, All];
 
-    /// <summary>Whether it finds an event that was delivered at <paramref name="time"/>.</summary>
+    /// <summary>Whether an event delivered at <paramref name="time"/> matches the filter.</summary>
     internal bool Finds(string eventId, long number, Learner? learner, DateTimeOffset time) =>
-        !(time < Since) && !(time >= Until) && (Search is null || Learner.IsFound(Search, eventId, number, learner));
+        !(time < Since) && !(time >= Until) && (Search is null || Learner.MatchesSearch(Search, eventId, number, learner));
 }

@@ -2,33 +2,30 @@ using System.Collections.Immutable;
 
 namespace Webhook.Domain.Commands;
 
-/// <summary>Records how an attempt ended. It comes from the actor itself, never over the wire, and is not answered.</summary>
-/// <param name="SubscriptionId">The id.</param>
-/// <param name="Attempt">The attempt, as it was started.</param>
-/// <param name="Result">How its POST ended.</param>
+/// <summary>
+/// Records the outcome of an attempt. The subscription issues this command itself, so it is never serialized and has no reply.
+/// </summary>
 public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostResult Result)
     : SubscriptionCommand(SubscriptionId)
 {
-    /// <summary>How another event fared that was sent to tell whether the endpoint works; null when none was.</summary>
+    /// <summary>The outcome of the probe that followed this failure; null if there was no probe.</summary>
     public RecordOutcome? Probe { get; init; }
 
-    /// <summary>Whether it counts though the endpoint may only be busy: that was tried shortly before.</summary>
-    public bool CountsAtOnce { get; init; }
-
     /// <summary>
-    /// Attempts beside it that failed or were refused before that was known. What the probe says of the endpoint decides on them,
-    /// too.
+    /// Whether the failure counts immediately, because a recent short retry showed that the endpoint is not just busy.
     /// </summary>
+    public bool CountsImmediately { get; init; }
+
+    /// <summary>Attempts that failed or were refused before the probe ended. The probe's outcome classifies them too.</summary>
     public ImmutableArray<RecordOutcome> ConcurrentFailures { get; init; } = [];
 }
 
 /// <summary>
-/// Records that the operators' subscription answered for notifications. It comes from the actor itself, and is not answered.
+/// Records that notifications up to the sequence number <paramref name="UpTo"/> were acknowledged. The subscription issues this
+/// command itself, so it has no reply.
 /// </summary>
-/// <param name="SubscriptionId">The id.</param>
-/// <param name="UpTo">Sequence number of the newest of them.</param>
 public sealed record RecordNotified(string SubscriptionId, long UpTo) : SubscriptionCommand(SubscriptionId);
 
-/// <summary>Records several 2xx at once, in the order in which they came.</summary>
+/// <summary>Records a batch of deliveries in order of completion.</summary>
 public sealed record RecordDeliveries(string SubscriptionId, IReadOnlyList<RecordOutcome> Outcomes)
     : SubscriptionCommand(SubscriptionId);

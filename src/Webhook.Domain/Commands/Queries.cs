@@ -2,44 +2,44 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain.Commands;
 
-/// <summary>A message that changes nothing; answered from what is durable.</summary>
+/// <summary>A read-only message, served from the durable state.</summary>
 public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionMessage;
 
-/// <summary>Answer: <see cref="SubscriptionView"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Replies with <see cref="SubscriptionView"/> or <see cref="CommandRejected"/>.</summary>
 public sealed record GetSubscription(string SubscriptionId) : SubscriptionQuery(SubscriptionId);
 
-/// <summary>Answer: <see cref="EventList"/> or <see cref="CommandRejected"/>.</summary>
-/// <param name="SubscriptionId">The id.</param>
-/// <param name="Parked">The parked ones instead of the outbox.</param>
-/// <param name="After">Only events whose position is greater.</param>
-/// <param name="Limit">At most this many.</param>
+/// <summary>Lists queued or parked events. Replies with <see cref="EventList"/> or <see cref="CommandRejected"/>.</summary>
+/// <param name="SubscriptionId">The subscription's id.</param>
+/// <param name="Parked">Whether to list parked events instead of queued events.</param>
+/// <param name="After">The cursor: only events after this position are listed.</param>
+/// <param name="Limit">The maximum number of events.</param>
 public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit) : SubscriptionQuery(SubscriptionId)
 {
-    /// <summary>Only those that are deferred.</summary>
+    /// <summary>Whether to list only deferred events.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Deferred { get; init; }
 
     /// <summary>
-    /// Only those with this in their id, or in the learner's name or e-mail address. The page may then end early, even empty, and
-    /// say where to go on.
+    /// Text to find in the event id or the learner's name or email address. A search can return a short or empty page with a
+    /// cursor to continue from.
     /// </summary>
     public string? Search { get; init; }
 
-    /// <summary>Only those accepted at this time or later, UTC.</summary>
+    /// <summary>The earliest acceptance time to include.</summary>
     public DateTimeOffset? Since { get; init; }
 
-    /// <summary>Only those accepted before this time, UTC.</summary>
+    /// <summary>The exclusive upper bound on the acceptance time.</summary>
     public DateTimeOffset? Until { get; init; }
 
-    /// <summary>Only those of this learner.</summary>
+    /// <summary>Restricts the list to one learner's events.</summary>
     public LearnerKey? Learner { get; init; }
 }
 
-/// <summary>Answer: <see cref="EventFound"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Replies with <see cref="EventFound"/> or <see cref="CommandRejected"/>.</summary>
 public sealed record GetEvent(string SubscriptionId, string EventId) : SubscriptionQuery(SubscriptionId);
 
-/// <summary>Answer: <see cref="GenerationStart"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Replies with <see cref="GenerationStart"/> or <see cref="CommandRejected"/>.</summary>
 public sealed record GetGenerationStart(string SubscriptionId) : SubscriptionQuery(SubscriptionId);
 
-/// <summary>Answer: <see cref="AttemptList"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Replies with <see cref="AttemptList"/> or <see cref="CommandRejected"/>.</summary>
 public sealed record GetAttempts(string SubscriptionId) : SubscriptionQuery(SubscriptionId);

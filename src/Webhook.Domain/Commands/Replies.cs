@@ -2,62 +2,62 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain.Commands;
 
-/// <summary>An answer to a command or query other than a receipt.</summary>
+/// <summary>A subscription's reply to a command or query, other than a receipt.</summary>
 public interface ISubscriptionReply;
 
-/// <summary>The settings are durable.</summary>
-/// <param name="Created">Whether a generation began with this.</param>
-/// <param name="View">The subscription as it is now.</param>
+/// <summary>Confirms that the settings are durable.</summary>
+/// <param name="Created">Whether the request created the subscription.</param>
+/// <param name="View">The updated subscription.</param>
 public sealed record SubscriptionStored(bool Created, SubscriptionView View) : ISubscriptionReply;
 
-/// <summary>Events were queued again.</summary>
-/// <param name="Queued">How many.</param>
-/// <param name="NotFound">Ids that are not parked, and so were not queued from here.</param>
+/// <summary>The result of a replay.</summary>
+/// <param name="Queued">The number of events that were queued again.</param>
+/// <param name="NotFound">The requested event ids that could not be replayed.</param>
 public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISubscriptionReply
 {
-    /// <summary>Why some were not found, or that the rest follows; left out when there is nothing to say.</summary>
+    /// <summary>
+    /// Why some events were not found, or a note that the replay continues in the background. Omitted otherwise.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 }
 
-/// <summary>A test POST ended.</summary>
-/// <param name="WebhookId">The id it carried.</param>
-/// <param name="Result">How it ended.</param>
+/// <summary>The result of a test POST, and the <c>webhook-id</c> that was sent.</summary>
 public sealed record TestSent(string WebhookId, PostResult Result) : ISubscriptionReply;
 
-/// <summary>A command changed nothing.</summary>
-/// <param name="Reason">The kind of fault.</param>
-/// <param name="Field">The field at fault, or null.</param>
-/// <param name="Detail">What is wrong and what to do about it.</param>
+/// <summary>The reply to a command that was rejected without changing anything.</summary>
+/// <param name="Reason">The category of the rejection.</param>
+/// <param name="Field">The invalid field; null if the rejection is not about a field.</param>
+/// <param name="Detail">The problem and how to fix it.</param>
 public sealed record CommandRejected(CommandFault Reason, string? Field, string Detail) : ISubscriptionReply
 {
     /// <summary>The reply to a customer who tries to end a pause.</summary>
     public static readonly CommandRejected PausedByOperator =
         new(CommandFault.Conflict, null, "Delivery was paused by the platform. Contact support to resume it.");
 
-    /// <summary>What kind of error <see cref="Detail"/> tells of.</summary>
+    /// <summary>The category of the error in <see cref="Detail"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }
 }
 
-/// <summary>Why a command changed nothing.</summary>
+/// <summary>Why a command was rejected.</summary>
 public enum CommandFault
 {
-    /// <summary>There is no such subscription or event.</summary>
+    /// <summary>The subscription or event does not exist.</summary>
     NotFound,
 
-    /// <summary>A field's value breaks a rule.</summary>
+    /// <summary>A field has an invalid value.</summary>
     Invalid,
 
-    /// <summary>The subscription's present state forbids it.</summary>
+    /// <summary>The subscription's current state does not allow the command.</summary>
     Conflict,
 
-    /// <summary>The subscription was to be created, and is in use already.</summary>
+    /// <summary>A create-only request found an existing subscription.</summary>
     Exists,
 
-    /// <summary>The subscription holds as much as it may.</summary>
+    /// <summary>The subscription's queue is full.</summary>
     Full,
 
-    /// <summary>Not now: the subscription is moving or the database does not answer.</summary>
+    /// <summary>A transient error: the subscription is moving to another node, or the database is unavailable.</summary>
     Unavailable,
 }

@@ -2,43 +2,41 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain.Commands;
 
-/// <summary>The fields of a <c>PUT</c>: one that is left out stays as it is, null or blank removes it.</summary>
-/// <param name="CallbackUrl">The URL; cannot be removed.</param>
-/// <param name="Authorization">The header value.</param>
-/// <param name="MaxInFlight">1–32; null or blank goes back to 1.</param>
-/// <param name="SigningSecret"><c>whsec_</c> and base64 of 24–64 bytes.</param>
+/// <summary>The fields of a <c>PUT</c>. An omitted field is unchanged; null or blank removes the setting.</summary>
+/// <param name="CallbackUrl">The endpoint's URL, which cannot be removed.</param>
+/// <param name="Authorization">The value of the <c>Authorization</c> header.</param>
+/// <param name="MaxInFlight">The concurrency, from 1 to 32. Null or blank resets it to 1.</param>
+/// <param name="SigningSecret"><c>whsec_</c> followed by 24–64 bytes in base64.</param>
 public sealed record SettingsChange(
     Optional<string> CallbackUrl,
     Optional<Secret> Authorization,
     Optional<int?> MaxInFlight,
     Optional<Secret> SigningSecret)
 {
-    /// <summary>Nothing given.</summary>
     public static readonly SettingsChange None = new(default, default, default, default);
 
     /// <summary>
-    /// Further headers: each is set, or removed by null or blank, and those that are not named stay. Null removes all.
+    /// Custom headers to merge. A null or blank value removes that header, and null for the whole collection removes all headers.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<HeaderCollection> Headers { get; init; }
 
-    /// <summary>JMESPath expression that makes the body of each POST out of the payload.</summary>
+    /// <summary>A JMESPath expression that transforms the payload into the request body.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<string> Transformation { get; init; }
 
-    /// <summary>E-mail address that is told when data stops and flows again.</summary>
+    /// <summary>The email address to notify of outages and recoveries.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<string> ContactEmail { get; init; }
 
     /// <summary>
-    /// As whom tokens for the endpoint are fetched, instead of a fixed <see cref="Authorization"/>. Each takes the place of the
-    /// other. Null removes it.
+    /// OAuth client credentials. Setting them removes <see cref="Authorization"/>, and vice versa. Null removes the credentials.
     /// </summary>
     [JsonPropertyName("oauth")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<OAuthChange> OAuth { get; init; }
 
-    /// <summary>The names of the fields that were given, as the API has them, in one text.</summary>
+    /// <summary>The API names of the fields in this change, separated by commas.</summary>
     [JsonIgnore]
     public string Given => string.Join(", ", new[]
     {
@@ -53,8 +51,8 @@ public sealed record SettingsChange(
     }.OfType<string>());
 
     /// <summary>
-    /// The same with other secrets. <paramref name="select"/> gets each that is given, and the one of <paramref name="current"/>
-    /// that it replaces.
+    /// Maps each secret in the change. <paramref name="select"/> receives the new secret and its counterpart in
+    /// <paramref name="current"/>.
     /// </summary>
     public SettingsChange SelectSecrets(Func<Secret, Secret?, Secret?> select, SubscriptionSettings? current = null) => this with
     {
@@ -68,17 +66,16 @@ public sealed record SettingsChange(
     };
 }
 
-/// <summary>A field that may be left out.</summary>
-/// <param name="IsGiven">Whether it was there.</param>
-/// <param name="Value">What it held; null to remove.</param>
+/// <summary>A request field that distinguishes an omitted value from null.</summary>
+/// <param name="IsGiven">Whether the request included the field.</param>
+/// <param name="Value">The field's value; null removes the setting.</param>
 public readonly record struct Optional<T>(bool IsGiven, T? Value)
 {
-    /// <summary>A field that was there.</summary>
     public static implicit operator Optional<T>(T? value) => new(true, value);
 
-    /// <summary>The same with another value, if it has one.</summary>
+    /// <summary>Maps the value unless it is null or omitted.</summary>
     public Optional<T> Select(Func<T, T?> select) => Value is { } value ? new Optional<T>(true, select(value)) : this;
 
-    /// <summary>What it held, or <paramref name="old"/> if it was left out.</summary>
+    /// <summary>Returns the value, or <paramref name="old"/> if the field was omitted.</summary>
     public T? Or(T? old) => IsGiven ? Value : old;
 }

@@ -2,21 +2,20 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain.Commands;
 
-/// <summary>A subscription as people see it. Never holds the header value or a secret.</summary>
-/// <param name="Id">The id.</param>
-/// <param name="Generation">1 for the first; each new one after a cancel adds one.</param>
-/// <param name="CallbackUrl">The URL.</param>
-/// <param name="AuthorizationSet">Whether a header value is set.</param>
+/// <summary>A subscription's settings and delivery status. Header values and secrets are never included.</summary>
+/// <param name="Id">The subscription's id.</param>
+/// <param name="Generation">Starts at 1, and increases each time the subscription is created again after a cancellation.</param>
+/// <param name="CallbackUrl">The URL that events are delivered to.</param>
+/// <param name="AuthorizationSet">Whether a value for the <c>Authorization</c> header is set.</param>
 /// <param name="SecretSet">Whether a signing secret is set.</param>
-/// <param name="MaxInFlight">1–32.</param>
-/// <param name="Phase">Where it stands.</param>
-/// <param name="Undelivered">Events in the outbox.</param>
-/// <param name="Parked">Events parked.</param>
-/// <param name="Delivered">Deliveries since it was last created without what was there before. An event that was sent again
-/// counts each time.</param>
-/// <param name="NextDueAt">When a deferred event or a retry is due next, UTC; null when nothing is.</param>
-/// <param name="Retry">The retry state; null when nothing failed.</param>
-/// <param name="Node">Remoting address <c>host:port</c> of the node that holds the actor.</param>
+/// <param name="MaxInFlight">The maximum number of concurrent requests, from 1 to 32.</param>
+/// <param name="Phase">The delivery status.</param>
+/// <param name="Undelivered">The number of queued events.</param>
+/// <param name="Parked">The number of parked (dead-lettered) events.</param>
+/// <param name="Delivered">The number of deliveries, including replays, since the subscription was last created empty.</param>
+/// <param name="NextDueAt">When the next retry or deferred event is due, in UTC; null if nothing is scheduled.</param>
+/// <param name="Retry">The retry state; null if nothing has failed.</param>
+/// <param name="Node">The remoting address (<c>host:port</c>) of the node that hosts the subscription.</param>
 public sealed record SubscriptionView(
     string Id,
     int Generation,
@@ -32,81 +31,84 @@ public sealed record SubscriptionView(
     RetryView? Retry,
     string Node) : ISubscriptionReply
 {
-    /// <summary>When the first attempt failed since the latest delivery, UTC; left out when none did.</summary>
+    /// <summary>The time of the first failure since the last delivery, in UTC. Omitted if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? FailingSince { get; init; }
 
-    /// <summary>Names of the further headers that each POST carries; left out when there are none.</summary>
+    /// <summary>The names of the custom headers sent with each request. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? HeadersSet { get; init; }
 
-    /// <summary>
-    /// JMESPath expression that makes the body of each POST out of the payload; left out when the payload is sent.
-    /// </summary>
+    /// <summary>The JMESPath expression that transforms the payload into the request body. Omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Transformation { get; init; }
 
-    /// <summary>E-mail address that is told when data stops and flows again; left out when there is none.</summary>
+    /// <summary>The email address that is notified of outages and recoveries. Omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ContactEmail { get; init; }
 
     /// <summary>
-    /// As whom tokens for the <c>Authorization</c> header are fetched, without the secret; left out when they are not.
+    /// The OAuth client that obtains tokens for the <c>Authorization</c> header, without its secret. Omitted if OAuth is not
+    /// used.
     /// </summary>
     [JsonPropertyName("oauth")]
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OAuthView? OAuth { get; init; }
 
-    /// <summary>Until when the signing secret before the present one signs too, UTC; left out when it does not.</summary>
+    /// <summary>After a rotation, when the previous signing secret expires, in UTC. Omitted otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? PreviousSecretUntil { get; init; }
 
-    /// <summary>How many of the undelivered events are deferred; left out when none is.</summary>
+    /// <summary>How many of the queued events are deferred after a refusal. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Deferred { get; init; }
 
     /// <summary>
-    /// In the answer to a change only: why the settings, though taken, will hardly work. Left out when there is nothing to say.
+    /// Only in the response to a settings change: why the saved settings are unlikely to work. Omitted if they look correct.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Warning { get; init; }
 
-    /// <summary>What kind of error <see cref="Warning"/> tells of.</summary>
+    /// <summary>The category of the problem in <see cref="Warning"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }
 }
 
-/// <summary>OAuth 2 client credentials as people see them.</summary>
-/// <param name="TokenUrl">URL of the token server.</param>
-/// <param name="ClientId">The client's id.</param>
-/// <param name="Scope">What the token is for; left out when the server decides.</param>
+/// <summary>OAuth 2.0 client credentials, without the client secret.</summary>
+/// <param name="TokenUrl">The URL of the token endpoint.</param>
+/// <param name="ClientId">The client id.</param>
+/// <param name="Scope">The requested scope. Omitted if the server's default applies.</param>
 public sealed record OAuthView(
     string TokenUrl,
     string ClientId,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Scope);
 
-/// <summary>The retry state.</summary>
-/// <param name="Number">The retry that comes next, or the last one made when suspended; 0 when none is under way.</param>
-/// <param name="Of">How many there are.</param>
-/// <param name="DueAt">When it is due, UTC; null when none is.</param>
-/// <param name="LastError">Why the last attempt failed, in words.</param>
+/// <summary>The retry state of a subscription.</summary>
+/// <param name="Number">
+/// The number of the next retry, or of the last retry if the subscription is suspended; 0 if no regular retry is scheduled.
+/// </param>
+/// <param name="Of">The total number of retries allowed.</param>
+/// <param name="DueAt">When the next retry is due, in UTC; null if none is scheduled.</param>
+/// <param name="LastError">Why the last attempt failed.</param>
 public sealed record RetryView(int Number, int Of, DateTimeOffset? DueAt, string? LastError)
 {
-    /// <summary>What kind of error <see cref="LastError"/> tells of.</summary>
+    /// <summary>The category of <see cref="LastError"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }
 }
 
-/// <summary>A held or delivered event in a list.</summary>
-/// <param name="EventId">The id.</param>
-/// <param name="State"><c>undelivered</c>, <c>parked</c> or <c>delivered</c>.</param>
-/// <param name="AcceptedAt">When it was first accepted, UTC; null when only the journal's delivery is at hand, or version 0.3.0
-/// sent it again.</param>
-/// <param name="DeliveredAt">When it was last delivered, UTC; null unless delivered.</param>
-/// <param name="Bytes">Size of the payload; null when only the journal's delivery is at hand.</param>
-/// <param name="Refusals">How often it was refused since it was queued.</param>
-/// <param name="NextDueAt">Until when it is deferred, UTC; null when it is not.</param>
-/// <param name="Place">Cursor for the next page.</param>
+/// <summary>A queued, parked or delivered event in a list.</summary>
+/// <param name="EventId">The event's id.</param>
+/// <param name="State"><c>undelivered</c> (queued), <c>parked</c> or <c>delivered</c>.</param>
+/// <param name="AcceptedAt">
+/// When the event was first accepted, in UTC. Null if only the record of its delivery is available, or if version 0.3.0 replayed
+/// it.
+/// </param>
+/// <param name="DeliveredAt">When the event was last delivered, in UTC; null unless it is delivered.</param>
+/// <param name="Bytes">The payload size; null if only the record of the delivery is available.</param>
+/// <param name="Refusals">The number of refusals since the event was queued.</param>
+/// <param name="NextDueAt">When a deferred event is retried, in UTC; null if it is not deferred.</param>
+/// <param name="Place">The event's position, for use as a pagination cursor.</param>
 public sealed record EventView(
     string EventId,
     string State,
@@ -118,35 +120,39 @@ public sealed record EventView(
     long Place) : ISubscriptionReply
 {
     /// <summary>
-    /// The <c>webhook-sequence</c> of each of its requests; left out when it is not known, as of events that an earlier version
-    /// delivered.
+    /// The event's sequence number, sent as <c>webhook-sequence</c>. Omitted if unknown, as for events delivered by older
+    /// versions.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Number { get; init; }
 
-    /// <summary>Whose lesson it is; left out when the payload is deleted, or names nobody.</summary>
+    /// <summary>The learner who completed the lesson. Omitted if the payload was deleted or has no learner.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Learner? Learner { get; init; }
 }
 
-/// <summary>A page of events; <paramref name="Next"/> is the cursor of the next page, null on the last.</summary>
+/// <summary>A page of events.</summary>
+/// <param name="Events">The events on this page.</param>
+/// <param name="Next">The cursor for the next page; null on the last page.</param>
 public sealed record EventList(IReadOnlyList<EventView> Events, long? Next) : ISubscriptionReply
 {
     /// <summary>
-    /// Set when a search stopped before the page was full, since it had read as much as it may at once: everything delivered
-    /// after this time was looked at, UTC. The next page goes on from there.
+    /// Set if the search reached its read limit before the page was full. All events delivered after this time (UTC) were
+    /// searched, and the next page continues from there.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? SearchedBackTo { get; init; }
 }
 
-/// <summary>What the actor knows of one event.</summary>
-/// <param name="Held">The event when it is held; null when it is only remembered, or not known at all.</param>
-/// <param name="PayloadRecord">Where in the journal to look for its payload and attempts: the first sequence number, that of the
-/// generation when unknown.</param>
-/// <param name="CallbackUrl">Where it goes.</param>
-/// <param name="AuthorizationSet">Whether an <c>Authorization</c> header would be sent.</param>
-/// <param name="Payload">The rendered body when it is held, else empty.</param>
+/// <summary>The subscription's information about one event.</summary>
+/// <param name="Held">The event if it is queued or parked; otherwise null.</param>
+/// <param name="PayloadRecord">
+/// The sequence number from which to search the journal for the payload and attempts; the creation record if the event is
+/// unknown.
+/// </param>
+/// <param name="CallbackUrl">The subscription's callback URL.</param>
+/// <param name="AuthorizationSet">Whether a request would have an <c>Authorization</c> header.</param>
+/// <param name="Payload">The body of a queued or parked event; otherwise empty.</param>
 public sealed record EventFound(
     EventView? Held,
     long PayloadRecord,
@@ -154,26 +160,26 @@ public sealed record EventFound(
     bool AuthorizationSet,
     ReadOnlyMemory<byte> Payload) : ISubscriptionReply
 {
-    /// <summary>What signs a POST now, sealed; null for no signature.</summary>
+    /// <summary>The current signing secrets, encrypted; null if requests are not signed.</summary>
     public IReadOnlyList<Secret>? SigningSecrets { get; init; }
 
-    /// <summary>Names of the further headers that each POST carries; null for none.</summary>
+    /// <summary>The names of the custom headers; null if there are none.</summary>
     public IReadOnlyList<string>? HeadersSet { get; init; }
 
-    /// <summary>JMESPath expression that makes the body out of the payload; null sends the payload.</summary>
+    /// <summary>The JMESPath expression that transforms the payload; null if there is none.</summary>
     public string? Transformation { get; init; }
 
-    /// <summary>What a POST would say now, see <see cref="SubscriptionState.CompleteUntil"/>.</summary>
+    /// <summary>The current value of <see cref="SubscriptionState.CompleteUntil"/>.</summary>
     public long CompleteUntil { get; init; }
 }
 
-/// <summary>Where in the journal the present generation begins.</summary>
+/// <summary>The journal sequence number at which the current generation starts.</summary>
 public sealed record GenerationStart(long Sequence) : ISubscriptionReply
 {
     // compat: 0.3
-    /// <summary>The latest record at this time; null from a node of version 0.3.0.</summary>
+    /// <summary>The journal's last sequence number; null if the reply comes from a 0.3.0 node.</summary>
     public long? Latest { get; init; }
 }
 
-/// <summary>The latest attempts, newest first.</summary>
+/// <summary>The most recent delivery attempts, newest first.</summary>
 public sealed record AttemptList(IReadOnlyList<AttemptRecord> Attempts) : ISubscriptionReply;

@@ -6,23 +6,25 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Finds what refused events have in common and no accepted one has. That is an observation: only the endpoint's owner knows why
-/// it refuses them.
+/// Finds traits that refused events share and no accepted event has. These are only correlations: the endpoint's owner knows the
+/// actual reason.
 /// </summary>
 public static class EventComparison
 {
-    /// <summary>Further ones would hide the strongest.</summary>
+    /// <summary>Reporting more differences would bury the strongest.</summary>
     public const int DifferencesAtMost = 3;
 
-    /// <summary>Fields of fields, as in <c>user.custom_fields.Department</c>. What lies deeper is part of a value.</summary>
+    /// <summary>
+    /// The nesting depth to compare, as in <c>user.custom_fields.Department</c>. Deeper objects are compared as values.
+    /// </summary>
     private const int Depth = 3;
 
-    private const int ShownCharacters = 60;
+    private const int MaxValueLength = 60;
 
-    /// <summary>The differences, the strongest first; none where they may well be chance.</summary>
+    /// <summary>Returns the differences that are unlikely to be chance, strongest first.</summary>
     /// <param name="refused">Payloads that the endpoint refused.</param>
-    /// <param name="accepted">Payloads that it accepted.</param>
-    /// <param name="called">What the first are called in sentences.</param>
+    /// <param name="accepted">Payloads that the endpoint accepted.</param>
+    /// <param name="called">The adjective for the refused events in the resulting sentences.</param>
     public static IReadOnlyList<EventDifference> Find(
         IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted, string called = "refused")
     {
@@ -33,13 +35,14 @@ public static class EventComparison
             return [];
         }
 
-        var (theirs, others) = (ByField(refused), ByField(accepted));
-        // Of customers' own fields there may be thousands. Most are in a few events only, and tell nothing.
-        var fields = others.Concat(theirs).Select(field => field.Key).Distinct()
-            .Where(name => others[name].Count() == accepted.Count || IsCommon(theirs[name].Count(), refused.Count))
-            .Select(name => new ComparedField(name, Fill(theirs[name], refused.Count), Fill(others[name], accepted.Count)))
+        var (refusedFields, acceptedFields) = (ByField(refused), ByField(accepted));
+        // There can be thousands of custom fields. Most occur in too few events to be significant.
+        var fields = acceptedFields.Concat(refusedFields).Select(field => field.Key).Distinct()
+            .Where(name => acceptedFields[name].Count() == accepted.Count || IsCommon(refusedFields[name].Count(), refused.Count))
+            .Select(name => new ComparedField(
+                name, Fill(refusedFields[name], refused.Count), Fill(acceptedFields[name], accepted.Count)))
             .ToList();
-        // That all are of one lesson says less than that a field is missing.
+        // A shared value, such as the same lesson, is weaker evidence than a trait such as a missing field.
         return Strongest(fields, field => field.Traits, called) is { Count: > 0 } found
             ? found
             : Strongest(fields, field => field.SharedValues, called);
@@ -56,12 +59,12 @@ public static class EventComparison
                 .Select(trait => (Trait: trait, Events: field.Refused.Count(trait.IsIn)))
                 .Where(t =>
                     IsCommon(t.Events, field.Refused.Count)
-                    && Chance(t.Events, field.Refused.Count, t.Trait.Compared) <= t.Trait.ChanceAtMost)
+                    && Chance(t.Events, field.Refused.Count, t.Trait.Compared) <= t.Trait.MaxChance)
                 .OrderByDescending(t => t.Events).FirstOrDefault();
             if (trait is not null)
             {
-                var who = Who(events, field.Refused.Count, called);
-                found.Add(new EventDifference(trait.Kind, field.Name, events, $"{who} {trait.Has} "));
+                var subject = DescribeCount(events, field.Refused.Count, called);
+                found.Add(new EventDifference(trait.Kind, field.Name, events, $"{subject} {trait.Has} "));
             }
         }
 
@@ -74,14 +77,14 @@ public static class EventComparison
         ];
     }
 
-    /// <summary>Whether enough of the refused events have it: an endpoint may have several reasons at a time.</summary>
+    /// <summary>Whether enough refused events have a trait. Half is enough, since an endpoint can have several reasons.</summary>
     private static bool IsCommon(int events, int refused) => events >= Math.Min(refused, 2) && events * 2 >= refused;
 
-    /// <summary>How likely it is that the <paramref name="events"/> with a trait are all among the refused by chance.</summary>
+    /// <summary>The probability that all <paramref name="events"/> with a trait were refused by chance.</summary>
     private static double Chance(int events, int refused, int accepted) =>
         Enumerable.Range(0, events).Aggregate(1.0, (chance, i) => chance * (refused - i) / (refused + accepted - i));
 
-    private static string Who(int events, int refused, string called) =>
+    private static string DescribeCount(int events, int refused, string called) =>
         (events, refused) switch
         {
             (1, 1) => $"The {called} event has",
@@ -91,13 +94,13 @@ public static class EventComparison
         };
 
     private static ILookup<string, FieldValue> ByField(IEnumerable<JsonElement> payloads) =>
-        payloads.SelectMany(payload => FieldsOf(payload, "", Depth)).ToLookup(field => field.Name, field => field.Value);
+        payloads.SelectMany(payload => Flatten(payload, "", Depth)).ToLookup(field => field.Name, field => field.Value);
 
-    /// <summary>One value for each event; null where the field is missing.</summary>
+    /// <summary>Pads the values to one for each event, with null for a missing field.</summary>
     private static List<FieldValue?> Fill(IEnumerable<FieldValue> values, int events) =>
         [.. values, .. Enumerable.Repeat<FieldValue?>(null, events - values.Count())];
 
-    private static IEnumerable<(string Name, FieldValue Value)> FieldsOf(JsonElement json, string path, int depth)
+    private static IEnumerable<(string Name, FieldValue Value)> Flatten(JsonElement json, string path, int depth)
     {
         if (json.ValueKind != JsonValueKind.Object)
         {
@@ -106,39 +109,39 @@ public static class EventComparison
 
         foreach (var field in json.EnumerateObject().DistinctBy(f => f.Name))
         {
-            var name = path + JmesPathOf(field.Name);
-            var isOpened = depth > 1 && field.Value.ValueKind == JsonValueKind.Object;
-            yield return (name, new FieldValue(field.Value, isOpened));
-            foreach (var inner in isOpened ? FieldsOf(field.Value, $"{name}.", depth - 1) : [])
+            var name = path + ToJmesPath(field.Name);
+            var isExpanded = depth > 1 && field.Value.ValueKind == JsonValueKind.Object;
+            yield return (name, new FieldValue(field.Value, isExpanded));
+            foreach (var inner in isExpanded ? Flatten(field.Value, $"{name}.", depth - 1) : [])
             {
                 yield return inner;
             }
         }
     }
 
-    /// <summary>A name as transformations write it.</summary>
-    private static string JmesPathOf(string name) =>
+    /// <summary>Quotes a field name if JMESPath requires it.</summary>
+    private static string ToJmesPath(string name) =>
         name.Length > 0 && !char.IsAsciiDigit(name[0]) && name.All(c => char.IsAsciiLetterOrDigit(c) || c == '_')
             ? name
             : $"\"{JsonEncodedText.Encode(name, JavaScriptEncoder.UnsafeRelaxedJsonEscaping)}\"";
 
-    /// <summary>What a field is like in some events.</summary>
-    /// <param name="Kind">What kind of difference it makes.</param>
-    /// <param name="IsIn">Whether an event has it, by the field's value there; null where the field is missing.</param>
-    /// <param name="Compared">How many accepted events could have had it.</param>
-    /// <param name="ChanceAtMost">How likely chance may be: what differs a lot anyway must be seen more often.</param>
-    /// <param name="Has">The words before the field's name.</param>
+    /// <summary>A property that a field has in some events.</summary>
+    /// <param name="Kind">The kind of difference.</param>
+    /// <param name="IsIn">Tests a field's value, which is null if the field is missing.</param>
+    /// <param name="Compared">The number of accepted events that could have had the trait.</param>
+    /// <param name="MaxChance">The significance threshold, which is stricter for traits that vary a lot anyway.</param>
+    /// <param name="Has">The phrase that precedes the field's name in the description.</param>
     private sealed record Trait(
-        DifferenceKind Kind, Func<FieldValue?, bool> IsIn, int Compared, double ChanceAtMost, string Has);
+        DifferenceKind Kind, Func<FieldValue?, bool> IsIn, int Compared, double MaxChance, string Has);
 
-    /// <summary>A field of all events on both sides.</summary>
+    /// <summary>One field's values in all refused and accepted events.</summary>
     private sealed record ComparedField(string Name, IReadOnlyList<FieldValue?> Refused, IReadOnlyList<FieldValue?> Accepted)
     {
         private const double Possible = 0.25;
         private const double Unlikely = 0.05;
         private const double VeryUnlikely = 0.005;
 
-        /// <summary>How many accepted events have a value there.</summary>
+        /// <summary>The number of accepted events with a non-empty value.</summary>
         private int Present => Accepted.Count(value => value is { IsEmpty: false });
 
         public IEnumerable<Trait> Traits
@@ -156,7 +159,7 @@ public static class EventComparison
                     yield return new(DifferenceKind.Type, value => value?.Type == type, Present, Possible, $"{type} in");
                 }
 
-                foreach (var mark in CharacterMarks.In(CharacterMarks.Of(Refused) & ~CharacterMarks.Of(Accepted)))
+                foreach (var mark in CharacterMarks.In(CharacterMarks.From(Refused) & ~CharacterMarks.From(Accepted)))
                 {
                     var text = Refused.OfType<FieldValue>().First(value => (value.Marks & mark) != 0).Text;
                     yield return new(
@@ -165,7 +168,7 @@ public static class EventComparison
                 }
 
                 var longest = Accepted.Max(value => value?.Text.Length ?? 0);
-                // One event is always the longest, and so has to be much longer.
+                // Some event is always the longest, so a single long value must be much longer to be significant.
                 foreach (var (length, chance) in new[] { (longest, VeryUnlikely), ((2 * longest) + 10, Possible) })
                 {
                     yield return new(
@@ -180,17 +183,18 @@ public static class EventComparison
             .Where(same => same.Key.Length > 0 && same.Count() > 1 && IsCommon(same.Count(), Refused.Count))
             .Select(same => new Trait(
                 DifferenceKind.Value, value => value?.Text == same.Key, Present, Unlikely,
-                $"“{WholeCharacters.Shorten(same.Key, ShownCharacters)}” in"));
+                $"“{WholeCharacters.Shorten(same.Key, MaxValueLength)}” in"));
     }
 
-    /// <summary>The value of a field, as far as it is compared.</summary>
+    /// <summary>The comparable properties of a field's value.</summary>
     private sealed class FieldValue
     {
-        /// <param name="json">The value.</param>
-        /// <param name="isOpened">Whether its own fields are compared instead.</param>
-        public FieldValue(JsonElement json, bool isOpened)
+        /// <summary>
+        /// <paramref name="isExpanded"/> means that the value is an object whose fields are compared individually.
+        /// </summary>
+        public FieldValue(JsonElement json, bool isExpanded)
         {
-            Text = isOpened ? "" : json.ValueKind == JsonValueKind.String ? json.GetString()! : json.GetRawText();
+            Text = isExpanded ? "" : json.ValueKind == JsonValueKind.String ? json.GetString()! : json.GetRawText();
             Type = json.ValueKind switch
             {
                 JsonValueKind.String => "text",
@@ -207,7 +211,7 @@ public static class EventComparison
                 JsonValueKind.Array => json.GetArrayLength() == 0,
                 _ => json.ValueKind == JsonValueKind.Null,
             };
-            Marks = json.ValueKind == JsonValueKind.String ? CharacterMarks.Of(Text) : 0;
+            Marks = json.ValueKind == JsonValueKind.String ? CharacterMarks.From(Text) : 0;
         }
 
         public string Text { get; }
@@ -220,8 +224,8 @@ public static class EventComparison
     }
 
     /// <summary>
-    /// Which characters a text has, but for plain letters and digits: a bit for each sign of ASCII, and, where letters would be,
-    /// for groups of others that programs and databases fail on.
+    /// A bit set of the special characters in a text. Each ASCII character other than a letter or digit has its own bit. The
+    /// unused bits for letters mark non-ASCII groups that often break applications and databases.
     /// </summary>
     private static class CharacterMarks
     {
@@ -231,37 +235,37 @@ public static class EventComparison
         private static readonly UInt128 FourBytes = UInt128.One << 'D';
         private static readonly UInt128 Groups = Invisible | BeyondAscii | BeyondLatin1 | FourBytes;
 
-        public static UInt128 Of(string text)
+        public static UInt128 From(string text)
         {
             var marks = UInt128.Zero;
             foreach (var character in text.EnumerateRunes())
             {
-                marks |= Of(character);
+                marks |= From(character);
             }
 
             return marks;
         }
 
-        /// <summary>All that some of the values have.</summary>
-        public static UInt128 Of(IEnumerable<FieldValue?> values) =>
+        /// <summary>The union of the values' bits.</summary>
+        public static UInt128 From(IEnumerable<FieldValue?> values) =>
             values.Aggregate(UInt128.Zero, (marks, value) => marks | (value?.Marks ?? 0));
 
-        /// <summary>Each bit by itself, groups first.</summary>
+        /// <summary>Enumerates the set bits, groups first.</summary>
         public static IEnumerable<UInt128> In(UInt128 marks) =>
             Enumerable.Range(0, 128).Select(bit => UInt128.One << bit).Where(mark => (marks & mark) != 0)
                 .OrderByDescending(IsGroup);
 
         public static bool IsGroup(UInt128 mark) => (mark & Groups) != 0;
 
-        /// <summary>The first character of <paramref name="text"/> with this mark, in words.</summary>
+        /// <summary>Describes the first character in <paramref name="text"/> that sets <paramref name="mark"/>.</summary>
         public static string Describe(UInt128 mark, string text)
         {
-            var character = text.EnumerateRunes().First(c => (Of(c) & mark) != 0);
+            var character = text.EnumerateRunes().First(c => (From(c) & mark) != 0);
             var name = InvisibleCharacters.IsInvisible(character) ? InvisibleCharacters.NameOf(character) : $"“{character}”";
             return IsGroup(mark) ? $"characters such as {name}" : name;
         }
 
-        private static UInt128 Of(Rune character) =>
+        private static UInt128 From(Rune character) =>
             character.IsAscii
                 ? Rune.IsLetterOrDigit(character) ? 0 : UInt128.One << character.Value
                 : BeyondAscii
@@ -271,39 +275,39 @@ public static class EventComparison
     }
 }
 
-/// <summary>What refused events have in common, and no accepted one has.</summary>
-/// <param name="Kind">In what they differ.</param>
-/// <param name="Field">The field, as transformations name it.</param>
-/// <param name="Events">How many of the refused events that were compared have it.</param>
-/// <param name="Observation">The sentence that says so, up to the field.</param>
+/// <summary>A trait that refused events share and no accepted event has.</summary>
+/// <param name="Kind">The kind of difference.</param>
+/// <param name="Field">The field's path, in JMESPath syntax.</param>
+/// <param name="Events">How many of the compared refused events have the trait.</param>
+/// <param name="Observation">The description, up to the field's path.</param>
 public sealed record EventDifference(
     DifferenceKind Kind, string Field, int Events, [property: JsonIgnore] string Observation)
 {
-    /// <summary>All in one sentence.</summary>
+    /// <summary>The difference as a sentence.</summary>
     public string Text => $"{Observation}{Field}.";
 }
 
-/// <summary>In what refused events can differ from accepted ones, the most telling first.</summary>
+/// <summary>How refused events differ from accepted events, from strongest to weakest evidence.</summary>
 public enum DifferenceKind
 {
-    /// <summary>A field is not there.</summary>
+    /// <summary>The field is missing.</summary>
     Missing,
 
-    /// <summary>It is there without a value.</summary>
+    /// <summary>The field is empty.</summary>
     Empty,
 
-    /// <summary>It is there, and not in accepted events.</summary>
+    /// <summary>The field has a value only in refused events.</summary>
     Additional,
 
-    /// <summary>It has another type of JSON.</summary>
+    /// <summary>The field has a different JSON type.</summary>
     Type,
 
-    /// <summary>Its text has other characters.</summary>
+    /// <summary>The field contains characters that accepted events do not.</summary>
     Characters,
 
-    /// <summary>Its text is longer.</summary>
+    /// <summary>The field's value is longer.</summary>
     Longer,
 
-    /// <summary>It has the same value in all, and another one in accepted events.</summary>
+    /// <summary>The refused events share a value that no accepted event has.</summary>
     Value,
 }

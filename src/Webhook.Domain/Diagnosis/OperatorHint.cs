@@ -1,12 +1,12 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// What only an operator can do about an error. Customers read the same sentences, but have no settings and no keys of the node.
-/// So the hint is added where operators read: in answers of the API, in the log and on their pages.
+/// Advice that only an operator can act on. Customers see the same errors but cannot change the node's settings or keys, so hints
+/// are added only in API responses, logs and the dashboard.
 /// </summary>
 public static class OperatorHint
 {
-    /// <summary>The hint for an error of this <paramref name="kind"/>; null when there is none.</summary>
+    /// <summary>The hint for an error kind; null if there is none.</summary>
     public static string? For(ErrorKind kind) => kind switch
     {
         ErrorKind.PlainHttp => "To allow it, turn on Webhook:Delivery:AllowHttp.",
@@ -16,6 +16,6 @@ public static class OperatorHint
         _ => null,
     };
 
-    /// <summary><paramref name="error"/> as operators read it.</summary>
+    /// <summary>Appends the hint for <paramref name="kind"/>, if any, to <paramref name="error"/>.</summary>
     public static string? AddTo(string? error, ErrorKind kind) => For(kind) is { } hint ? $"{error} {hint}" : error;
 }

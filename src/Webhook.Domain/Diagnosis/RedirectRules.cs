@@ -2,25 +2,25 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Domain;
 
-/// <summary>An answer that redirects.</summary>
-/// <param name="Status">Its status.</param>
+/// <summary>A redirect response from an endpoint.</summary>
+/// <param name="Status">The HTTP status code.</param>
 /// <param name="From">The callback URL.</param>
-/// <param name="To">The target.</param>
-/// <param name="SetsCookie">Whether it comes with a cookie.</param>
+/// <param name="To">The redirect's target.</param>
+/// <param name="SetsCookie">Whether the response sets a cookie.</param>
 public sealed partial record EndpointRedirect(int Status, Uri From, Uri To, bool SetsCookie)
 {
-    /// <summary>Whether only the way to the endpoint differs: scheme, host, upper case or a slash at the end.</summary>
+    /// <summary>Whether the target has the same path, ignoring case and a trailing slash.</summary>
     internal bool IsSamePath =>
         To.AbsolutePath.TrimEnd('/').Equals(From.AbsolutePath.TrimEnd('/'), StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>Whether it leads back to where it came from, perhaps by plain http.</summary>
-    internal bool IsBack =>
+    /// <summary>Whether the redirect loops back to the callback URL, possibly over plain HTTP.</summary>
+    internal bool IsLoop =>
         To.AbsolutePath == From.AbsolutePath
         && To.Host == From.Host
         && (To.Query == From.Query || SetsCookie)
         && (To.Scheme == From.Scheme ? To.Port == From.Port : To.Scheme == Uri.UriSchemeHttp);
 
-    /// <summary>Whether it leads to a page for people to sign in, which often knows where to go back to.</summary>
+    /// <summary>Whether the target is a sign-in page, judging by its name or by a return URL in its query.</summary>
     internal bool IsSignIn =>
         (SignIn.IsMatch(To.Host + To.AbsolutePath) && !SignIn.IsMatch(From.Host + From.AbsolutePath))
         || (From.AbsolutePath.Length > 1
@@ -34,17 +34,17 @@ public sealed partial record EndpointRedirect(int Status, Uri From, Uri To, bool
 }
 
 /// <summary>
-/// What to do about a redirect. A page may answer 200 to every POST and keep none, so the target is proposed as callback URL only
-/// where it is plainly the same endpoint.
+/// Diagnoses redirects. A web page can return 200 to every POST and store nothing, so the target is suggested as the callback URL
+/// only if it is clearly the same endpoint.
 /// </summary>
 public static class RedirectRules
 {
-    private static readonly (Func<EndpointRedirect, bool> Fits, ErrorKind Kind, string Advice)[] Rules =
+    private static readonly (Func<EndpointRedirect, bool> Matches, ErrorKind Kind, string Advice)[] Rules =
     [
-        (r => r.IsBack && r.SetsCookie, ErrorKind.EndpointSetup,
+        (r => r.IsLoop && r.SetsCookie, ErrorKind.EndpointSetup,
             ", and this one leads back to the same URL: the endpoint wants a cookie, as bot checks do. Have it take POSTs to "
                 + "this URL without one."),
-        (r => r.IsBack, ErrorKind.EndpointSetup,
+        (r => r.IsLoop, ErrorKind.EndpointSetup,
             ", and this one leads back to the same URL. Probably the program takes the request for plain http: have the proxy in "
                 + "front of it send X-Forwarded-Proto, and the program trust that."),
         (r => r.To.Host == "script.googleusercontent.com", ErrorKind.EndpointSetup,
@@ -60,10 +60,10 @@ public static class RedirectRules
                 + "200 to every event and keep none."),
     ];
 
-    /// <summary>The end of a sentence that begins with "Redirects are not followed", and what kind of error it is.</summary>
+    /// <summary>Returns the error kind, and advice that continues the sentence "Redirects are not followed".</summary>
     public static (ErrorKind Kind, string Advice) Explain(EndpointRedirect redirect)
     {
-        var (_, kind, advice) = Rules.First(rule => rule.Fits(redirect));
+        var (_, kind, advice) = Rules.First(rule => rule.Matches(redirect));
         return (kind, advice);
     }
 }

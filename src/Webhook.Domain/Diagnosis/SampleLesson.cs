@@ -1,11 +1,12 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// The payload of a test POST: plainly not a real learner's. A letter beyond ASCII shows whether the receiver can read one.
+/// Payloads for test requests, with an obviously fictional learner. The non-ASCII letter shows whether the receiver decodes text
+/// correctly.
 /// </summary>
 internal static class SampleLesson
 {
-    /// <summary>The rendered body.</summary>
+    /// <summary>A payload with all fields.</summary>
     public static readonly ReadOnlyMemory<byte> Payload = (byte[])
         [
             .. """{"user":{"ext_uid":"1234567890","id":"1","name":"Sample Sampleson","email":"sample@example.com","""u8,
@@ -16,7 +17,7 @@ internal static class SampleLesson
             .. "\"assigned_at\":\"2015-04-28T14:36:18Z\",\"report_card_url\":\"https://example.com/report_cards/1\"}"u8,
         ];
 
-    /// <summary>An event that has only the required fields.</summary>
+    /// <summary>A payload with only the required fields.</summary>
     public static readonly ReadOnlyMemory<byte> Shortest =
         (byte[])
         [

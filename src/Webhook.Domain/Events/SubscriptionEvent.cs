@@ -1,109 +1,103 @@
 using System.Text.Json.Serialization;
 namespace Webhook.Domain.Events;
 
-/// <summary>What happened to a subscription: one journal record each.</summary>
-/// <param name="At">When, UTC.</param>
+/// <summary>A record in a subscription's journal.</summary>
+/// <param name="At">When the change happened, in UTC.</param>
 public abstract record SubscriptionEvent(DateTimeOffset At)
 {
-    /// <summary>What it tells, one by one and in order; most records tell one thing.</summary>
+    /// <summary>The individual changes in the record, in order. Most records contain one change.</summary>
     internal virtual IReadOnlyList<SubscriptionEvent> Parts => [this];
 }
 
-/// <summary>A new generation began, empty in every respect.</summary>
+/// <summary>The subscription was created empty, as a new generation.</summary>
 public sealed record SubscriptionCreated(int Generation, SubscriptionSettings Settings, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    /// <summary>Whether it is the operators' own subscription; left out where it is not.</summary>
+    /// <summary>True for the operators' subscription; otherwise omitted.</summary>
     public bool? ForOperators { get; init; }
 }
 
 /// <summary>
-/// A cancelled subscription was created again and goes on with what it holds; a new generation, so that earlier links to it have
-/// ended.
+/// A cancelled subscription was created again and keeps its events. The generation changes, which invalidates old portal links.
 /// </summary>
 public sealed record SubscriptionRecreated(SubscriptionSettings Settings, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>The settings are now these.</summary>
-/// <param name="Settings">All of them.</param>
-/// <param name="At">When, UTC.</param>
+/// <summary>The subscription's settings changed.</summary>
+/// <param name="Settings">The complete new settings.</param>
+/// <param name="At">When the settings changed.</param>
 /// <param name="IsOtherEndpoint">
-/// Whether a POST is made differently from now on. Decided once: what a later reader would compare may have been sealed anew in a
-/// snapshot.
+/// Whether the change affects the request. This is stored because secrets can be re-encrypted in a snapshot, which makes a later
+/// comparison unreliable.
 /// </param>
 public sealed record SettingsChanged(SubscriptionSettings Settings, DateTimeOffset At, bool IsOtherEndpoint)
     : SubscriptionEvent(At);
 
-/// <summary>The subscription sends and accepts nothing from now on.</summary>
 public sealed record SubscriptionCancelled(DateTimeOffset At) : SubscriptionEvent(At)
 {
     // compat: 0.3
     /// <summary>
-    /// When the retention of what it holds begins. Null in records of earlier versions, which set no end to it.
+    /// The start of the retention period. Null in records of 0.3, which kept cancelled subscriptions indefinitely.
     /// </summary>
     public DateTimeOffset? RetainedFrom { get; init; }
 }
 
-/// <summary>The subscription is held by hand.</summary>
 public sealed record SubscriptionPaused(DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>A pause, a wait or a suspension ended, and all retries are available again.</summary>
-/// <param name="Cause">Who or what ended it, for people.</param>
-/// <param name="At">When, UTC.</param>
+/// <summary>A pause, retry wait or suspension ended, and the retry count was reset.</summary>
+/// <param name="Cause">What resumed the subscription. Only <see cref="ReplayRules.Cause"/> affects behavior.</param>
+/// <param name="At">When the subscription was resumed.</param>
 public sealed record SubscriptionResumed(string Cause, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    /// <summary>Whether new data did it, which ends a suspension and nothing else; left out where it did not.</summary>
+    /// <summary>True if the cause was a new event, which only ends a suspension; otherwise omitted.</summary>
     public bool? IsNewData { get; init; }
 }
 
-/// <summary>An event was accepted.</summary>
 public sealed record EventAccepted(string EventId, DateTimeOffset At, ReadOnlyMemory<byte> Payload) : SubscriptionEvent(At)
 {
-    /// <summary>Its number; 0 in records of earlier versions.</summary>
+    /// <summary>The event's sequence number; 0 in records of older versions.</summary>
     public long Number { get; init; }
 
-    /// <summary>The span that accepted it, as a <c>traceparent</c>; null when it was not traced.</summary>
+    /// <summary>The <c>traceparent</c> of the span that accepted the event; null if it was not traced.</summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>The bound on events, if this one made the subscription nearly full; else null.</summary>
+    /// <summary>The queue's event limit, if this event made the queue nearly full; otherwise null.</summary>
     public int? NearlyFullOf { get; init; }
 }
 
-/// <summary>Events were delivered; many completions share one record.</summary>
+/// <summary>A batch of deliveries that share one record.</summary>
 public sealed record EventsDelivered(IReadOnlyList<EventDelivered> Deliveries, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>
-/// Events were accepted that came in while another record was being written, or within a moment after events were delivered.
-/// </summary>
-/// <param name="Delivered">What was delivered before; null for nothing.</param>
-/// <param name="Accepted">In the order in which they came in, at least one.</param>
+/// <summary>A batch of accepted events, optionally combined with the deliveries that preceded them.</summary>
+/// <param name="Delivered">The preceding deliveries; null if there were none.</param>
+/// <param name="Accepted">The events in order of arrival; at least one.</param>
 public sealed record EventsAccepted(EventsDelivered? Delivered, IReadOnlyList<EventAccepted> Accepted)
     : SubscriptionEvent(Accepted[^1].At)
 {
-    /// <inheritdoc />
     internal override IReadOnlyList<SubscriptionEvent> Parts => Delivered is null ? Accepted : [Delivered, .. Accepted];
 }
 
-/// <summary>One of <see cref="EventsDelivered"/>.</summary>
-/// <param name="Attempt">The attempt that delivered it.</param>
-/// <param name="RestoresBudget">Whether it was made in the present retry epoch, and so ends a wait.</param>
+/// <summary>One delivery in an <see cref="EventsDelivered"/> record.</summary>
+/// <param name="Attempt">The successful attempt.</param>
+/// <param name="RestoresBudget">
+/// Whether the attempt belongs to the current retry epoch, and therefore resets the retry state.
+/// </param>
 public sealed record EventDelivered(AttemptRecord Attempt, bool RestoresBudget)
 {
     /// <summary>
-    /// The payload of an event that was delivered long after it was accepted: the record that accepted it is deleted earlier.
-    /// Else null.
+    /// A copy of the payload for a late delivery, since the record that accepted the event expires sooner; otherwise null.
     /// </summary>
     public LatePayload? Late { get; init; }
 }
 
-/// <summary>A payload that a delivery's record keeps.</summary>
-/// <param name="AcceptedAt">When the event was accepted, UTC.</param>
-/// <param name="Payload">The rendered body.</param>
+/// <summary>The copy of a payload in the record of a late delivery.</summary>
 public sealed record LatePayload(DateTimeOffset AcceptedAt, ReadOnlyMemory<byte> Payload);
 
 /// <summary>The endpoint refused an event.</summary>
-/// <param name="Attempt">The attempt.</param>
-/// <param name="Deferral">Until when the event is deferred; null when it is parked.</param>
-/// <param name="RestoresBudget">Whether it was made in the present retry epoch, and so ends a wait.</param>
-/// <param name="At">When it was recorded, UTC.</param>
+/// <param name="Attempt">The refused attempt.</param>
+/// <param name="Deferral">How long the event is deferred; null if it is parked.</param>
+/// <param name="RestoresBudget">
+/// Whether the attempt belongs to the current retry epoch, and therefore resets the retry state.
+/// </param>
+/// <param name="At">When the refusal was recorded.</param>
 public sealed record EventRefused(
     AttemptRecord Attempt,
     [property: JsonPropertyName("aside")] Backoff? Deferral,
@@ -111,85 +105,83 @@ public sealed record EventRefused(
     DateTimeOffset At
 ) : SubscriptionEvent(At)
 {
-    /// <summary>Set where the endpoint asked for time: nothing is sent before.</summary>
+    /// <summary>The response's <c>Retry-After</c>, during which nothing is sent; null if there was none.</summary>
     public Backoff? Hold { get; init; }
 }
 
-/// <summary>An event could not be given the form that the customer asked for, and is parked.</summary>
-/// <param name="Attempt">The attempt, which sent nothing.</param>
-/// <param name="At">When it was recorded, UTC.</param>
+/// <summary>An event was parked without a request, because its payload transformation failed.</summary>
 public sealed record TransformationFailed(AttemptRecord Attempt, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>An attempt failed.</summary>
-/// <param name="Attempt">The attempt.</param>
-/// <param name="Consequence">What it does to the subscription.</param>
-/// <param name="Retry">The retry that is due next; for a suspension, the time that the endpoint asked for. Else null.</param>
-/// <param name="At">When it was recorded, UTC.</param>
+/// <summary>A delivery attempt failed.</summary>
+/// <param name="Attempt">The failed attempt.</param>
+/// <param name="Consequence">The effect on the subscription.</param>
+/// <param name="Retry">The next retry. For a suspension, the endpoint's <c>Retry-After</c>, if any. Otherwise null.</param>
+/// <param name="At">When the failure was recorded.</param>
 public sealed record AttemptFailed(AttemptRecord Attempt, FailureConsequence Consequence, Retry? Retry, DateTimeOffset At)
     : SubscriptionEvent(At);
 
-/// <summary>What a failed attempt does to its subscription.</summary>
+/// <summary>The effect of a failed attempt on its subscription.</summary>
 public enum FailureConsequence
 {
-    /// <summary>Nothing: it was started before a change, or another attempt decided.</summary>
+    /// <summary>No effect, because the attempt was stale or another attempt's outcome applies.</summary>
     None,
 
     /// <summary>The subscription waits for the next retry.</summary>
     Wait,
 
-    /// <summary>It was the last retry: the subscription is suspended.</summary>
+    /// <summary>The last retry failed, so the subscription is suspended.</summary>
     Suspend,
 }
 
-/// <summary>A parked event was put at the end of the outbox.</summary>
-/// <param name="EventId">Its id.</param>
-/// <param name="At">When, UTC.</param>
-/// <param name="Payload">Its payload: the record that accepted it may be gone by the time it is delivered.</param>
+/// <summary>
+/// A parked event was moved to the end of the queue. The record repeats the payload, because the original record may expire
+/// before the event is delivered.
+/// </summary>
 public sealed record ParkedEventReplayed(string EventId, DateTimeOffset At, ReadOnlyMemory<byte> Payload) : SubscriptionEvent(At)
 {
     // compat: 0.3
-    /// <summary>When the event was accepted, UTC. Null in records of version 0.3.0.</summary>
+    /// <summary>When the event was accepted. Null in records of version 0.3.0.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 }
 
-/// <summary>A delivered event was put at the end of the outbox again.</summary>
-/// <param name="EventId">Its id.</param>
-/// <param name="At">When, UTC.</param>
-/// <param name="Payload">Its payload. Empty once that is deleted: the record still tells which deliveries are not the
-/// latest.</param>
+/// <summary>
+/// A delivered event was added to the end of the queue again. The record outlives its payload, which is empty once deleted,
+/// because it marks earlier deliveries as superseded.
+/// </summary>
 public sealed record DeliveredEventReplayed(string EventId, DateTimeOffset At, ReadOnlyMemory<byte> Payload)
     : SubscriptionEvent(At)
 {
-    /// <summary>Its number; 0 in records of earlier versions.</summary>
+    /// <summary>The event's sequence number; 0 in records of older versions.</summary>
     public long Number { get; init; }
 
     // compat: 0.3
-    /// <summary>When the event was first accepted, UTC. Null in records of version 0.3.0.</summary>
+    /// <summary>When the event was first accepted. Null in records of version 0.3.0.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 
-    /// <summary>The bound on events, if this one made the subscription nearly full; else null.</summary>
+    /// <summary>The queue's event limit, if this event made the queue nearly full; otherwise null.</summary>
     public int? NearlyFullOf { get; init; }
 }
 
-/// <summary>A held event was dropped for good by an operator.</summary>
+/// <summary>An operator permanently dropped a queued or parked event.</summary>
 public sealed record EventDropped(string EventId, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>The held events without a number got theirs: an earlier version accepted them.</summary>
+/// <summary>Sequence numbers were assigned to the events that an older version accepted.</summary>
 public sealed record EventsNumbered(DateTimeOffset At) : SubscriptionEvent(At);
 
 /// <summary>
-/// What is left of records that were deleted, for statements. It stands where a snapshot covers everything, and changes nothing.
+/// Summarizes deleted records for delivery statements. It is written only where a snapshot covers the journal, and does not
+/// change the state.
 /// </summary>
 public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>Events of a learner were erased, whatever had become of them.</summary>
+/// <summary>A learner's events were erased, whether queued, parked or delivered.</summary>
 public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>The operators' subscription answered for what it was told.</summary>
-/// <param name="UpTo">The notifications of records up to this sequence number.</param>
-/// <param name="At">When, UTC.</param>
+/// <summary>The operators' subscription acknowledged notifications.</summary>
+/// <param name="UpTo">The sequence number of the last acknowledged notification.</param>
+/// <param name="At">When the acknowledgement was recorded.</param>
 public sealed record OperatorsNotified(long UpTo, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    /// <summary>A record that changes nothing, for where only its number or its commit matters.</summary>
-    public static OperatorsNotified OfNothing(DateTimeOffset at) => new(0, at);
+    /// <summary>A no-op record, for when only the sequence number or the commit matters.</summary>
+    public static OperatorsNotified NoOp(DateTimeOffset at) => new(0, at);
 }

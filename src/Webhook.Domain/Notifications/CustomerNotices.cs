@@ -1,33 +1,33 @@
 namespace Webhook.Domain.Notifications;
 
-/// <summary>What a customer is told by mail.</summary>
+/// <summary>The kinds of notification email that a customer receives.</summary>
 public enum CustomerNotice
 {
     /// <summary>The subscription is suspended, or has been failing for as long as its retries take.</summary>
     Outage,
 
-    /// <summary>The outage has lasted a day, or a week.</summary>
+    /// <summary>The outage has lasted a day or a week.</summary>
     OutageReminder,
 
-    /// <summary>Data flows again.</summary>
+    /// <summary>Delivery has recovered.</summary>
     Recovered,
 
-    /// <summary>Events are parked, so somebody has to look at them.</summary>
+    /// <summary>Events are parked and need attention.</summary>
     Parked,
 }
 
-/// <summary>What a customer has been told of an outage.</summary>
-/// <param name="ToldAt">When it was told of first, UTC.</param>
-/// <param name="Messages">How many messages said so.</param>
+/// <summary>Tracks the emails sent to a customer about an outage.</summary>
+/// <param name="ToldAt">When the first email was sent.</param>
+/// <param name="Messages">The number of outage emails sent, including reminders.</param>
 public sealed record CustomerOutage(DateTimeOffset ToldAt, int Messages)
 {
-    /// <summary>When data was first seen to flow again, UTC; null while it does not.</summary>
+    /// <summary>When deliveries were first seen to succeed again; null while the endpoint is down.</summary>
     public DateTimeOffset? FlowsSince { get; init; }
 
-    /// <summary>When the customer was told that data flows again, UTC; null while the outage lasts.</summary>
+    /// <summary>When the recovery email was sent; null while the outage lasts.</summary>
     public DateTimeOffset? EndedAt { get; init; }
 
-    /// <summary>How many outages ended lately, each less than a day before the next.</summary>
+    /// <summary>The number of recent recoveries. The count resets after a day without an outage.</summary>
     public int Recoveries { get; init; }
 }
 
@@ -39,24 +39,24 @@ public sealed record CustomerOutage(DateTimeOffset ToldAt, int Messages)
 public readonly record struct DeliveryHealth(Phase Phase, DateTimeOffset? FailingSince, int Queued, int Parked);
 
 /// <summary>
-/// When a customer is told what. An endpoint that is suspended, woken by new data and suspended again has one outage.
+/// Decides which email a customer is due. Repeated suspensions with no recovery in between count as one outage.
 /// </summary>
 public static class CustomerNotices
 {
-    /// <summary>How often customers are told that events are parked, as long as any is.</summary>
+    /// <summary>How often customers are reminded of parked events.</summary>
     public static readonly TimeSpan ParkedInterval = TimeSpan.FromDays(1);
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
-    /// <summary>How long after the first message the next ones follow.</summary>
+    /// <summary>When reminders are sent, measured from the first email.</summary>
     private static readonly TimeSpan[] Reminders = [Day, TimeSpan.FromDays(7)];
 
-    /// <summary>What to tell now, and what is known afterwards.</summary>
-    /// <param name="known">What the customer was told; null for nothing.</param>
+    /// <summary>Decides whether an outage, reminder or recovery email is due.</summary>
+    /// <param name="known">The outage that the customer was notified of; null if there is none.</param>
     /// <param name="health">The subscription's current state.</param>
-    /// <param name="now">UTC.</param>
+    /// <param name="now">The current time.</param>
     /// <param name="policy">The retry schedule.</param>
-    /// <returns>The message, if one is due, and what to remember once it is sent; null for nothing.</returns>
+    /// <returns>The email that is due, if any, and the state to store once it is sent.</returns>
     public static (CustomerNotice? Notice, CustomerOutage? After) Next(
         CustomerOutage? known, DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy)
     {
@@ -83,19 +83,18 @@ public static class CustomerNotices
             return (null, known);
         }
 
-        var flowing = known with { FlowsSince = known.FlowsSince ?? now };
-        return now - flowing.FlowsSince >= ProvedAfter(known.Recoveries, policy.Interval)
-            ? (CustomerNotice.Recovered, flowing with { EndedAt = now, Recoveries = known.Recoveries + 1 })
-            : (null, flowing);
+        var recovering = known with { FlowsSince = known.FlowsSince ?? now };
+        return now - recovering.FlowsSince >= RecoveryDelay(known.Recoveries, policy.Interval)
+            ? (CustomerNotice.Recovered, recovering with { EndedAt = now, Recoveries = known.Recoveries + 1 })
+            : (null, recovering);
     }
 
-    /// <summary>Whether to tell that events are parked.</summary>
-    /// <param name="parked">How many.</param>
-    /// <param name="phase">Where the subscription stands.</param>
-    /// <param name="toldAt">When a message last said how many, UTC; null for never.</param>
-    /// <param name="now">UTC.</param>
-    public static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? toldAt, DateTimeOffset now) =>
-        parked > 0 && phase != Phase.Cancelled && !(now - toldAt < ParkedInterval);
+    /// <summary>
+    /// Whether an email about parked events is due. <paramref name="notifiedAt"/> is the time of the last email that mentioned
+    /// them, if any.
+    /// </summary>
+    public static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? notifiedAt, DateTimeOffset now) =>
+        parked > 0 && phase != Phase.Cancelled && !(now - notifiedAt < ParkedInterval);
 
     /// <summary>
     /// The phase alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
@@ -111,9 +110,9 @@ public static class CustomerNotices
             : (null, known);
 
     /// <summary>
-    /// How long data must flow until the outage is over. It grows fourfold after each short recovery, so that an unstable
-    /// endpoint does not cause many mails.
+    /// How long deliveries must succeed before the outage counts as over. The time quadruples after each brief recovery, so that
+    /// a flapping endpoint does not cause a flood of emails.
     /// </summary>
-    private static TimeSpan ProvedAfter(int recoveries, TimeSpan interval) =>
+    private static TimeSpan RecoveryDelay(int recoveries, TimeSpan interval) =>
         TimeSpan.FromTicks((long)Math.Min(Day.Ticks, interval.Ticks * Math.Pow(4, recoveries)));
 }

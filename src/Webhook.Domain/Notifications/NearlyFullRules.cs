@@ -1,15 +1,17 @@
 namespace Webhook.Domain.Notifications;
 
 /// <summary>
-/// When a subscription is nearly full, and when it no longer is. The gap keeps a subscription near the limit from being reported
-/// again and again.
+/// Decides when a queue becomes nearly full (80%) and when it stops being so (below 50%). The gap prevents repeated notifications
+/// for a queue that hovers near the threshold.
 /// </summary>
 public static class NearlyFullRules
 {
     private const int NearlyFullPercent = 80;
-    private const int RelievedPercent = 50;
+    private const int DrainedPercent = 50;
 
-    /// <summary>The bound on events, if one more payload makes the subscription nearly full and it was not; else null.</summary>
+    /// <summary>
+    /// Returns the event limit if another payload makes the queue nearly full for the first time; otherwise null.
+    /// </summary>
     public static int? ReachedBy(DeliveryPolicy policy, SubscriptionState state, int payloadBytes) =>
         state.Notifications.NearlyFullOf is null
         && (
@@ -18,11 +20,12 @@ public static class NearlyFullRules
             ? policy.EventLimit
             : null;
 
-    /// <summary>Whether a subscription that was nearly full has room again.</summary>
-    /// <param name="held">What it holds.</param>
-    /// <param name="limit">The bound on events when it became nearly full.</param>
-    public static bool IsRelieved(EventQueue held, int limit) =>
-        held.Count * 100L < (long)limit * RelievedPercent && held.Bytes * 100 < DeliveryPolicy.HeldBytes * RelievedPercent;
+    /// <summary>
+    /// Whether a nearly full queue has drained enough. <paramref name="limit"/> is the event limit that applied when it became
+    /// nearly full.
+    /// </summary>
+    public static bool HasDrained(EventQueue held, int limit) =>
+        held.Count * 100L < (long)limit * DrainedPercent && held.Bytes * 100 < DeliveryPolicy.HeldBytes * DrainedPercent;
 
     private static bool IsAtLeast(long held, long limit) => held * 100 >= limit * NearlyFullPercent;
 }

@@ -9,14 +9,14 @@ using Webhook.Messages;
 namespace Webhook.Domain.Notifications;
 
 /// <summary>
-/// A notification as its endpoint gets it, in the shape that Standard Webhooks recommends. At most about 2 KiB.
+/// The JSON body of an operator notification, in the format that Standard Webhooks recommends. At most about 2 KiB.
 /// </summary>
 internal sealed record NotificationBody(string Type, DateTime Timestamp, NotificationData Data)
 {
-    private const int LongestReadableId = 90;
-    private const int ReadablePart = 57;
+    private const int MaxIdLength = 90;
+    private const int TruncatedIdLength = 57;
 
-    /// <summary>What a test POST to operators holds.</summary>
+    /// <summary>The body of a test request to the operators' endpoint.</summary>
     public static readonly ReadOnlyMemory<byte> Sample = Render("sample", new OperatorNotification(
         1, NotificationTypes.Suspended, new DateTimeOffset(2015, 4, 28, 14, 36, 24, TimeSpan.Zero), "example.com", 1, 0)
     {
@@ -26,9 +26,11 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
         Attempts = 4,
     });
 
-    /// <summary>The event that operators are sent; whenever it is made, it is the same.</summary>
-    public static AcceptEvent EventOf(string subscriptionId, OperatorNotification notification) =>
-        new(Ids.Operations, IdOf(subscriptionId, notification), Render(subscriptionId, notification))
+    /// <summary>
+    /// Creates the event for the operators' subscription. The result is deterministic, so a resend is deduplicated.
+    /// </summary>
+    public static AcceptEvent CreateEvent(string subscriptionId, OperatorNotification notification) =>
+        new(Ids.Operations, CreateEventId(subscriptionId, notification), Render(subscriptionId, notification))
         {
             HappenedAt = notification.At,
         };
@@ -41,10 +43,10 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
                 new NotificationData(
                     subscriptionId, a.Host, a.EventId, a.Status, a.Reason, a.Attempts, a.Outage?.Since.UtcDateTime,
                     a.Outage?.Suspensions, a.Undelivered, a.Parked, a.Limit, a.Bytes,
-                    a.Bytes is null ? null : DeliveryPolicy.HeldBytes, Next(a.Type))),
+                    a.Bytes is null ? null : DeliveryPolicy.HeldBytes, NextStep(a.Type))),
             NotificationJson.Default.NotificationBody);
 
-    private static string? Next(string type) =>
+    private static string? NextStep(string type) =>
         type switch
         {
             NotificationTypes.Suspended =>
@@ -56,15 +58,16 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
         };
 
     /// <summary>
-    /// Event ids may hold no dot and 128 characters: a longer subscription id is cut, and told from others by its hash.
+    /// Builds the event id, which allows no dots and at most 128 characters. A long subscription id is truncated and made unique
+    /// with its hash.
     /// </summary>
-    private static string IdOf(string subscriptionId, OperatorNotification notification)
+    private static string CreateEventId(string subscriptionId, OperatorNotification notification)
     {
         var id = subscriptionId.Replace('.', ':');
-        if (id.Length > LongestReadableId)
+        if (id.Length > MaxIdLength)
         {
             var hash = SHA256.HashData(Encoding.UTF8.GetBytes(subscriptionId)).AsSpan(0, 16);
-            id = $"{id[..ReadablePart]}:{Convert.ToHexStringLower(hash)}";
+            id = $"{id[..TruncatedIdLength]}:{Convert.ToHexStringLower(hash)}";
         }
 
         var kind = notification.Type[(notification.Type.IndexOf('.', StringComparison.Ordinal) + 1)..];
@@ -72,7 +75,7 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
     }
 }
 
-/// <summary>Fields that a notification does not have are left out.</summary>
+/// <summary>The <c>data</c> object of a notification. Null fields are omitted.</summary>
 internal sealed record NotificationData(
     string Subscription,
     string Host,

@@ -3,67 +3,69 @@ using Webhook.Messages;
 namespace Webhook.Domain.Notifications;
 
 /// <summary>
-/// Which notifications an actor has handed over since it started, one after the other. After a crash, those that no record tells
-/// of are handed over again under the same event id.
+/// Tracks the operator notifications that the actor has sent, one at a time, since it started. After a crash, notifications
+/// without a recorded acknowledgement are sent again with the same event id.
 /// </summary>
-/// <param name="Done">Sequence number up to which nothing is left to hand over.</param>
-/// <param name="UnderWay">Handed over and not answered; null when nothing is.</param>
-/// <param name="AskedUpTo">The newest notification that there was when <paramref name="UnderWay"/> was handed over.</param>
-/// <param name="Failures">Failed tries in a row.</param>
-/// <param name="Waits">Whether the next try waits for a timer.</param>
-public sealed record NotificationProgress(long Done, OperatorNotification? UnderWay, long AskedUpTo, int Failures, bool Waits)
+/// <param name="HandledUpTo">The sequence number up to which all notifications are handled.</param>
+/// <param name="InFlight">The notification that is awaiting its receipt; null if there is none.</param>
+/// <param name="NewestAtSend">
+/// The sequence number of the newest notification at the time that <paramref name="InFlight"/> was sent.
+/// </param>
+/// <param name="Failures">The number of consecutive failed sends.</param>
+/// <param name="IsBackingOff">Whether the next send is waiting for the retry timer.</param>
+public sealed record NotificationProgress(
+    long HandledUpTo, OperatorNotification? InFlight, long NewestAtSend, int Failures, bool IsBackingOff)
 {
-    /// <summary>Nothing handed over yet.</summary>
     public static readonly NotificationProgress Idle = new(0, null, 0, 0, false);
 
-    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
 
-    /// <summary>How long to wait before the next try: 1, 2, 4 … seconds, at most five minutes.</summary>
-    public TimeSpan Wait => Failures > 9 ? LongestWait : TimeSpan.FromSeconds(1 << Math.Max(0, Failures - 1));
+    /// <summary>The retry delay: exponential backoff from one second up to five minutes.</summary>
+    public TimeSpan RetryDelay => Failures > 9 ? MaxRetryDelay : TimeSpan.FromSeconds(1 << Math.Max(0, Failures - 1));
 
-    /// <summary>Whether something is left to be handed over, or to be answered.</summary>
-    public bool HasWork(SubscriptionState durable) => UnderWay is not null || Oldest(durable) is not null;
+    /// <summary>Whether a notification is unsent or awaiting its receipt.</summary>
+    public bool HasWork(SubscriptionState durable) => InFlight is not null || Oldest(durable) is not null;
 
-    /// <summary>What to hand over now; null for nothing.</summary>
-    public OperatorNotification? Next(SubscriptionState durable) => UnderWay is null && !Waits ? Oldest(durable) : null;
+    /// <summary>The notification to send now; null if there is none.</summary>
+    public OperatorNotification? Next(SubscriptionState durable) => InFlight is null && !IsBackingOff ? Oldest(durable) : null;
 
-    /// <summary><paramref name="notification"/> is handed over.</summary>
     public NotificationProgress Begin(SubscriptionState durable, OperatorNotification notification) =>
-        this with { UnderWay = notification, AskedUpTo = durable.Notifications.Waiting[^1].Sequence };
+        this with { InFlight = notification, NewestAtSend = durable.Notifications.Waiting[^1].Sequence };
 
     /// <summary>
-    /// It was answered; null stands for no answer. What comes next is in <paramref name="isTold"/>: a record, or nothing.
+    /// Handles a receipt, which is null if none arrived. <paramref name="isAcknowledged"/> is set if the acknowledgement must be
+    /// recorded in the journal.
     /// </summary>
-    public NotificationProgress End(Receipt? receipt, out bool isTold)
+    public NotificationProgress End(Receipt? receipt, out bool isAcknowledged)
     {
-        isTold = false;
-        if (UnderWay is null)
+        isAcknowledged = false;
+        if (InFlight is null)
         {
-            // Handed over before the actor started again.
+            // The receipt is for a notification that a previous incarnation sent.
             return this;
         }
 
         switch (receipt)
         {
             case null or Rejected { IsTemporary: true }:
-                return this with { UnderWay = null, Failures = Failures + 1, Waits = true };
+                return this with { InFlight = null, Failures = Failures + 1, IsBackingOff = true };
             case Rejected { Reason: RejectReason.NoSubscription }:
-                // Operators have no subscription. One created later does not need old notifications.
-                return Idle with { Done = AskedUpTo };
+                // There is no operators' subscription. If it is created later, it does not need old notifications.
+                return Idle with { HandledUpTo = NewestAtSend };
             default:
-                isTold = true;
-                return Idle with { Done = UnderWay.Sequence };
+                isAcknowledged = true;
+                return Idle with { HandledUpTo = InFlight.Sequence };
         }
     }
 
-    /// <summary>The timer went off.</summary>
-    public NotificationProgress TryAgain() => this with { Waits = false };
+    /// <summary>Allows the next send, because the retry timer has fired.</summary>
+    public NotificationProgress TryAgain() => this with { IsBackingOff = false };
 
     private OperatorNotification? Oldest(SubscriptionState durable)
     {
         foreach (var notification in durable.Notifications.Waiting)
         {
-            if (notification.Sequence > Done)
+            if (notification.Sequence > HandledUpTo)
             {
                 return notification;
             }

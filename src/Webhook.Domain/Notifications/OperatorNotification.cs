@@ -1,54 +1,56 @@
 namespace Webhook.Domain.Notifications;
 
 /// <summary>
-/// Something about a subscription that operators are told. It is derived from a record of that subscription and part of its
-/// state until the operators' subscription has answered for it.
+/// A notification for operators about a subscription. It is derived from a journal record, and stays in the state until the
+/// operators' subscription acknowledges it.
 /// </summary>
-/// <param name="Sequence">Sequence number of the record that it comes from; each record makes one at most.</param>
+/// <param name="Sequence">The sequence number of the record that caused the notification. Each record causes at most one.</param>
 /// <param name="Type">One of <see cref="NotificationTypes"/>.</param>
-/// <param name="At">When it happened, UTC.</param>
-/// <param name="Host">Host of the callback URL then; nothing else of the URL is told.</param>
-/// <param name="Undelivered">Events in the outbox then.</param>
-/// <param name="Parked">Parked events then.</param>
+/// <param name="At">When the reported change happened.</param>
+/// <param name="Host">The host name of the callback URL. The rest of the URL is never included.</param>
+/// <param name="Undelivered">The number of queued events at that time.</param>
+/// <param name="Parked">The number of parked events at that time.</param>
 public sealed record OperatorNotification(long Sequence, string Type, DateTimeOffset At, string Host, int Undelivered, int Parked)
 {
-    /// <summary>The most characters of <see cref="Reason"/>.</summary>
+    /// <summary>The maximum length of <see cref="Reason"/>.</summary>
     public const int ReasonLength = 256;
 
-    /// <summary>The event that it is about.</summary>
+    /// <summary>The event that the notification is about.</summary>
     public string? EventId { get; init; }
 
-    /// <summary>HTTP status of the last attempt; null when none arrived.</summary>
+    /// <summary>The HTTP status code of the last attempt; null if there was no response.</summary>
     public int? Status { get; init; }
 
-    /// <summary>What went wrong, in a sentence.</summary>
+    /// <summary>The error message of the last attempt.</summary>
     public string? Reason { get; init; }
 
-    /// <summary>How many attempts in a row failed, or how often the event was refused.</summary>
+    /// <summary>The number of consecutive failed attempts, or of the event's refusals.</summary>
     public int? Attempts { get; init; }
 
-    /// <summary>The outage that it belongs to.</summary>
+    /// <summary>The outage that the notification belongs to.</summary>
     public Outage? Outage { get; init; }
 
-    /// <summary>How many events the subscription may hold.</summary>
+    /// <summary>The queue's event limit.</summary>
     public int? Limit { get; init; }
 
-    /// <summary>Payload bytes that the subscription held.</summary>
+    /// <summary>The total payload size of the queued and parked events.</summary>
     public long? Bytes { get; init; }
 }
 
-/// <summary>The time from a suspension to the first delivery after it.</summary>
-/// <param name="Since">The first suspension, UTC.</param>
-/// <param name="Suspensions">How many there were by now: new data and operators end one, and the next may follow.</param>
+/// <summary>The period from a suspension to the next delivery.</summary>
+/// <param name="Since">The time of the first suspension.</param>
+/// <param name="Suspensions">
+/// The number of suspensions so far. New events and operators can end a suspension without ending the outage.
+/// </param>
 public sealed record Outage(DateTimeOffset Since, int Suspensions)
 {
-    /// <summary>When operators were last told of it again, UTC; null when only of its begin.</summary>
+    /// <summary>When operators were last reminded; null if they have only had the first notification.</summary>
     public DateTimeOffset? ToldAt { get; init; }
 }
 
 /// <summary>
-/// What operators are told of; part of stored data and of the contract with them. Text, so that a node reads those of a newer
-/// one.
+/// The types of operator notification. The values are stored and are part of the public contract. They are strings so that older
+/// nodes can read types added later.
 /// </summary>
 public static class NotificationTypes
 {
@@ -58,9 +60,9 @@ public static class NotificationTypes
     /// <summary>The first event was delivered after a suspension.</summary>
     public const string Recovered = "subscription.recovered";
 
-    /// <summary>What is held came near a bound.</summary>
+    /// <summary>The queue is close to its event or byte limit.</summary>
     public const string NearlyFull = "subscription.nearly_full";
 
-    /// <summary>An event was refused too often.</summary>
+    /// <summary>An event was refused too often or failed its transformation.</summary>
     public const string Parked = "event.parked";
 }

@@ -5,23 +5,23 @@ using Webhook.Messages;
 
 namespace Webhook.Domain;
 
-/// <summary>Whether an event is accepted, a duplicate, or rejected.</summary>
+/// <summary>Decides whether an event is accepted, a duplicate or rejected.</summary>
 internal static class AcceptanceRules
 {
-    private static readonly TimeSpan ShortestRetryAfter = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinRetryAfter = TimeSpan.FromSeconds(1);
 
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
     {
         if (!state.IsActive)
         {
-            return Turned(command, RejectReason.NoSubscription, state.IsCancelled
+            return Reject(command, RejectReason.NoSubscription, state.IsCancelled
                 ? "The subscription was cancelled; create it again to accept events."
                 : SubscriptionRules.NoSubscription);
         }
 
         if (state.Notifications.OperatorsSince is { } since && (command.HappenedAt is not { } happenedAt || happenedAt < since))
         {
-            return Turned(command, RejectReason.Invalid, command.HappenedAt is null
+            return Reject(command, RejectReason.Invalid, command.HappenedAt is null
                 ? Ids.CheckSubscriptionId(Ids.Operations)!
                 : "It happened before this subscription was created.");
         }
@@ -29,30 +29,30 @@ internal static class AcceptanceRules
         if (KnownHash(state, command.EventId) is { } known)
         {
             return known == PayloadHash.Of(command.Payload.Span)
-                ? new Decision([], new Answer.Of(new Duplicate(command.SubscriptionId, command.EventId)))
-                : Turned(
+                ? new Decision([], new CommandReply.Direct(new Duplicate(command.SubscriptionId, command.EventId)))
+                : Reject(
                     command, RejectReason.Conflict,
                     "This event id was accepted before with another payload; give a new event a new id.");
         }
 
         if (command.Payload.Length > Limits.PayloadBytes)
         {
-            return Turned(
+            return Reject(
                 command, RejectReason.TooLarge,
                 $"The payload has {command.Payload.Length} bytes; at most {Limits.PayloadBytes} are taken.");
         }
 
         if (IsFull(policy, state.Held, command.Payload.Length))
         {
-            // An event that found no room is new data all the same: the endpoint gets another chance to make some.
-            var tryAgain =
+            // A rejected event still counts as new data: it ends the suspension, so that the queue can drain.
+            var resumed =
                 state.IsSuspended && !state.IsPaused
                     ? new[]
                     {
                         new SubscriptionResumed("new data, turned away because the outbox is full", now) { IsNewData = true },
                     }
                     : [];
-            return new Decision(tryAgain, new Answer.Of(Full(policy, state, command, now)));
+            return new Decision(resumed, new CommandReply.Direct(QueueFull(policy, state, command, now)));
         }
 
         return new Decision(
@@ -64,21 +64,22 @@ internal static class AcceptanceRules
                     NearlyFullOf = NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                 },
             ],
-            new Answer.Of(new Accepted(command.SubscriptionId, command.EventId)));
+            new CommandReply.Direct(new Accepted(command.SubscriptionId, command.EventId)));
     }
 
-    /// <summary>Whether the subscription holds or remembers an event with this id.</summary>
-    public static bool Knows(SubscriptionState state, string eventId) => KnownHash(state, eventId) is not null;
+    /// <summary>Whether the event id is queued, parked or in the deduplication window.</summary>
+    public static bool IsKnown(SubscriptionState state, string eventId) => KnownHash(state, eventId) is not null;
 
-    /// <summary>Whether one more payload of this size breaks a bound.</summary>
+    /// <summary>Whether another payload of this size would exceed the queue's event or byte limit.</summary>
     public static bool IsFull(DeliveryPolicy policy, EventQueue held, int payloadBytes) =>
         held.Count >= policy.EventLimit || held.Bytes + payloadBytes > DeliveryPolicy.HeldBytes;
 
     /// <summary>
-    /// While the endpoint takes events there will be room: about as long as the last delivery is ago, the next one may take. One
-    /// that failed none since may only not have had the time: a burst fills a subscription before its first event is delivered.
+    /// Rejects an event because the queue is full. If the endpoint is accepting events, the time since the last delivery serves
+    /// as the retry delay. An endpoint without any failure also gets a delay, since a burst can fill the queue before the first
+    /// delivery.
     /// </summary>
-    private static Rejected Full(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
+    private static Rejected QueueFull(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
     {
         var holds = $"The subscription holds {state.Held.Count} events of {state.Held.Bytes} bytes, as many as it may";
         if (state.IsPaused)
@@ -86,15 +87,16 @@ internal static class AcceptanceRules
             return Rejection(command, RejectReason.OutboxFull, $"{holds}, and it is paused. Resume it, or drop some events.");
         }
 
-        var ago = now - state.DeliveredAt <= policy.Interval ? now - state.DeliveredAt : null;
-        return ago is not null || state is { FailingSince: null, Held: { Deferred.IsEmpty: true, Parked.IsEmpty: true } }
+        var sinceDelivery = now - state.DeliveredAt <= policy.Interval ? now - state.DeliveredAt : null;
+        var hasNoFailures = state is { FailingSince: null, Held: { Deferred.IsEmpty: true, Parked.IsEmpty: true } };
+        return sinceDelivery is not null || hasNoFailures
             ? Rejection(
                 command,
                 RejectReason.OutboxFull,
                 $"{holds}; its endpoint takes events, so hand this one over again."
             ) with
             {
-                RetryAfter = ago > ShortestRetryAfter ? ago : ShortestRetryAfter,
+                RetryAfter = sinceDelivery > MinRetryAfter ? sinceDelivery : MinRetryAfter,
             }
             : Rejection(command, RejectReason.OutboxFull, $"{holds}; deliver or drop some first.");
     }
@@ -102,8 +104,8 @@ internal static class AcceptanceRules
     private static PayloadHash? KnownHash(SubscriptionState state, string eventId) =>
         state.Held.Find(eventId)?.Hash ?? state.Remembered.Find(eventId)?.Hash;
 
-    private static Decision Turned(AcceptEvent command, RejectReason reason, string detail) =>
-        new([], new Answer.Of(Rejection(command, reason, detail)));
+    private static Decision Reject(AcceptEvent command, RejectReason reason, string detail) =>
+        new([], new CommandReply.Direct(Rejection(command, reason, detail)));
 
     private static Rejected Rejection(AcceptEvent command, RejectReason reason, string detail) =>
         new(command.SubscriptionId, command.EventId, reason, null, detail);

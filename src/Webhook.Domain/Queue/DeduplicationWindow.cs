@@ -1,17 +1,16 @@
 namespace Webhook.Domain;
 
-/// <summary>
-/// The ids of the last 1,000 accepted events or of the last ten minutes, whichever is more; at most 50,000. Behaves like
-/// an immutable list: all values share one log, and each sees only its part. (A tree of immutable nodes cost more, in garbage,
-/// than the rest of an event's state.) One thread at a time may use values that come from each other, save <see cref="ByAge"/>.
-/// </summary>
+/// <summary>The ids of the last 1,000 accepted events or of the last ten minutes, whichever is more, up to 50,000.</summary>
+/// <remarks>
+/// Behaves like an immutable list, but each instance is a slice of a shared append-only log, because an immutable tree allocated
+/// more than the rest of an event's state. Instances that share a log are not thread-safe, except for <see cref="ByAge"/>.
+/// </remarks>
 public sealed class DeduplicationWindow
 {
-    private const int AtLeast = 1_000;
-    private const int AtMost = 50_000;
-    private static readonly TimeSpan For = TimeSpan.FromMinutes(10);
+    private const int MinCount = 1_000;
+    private const int MaxCount = 50_000;
+    private static readonly TimeSpan MinAge = TimeSpan.FromMinutes(10);
 
-    /// <summary>Nothing remembered.</summary>
     public static readonly DeduplicationWindow None = new(null, 0, 0);
 
     private readonly DeduplicationLog? _log;
@@ -20,30 +19,28 @@ public sealed class DeduplicationWindow
 
     private DeduplicationWindow(DeduplicationLog? log, int first, int end) => (_log, _first, _end) = (log, first, end);
 
-    /// <summary>How many are remembered.</summary>
     public int Count => _end - _first;
 
-    /// <summary>When the latest was accepted, and how long after the one before; null where there are not two.</summary>
+    /// <summary>When the newest event was accepted, and the gap to its predecessor; null with fewer than two events.</summary>
     public (DateTimeOffset At, TimeSpan Gap)? Latest =>
         Count < 2 ? null : (_log![_end - 1].AcceptedAt, _log[_end - 1].AcceptedAt - _log[_end - 2].AcceptedAt);
 
-    /// <summary>All of them, oldest first.</summary>
+    /// <summary>All ids in the window, oldest first.</summary>
     public IReadOnlyList<RememberedId> ByAge => _log is null ? [] : _log.Slice(_first, Count);
 
-    /// <summary>The ids that a snapshot kept, oldest first.</summary>
+    /// <summary>Rebuilds the window from a snapshot's ids, which are ordered oldest first.</summary>
     public static DeduplicationWindow Restore(IReadOnlyList<RememberedId> byAge) =>
         byAge.Count == 0 ? None : new(new DeduplicationLog(byAge), 0, byAge.Count);
 
-    /// <summary>What is known of <paramref name="eventId"/>, or null.</summary>
     public RememberedId? Find(string eventId) => _log?.Find(eventId, _first, _end);
 
-    /// <summary>Adds <paramref name="id"/> and forgets what is too old by then.</summary>
+    /// <summary>Adds <paramref name="id"/> and drops the ids that fall out of the window.</summary>
     public DeduplicationWindow Add(RememberedId id)
     {
         var (log, first) = Appendable();
         log.Append(id);
         var end = log.Count;
-        while (end - first > AtLeast && (end - first > AtMost || id.AcceptedAt - log[first].AcceptedAt > For))
+        while (end - first > MinCount && (end - first > MaxCount || id.AcceptedAt - log[first].AcceptedAt > MinAge))
         {
             first++;
         }
@@ -52,31 +49,31 @@ public sealed class DeduplicationWindow
     }
 
     /// <summary>
-    /// The log, or a copy of the window where another value has appended to it already, or most of it is forgotten.
+    /// Returns the shared log, or a copy of the window if another instance has appended to the log or too many of its entries
+    /// have expired.
     /// </summary>
     private (DeduplicationLog Log, int First) Appendable() =>
-        _log is { } log && log.Count == _end && _first <= Math.Max(AtLeast, Count) / 2
+        _log is { } log && log.Count == _end && _first <= Math.Max(MinCount, Count) / 2
             ? (log, _first)
             : (new DeduplicationLog(ByAge), 0);
 }
 
-/// <summary>An id that was accepted, so that the same event sent again is known.</summary>
-/// <param name="EventId">The id.</param>
-/// <param name="Hash">Of the payload that was accepted under it.</param>
-/// <param name="AcceptedAt">When, UTC.</param>
-/// <param name="PayloadRecord">Sequence number of the record that carries the payload.</param>
+/// <summary>An entry in the deduplication window.</summary>
+/// <param name="EventId">The event's id.</param>
+/// <param name="Hash">The hash of the accepted payload.</param>
+/// <param name="AcceptedAt">When the event was accepted.</param>
+/// <param name="PayloadRecord">The sequence number of the journal record that contains the payload.</param>
 public sealed record RememberedId(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
 
-/// <summary>Ids in the order in which they were accepted. Only grows, so that what was read from it stays true.</summary>
+/// <summary>Event ids in order of acceptance. The log is append-only, so existing slices stay valid.</summary>
 internal sealed class DeduplicationLog
 {
     private readonly Dictionary<string, int> _latest;
 
-    /// <summary>For an id that was accepted again after it was forgotten: its earlier position, by its later one.</summary>
+    /// <summary>For ids that were accepted again after expiring: maps the later index to the earlier index.</summary>
     private Dictionary<int, int>? _earlier;
     private RememberedId[] _ids;
 
-    /// <summary>A log that begins with <paramref name="ids"/>.</summary>
     public DeduplicationLog(IReadOnlyList<RememberedId> ids)
     {
         _ids = new RememberedId[Math.Max(4, ids.Count)];
@@ -95,7 +92,7 @@ internal sealed class DeduplicationLog
     {
         if (Count == _ids.Length)
         {
-            // The old array stays as it is, for whoever reads a part of it on another thread.
+            // The old array is left unchanged, because another thread may be reading a slice of it.
             Array.Resize(ref _ids, 2 * Count);
         }
 
@@ -108,17 +105,20 @@ internal sealed class DeduplicationLog
         _ids[Count++] = id;
     }
 
-    /// <summary>The latest entry of an id from <paramref name="first"/> on and before <paramref name="end"/>, or null.</summary>
+    /// <summary>
+    /// Finds the newest entry for an id from index <paramref name="first"/> up to, but excluding, <paramref name="end"/>.
+    /// </summary>
     public RememberedId? Find(string eventId, int first, int end)
     {
-        var isThere = _latest.TryGetValue(eventId, out var at);
-        while (isThere && at >= end)
+        var isFound = _latest.TryGetValue(eventId, out var at);
+        while (isFound && at >= end)
         {
-            isThere = _earlier is not null && _earlier.TryGetValue(at, out at);
+            isFound = _earlier is not null && _earlier.TryGetValue(at, out at);
         }
 
-        return isThere && at >= first ? _ids[at] : null;
+        return isFound && at >= first ? _ids[at] : null;
     }
 
-    public IReadOnlyList<RememberedId> Slice(int first, int count) => new ArraySegment<RememberedId>(_ids, first, count);
+    public IReadOnlyList<RememberedId> Slice(int first, int count) =>
+        new ArraySegment<RememberedId>(_ids, first, count);
 }

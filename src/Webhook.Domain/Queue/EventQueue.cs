@@ -3,13 +3,14 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>All events that a subscription holds: the outbox and the parked ones, each by position.</summary>
-/// <param name="Outbox">Undelivered and not parked, oldest first.</param>
-/// <param name="Parked">Refused too often, or without the form that was asked for; never again sent by themselves.</param>
-/// <param name="Positions">Event id to position, of both.</param>
-/// <param name="Deferred">The outbox's events that are deferred, by when they are due again: a busy subscription may hold
-/// thousands.</param>
-/// <param name="Bytes">Payload bytes of both.</param>
+/// <summary>A subscription's queued and parked events, keyed by position.</summary>
+/// <param name="Outbox">Queued events, oldest first.</param>
+/// <param name="Parked">
+/// Events that were refused too often or failed their transformation. They are not retried automatically.
+/// </param>
+/// <param name="Positions">The position of each queued or parked event, by event id.</param>
+/// <param name="Deferred">An index of deferred events by due time, since a busy subscription can have thousands.</param>
+/// <param name="Bytes">The total payload size of queued and parked events.</param>
 public sealed record EventQueue(
     ImmutableSortedDictionary<long, QueuedEvent> Outbox,
     ImmutableSortedDictionary<long, QueuedEvent> Parked,
@@ -17,7 +18,6 @@ public sealed record EventQueue(
     ImmutableSortedSet<(DateTimeOffset Until, long Position)> Deferred,
     long Bytes)
 {
-    /// <summary>Nothing held.</summary>
     public static readonly EventQueue None = new(
         ImmutableSortedDictionary<long, QueuedEvent>.Empty,
         ImmutableSortedDictionary<long, QueuedEvent>.Empty,
@@ -26,12 +26,12 @@ public sealed record EventQueue(
         0);
 
     /// <summary>
-    /// Numbers of the outbox's events that were never delivered or parked. Null as long as none is sent again: then all are, in
-    /// this order.
+    /// Sequence numbers of queued events that were never delivered or parked. Null until an event is replayed, because until then
+    /// the queue itself gives that order.
     /// </summary>
     private ImmutableSortedSet<long>? Pending { get; init; }
 
-    /// <summary>The lowest number of an event that was never delivered or parked; null for none.</summary>
+    /// <summary>The lowest sequence number of an event that was never delivered or parked; null if there is none.</summary>
     public long? FirstPending
     {
         get
@@ -50,29 +50,28 @@ public sealed record EventQueue(
         }
     }
 
-    /// <summary>How many events are held.</summary>
+    /// <summary>The number of queued and parked events.</summary>
     public int Count => Positions.Count;
 
-    /// <summary>The held event with this id, or null.</summary>
+    /// <summary>Finds a queued or parked event by id.</summary>
     public QueuedEvent? Find(string eventId) =>
         Positions.TryGetValue(eventId, out var position) ? Outbox.GetValueOrDefault(position) ?? Parked[position] : null;
 
-    /// <summary>Whether the event with this id is held and parked.</summary>
     public bool IsParked(string eventId) => Positions.TryGetValue(eventId, out var position) && Parked.ContainsKey(position);
 
     /// <summary>
-    /// Queues <paramref name="held"/> at its position; the same if its id is held already, as two nodes that write by turns
-    /// (one was frozen and does not know yet that the other took over) can both have accepted it.
+    /// Adds an event at its position. A known id is ignored: two nodes can both accept an event if one was frozen and has not yet
+    /// noticed that the other took over.
     /// </summary>
-    public EventQueue Queue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
+    public EventQueue Enqueue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
     {
         Outbox = Outbox.Add(held.Position, held),
-        Pending = held.IsReplayed ? Pending ?? PendingIn(Outbox) : Pending?.Add(held.Number),
+        Pending = held.IsReplayed ? Pending ?? PendingNumbers(Outbox) : Pending?.Add(held.Number),
         Positions = Positions.Add(held.EventId, held.Position),
         Bytes = Bytes + held.Payload.Length,
     };
 
-    /// <summary>Removes the event with this id; the same if it is not held.</summary>
+    /// <summary>Removes a queued or parked event. An unknown id is ignored.</summary>
     public EventQueue Remove(string eventId)
     {
         if (Find(eventId) is not { } held)
@@ -91,9 +90,7 @@ public sealed record EventQueue(
         };
     }
 
-    /// <summary>
-    /// Removes the events with these ids, as far as they are held: the trees that all stand in are changed once for all.
-    /// </summary>
+    /// <summary>Removes a batch of delivered events, rebuilding the immutable trees only once. Unknown ids are ignored.</summary>
     public EventQueue RemoveAll(IReadOnlyList<EventDelivered> delivered)
     {
         if (delivered is [var only])
@@ -101,7 +98,7 @@ public sealed record EventQueue(
             return Remove(only.Attempt.EventId);
         }
 
-        var (outbox, parked, positions, deferred, bytes) = (Outbox.ToBuilder(), Parked, Positions.ToBuilder(), Deferred, Bytes);
+        var (queued, parked, positions, deferred, bytes) = (Outbox.ToBuilder(), Parked, Positions.ToBuilder(), Deferred, Bytes);
         var pending = Pending;
         for (var i = 0; i < delivered.Count; i++)
         {
@@ -111,8 +108,8 @@ public sealed record EventQueue(
                 continue;
             }
 
-            var held = outbox.TryGetValue(position, out var undelivered) ? undelivered : parked[position];
-            outbox.Remove(position);
+            var held = queued.TryGetValue(position, out var undelivered) ? undelivered : parked[position];
+            queued.Remove(position);
             pending = pending?.Remove(held.Number);
             parked = parked.Remove(position);
             positions.Remove(eventId);
@@ -122,13 +119,13 @@ public sealed record EventQueue(
 
         return positions.Count == 0
             ? None
-            : new EventQueue(outbox.ToImmutable(), parked, positions.ToImmutable(), deferred, bytes) { Pending = pending };
+            : new EventQueue(queued.ToImmutable(), parked, positions.ToImmutable(), deferred, bytes) { Pending = pending };
     }
 
-    /// <summary>Counts a refusal of the event with this id.</summary>
-    /// <param name="eventId">The id.</param>
-    /// <param name="deferral">Until when it is deferred; null parks it.</param>
-    /// <param name="delivered">How many events the subscription has delivered.</param>
+    /// <summary>Counts a refusal, and defers or parks the event.</summary>
+    /// <param name="eventId">The refused event.</param>
+    /// <param name="deferral">How long to defer the event; null parks it.</param>
+    /// <param name="delivered">The subscription's delivery count.</param>
     public EventQueue Refuse(string eventId, Backoff? deferral, long delivered)
     {
         if (!Positions.TryGetValue(eventId, out var position) || !Outbox.TryGetValue(position, out var held))
@@ -151,16 +148,14 @@ public sealed record EventQueue(
             : Park(held, refused);
     }
 
-    /// <summary>
-    /// Parks the event with this id, though the endpoint did not refuse it; the same if it is not in the outbox.
-    /// </summary>
+    /// <summary>Parks a queued event without counting a refusal. An id that is not queued is ignored.</summary>
     public EventQueue Park(string eventId) =>
         Positions.TryGetValue(eventId, out var position) && Outbox.TryGetValue(position, out var held)
             ? Park(held, held with { Deferral = null })
             : this;
 
-    /// <summary>Lets deferred events be sent again at once, their refusals forgotten.</summary>
-    /// <param name="only">Their ids; null for all.</param>
+    /// <summary>Makes deferred events due immediately and resets their refusal counts.</summary>
+    /// <param name="only">The event ids; null for all deferred events.</param>
     public EventQueue EndDeferrals(IReadOnlySet<string>? only = null)
     {
         var ended = only is null
@@ -184,17 +179,17 @@ public sealed record EventQueue(
             };
     }
 
-    /// <summary>Moves the parked event with this id to the end of the outbox, its refusals forgotten.</summary>
-    /// <param name="eventId">Its id.</param>
-    /// <param name="position">Its position.</param>
-    /// <param name="payloadRecord">Number of the record that has its payload from now on.</param>
+    /// <summary>Moves a parked event to the end of the queue and resets its refusal count.</summary>
+    /// <param name="eventId">The parked event.</param>
+    /// <param name="position">The event's new position.</param>
+    /// <param name="payloadRecord">The sequence number of the journal record that now contains the payload.</param>
     public EventQueue Replay(string eventId, long position, long payloadRecord)
     {
         var held = Find(eventId);
         return held is null
             ? this
             : Remove(eventId)
-                .Queue(
+                .Enqueue(
                     held with
                     {
                         Position = position,
@@ -207,35 +202,35 @@ public sealed record EventQueue(
     }
 
     // compat: 0.4
-    /// <summary>Whether it holds events of an earlier version, which have no number.</summary>
+    /// <summary>Whether any event lacks a sequence number, which versions up to 0.4 did not assign.</summary>
     public bool HasUnnumbered => Outbox.Values.Concat(Parked.Values).Any(held => held.Number == 0);
 
-    /// <summary>Numbers the events that have no number from <paramref name="last"/> + 1 on, by position.</summary>
-    /// <returns>The events, and the last number.</returns>
+    /// <summary>Assigns sequence numbers after <paramref name="last"/> to unnumbered events, in order of position.</summary>
+    /// <returns>The updated queue and the last number assigned.</returns>
     public (EventQueue Held, long Last) NumberFrom(long last)
     {
-        var (outbox, parked) = (Outbox.ToBuilder(), Parked.ToBuilder());
+        var (queued, parked) = (Outbox.ToBuilder(), Parked.ToBuilder());
         foreach (var held in Outbox.Values.Concat(Parked.Values).Where(held => held.Number == 0).OrderBy(held => held.Position))
         {
-            (Outbox.ContainsKey(held.Position) ? outbox : parked)[held.Position] = held with { Number = ++last };
+            (Outbox.ContainsKey(held.Position) ? queued : parked)[held.Position] = held with { Number = ++last };
         }
 
-        return (Restore(outbox.ToImmutable(), parked.ToImmutable()), last);
+        return (Restore(queued.ToImmutable(), parked.ToImmutable()), last);
     }
 
-    /// <summary>All that follows from the events themselves.</summary>
+    /// <summary>Rebuilds the indexes and totals from the events.</summary>
     public static EventQueue Restore(
-        ImmutableSortedDictionary<long, QueuedEvent> outbox, ImmutableSortedDictionary<long, QueuedEvent> parked)
+        ImmutableSortedDictionary<long, QueuedEvent> queued, ImmutableSortedDictionary<long, QueuedEvent> parked)
     {
-        var all = outbox.Values.Concat(parked.Values);
+        var all = queued.Values.Concat(parked.Values);
         return new EventQueue(
-            outbox,
+            queued,
             parked,
             all.ToImmutableDictionary(e => e.EventId, e => e.Position, StringComparer.Ordinal),
-            [.. outbox.Values.Where(e => e.Deferral is not null).Select(e => (e.Deferral!.Until, e.Position))],
+            [.. queued.Values.Where(e => e.Deferral is not null).Select(e => (e.Deferral!.Until, e.Position))],
             all.Sum(e => (long)e.Payload.Length))
         {
-            Pending = outbox.Values.Any(e => e.IsReplayed) ? PendingIn(outbox) : null,
+            Pending = queued.Values.Any(e => e.IsReplayed) ? PendingNumbers(queued) : null,
         };
     }
 
@@ -247,8 +242,8 @@ public sealed record EventQueue(
         Deferred = Without(Deferred, held),
     };
 
-    private static ImmutableSortedSet<long> PendingIn(ImmutableSortedDictionary<long, QueuedEvent> outbox) =>
-        [.. outbox.Values.Where(e => !e.IsReplayed).Select(e => e.Number)];
+    private static ImmutableSortedSet<long> PendingNumbers(ImmutableSortedDictionary<long, QueuedEvent> queued) =>
+        [.. queued.Values.Where(e => !e.IsReplayed).Select(e => e.Number)];
 
     private static ImmutableSortedSet<(DateTimeOffset Until, long Position)> Without(
         ImmutableSortedSet<(DateTimeOffset Until, long Position)> deferred,

@@ -2,16 +2,17 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>An accepted event that is neither delivered nor dropped.</summary>
-/// <param name="Position">Its position by age, see <see cref="SubscriptionState.LastPosition"/>. A replayed event gets a new
-/// one.</param>
-/// <param name="PayloadRecord">Sequence number of the record that carries its payload.</param>
-/// <param name="EventId">The sender's id, also the <c>webhook-id</c> of every attempt.</param>
-/// <param name="Hash">Of <paramref name="Payload"/>.</param>
-/// <param name="AcceptedAt">When it was accepted, UTC.</param>
-/// <param name="Payload">The rendered body.</param>
-/// <param name="Refusals">How often the endpoint refused it since it was queued.</param>
-/// <param name="Deferral">Set after a refusal: it is deferred until this is over.</param>
+/// <summary>An accepted event that has not been delivered or dropped.</summary>
+/// <param name="Position">
+/// The event's position in the queue (see <see cref="SubscriptionState.LastPosition"/>). A replay assigns a new position.
+/// </param>
+/// <param name="PayloadRecord">The sequence number of the journal record that contains the payload.</param>
+/// <param name="EventId">The id chosen by the sender, sent as <c>webhook-id</c> with every attempt.</param>
+/// <param name="Hash">The hash of <paramref name="Payload"/>.</param>
+/// <param name="AcceptedAt">When the event was accepted.</param>
+/// <param name="Payload">The rendered JSON body.</param>
+/// <param name="Refusals">The number of refusals since the event was queued.</param>
+/// <param name="Deferral">The wait before a refused event's next attempt; null if the event is not deferred.</param>
 public sealed record QueuedEvent(
     long Position,
     long PayloadRecord,
@@ -23,26 +24,26 @@ public sealed record QueuedEvent(
     Backoff? Deferral)
 {
     /// <summary>
-    /// Its number, see <see cref="SubscriptionState.LastNumber"/>, which it keeps for ever. 0 until <see cref="EventsNumbered"/>
-    /// gives it one: earlier versions accepted events without.
+    /// The event's sequence number (see <see cref="SubscriptionState.LastNumber"/>), which never changes. For events accepted by
+    /// older versions it is 0 until <see cref="EventsNumbered"/> assigns one.
     /// </summary>
     public long Number { get; init; }
 
-    /// <summary>The span that accepted it, as a <c>traceparent</c>; null when it was not traced.</summary>
+    /// <summary>The <c>traceparent</c> of the span that accepted the event; null if it was not traced.</summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>How many events the subscription had delivered when this one was first refused.</summary>
+    /// <summary>The subscription's delivery count at the time of this event's first refusal.</summary>
     public long DeliveredBefore { get; init; }
 
-    /// <summary>Whether it was parked or delivered before.</summary>
+    /// <summary>Whether the event was queued again after being parked or delivered.</summary>
     public bool IsReplayed { get; init; }
 
-    /// <summary>When it was queued again after its delivery, UTC; null when it was not.</summary>
+    /// <summary>When the event was replayed after delivery; null if it was not.</summary>
     public DateTimeOffset? ReplayedAt { get; init; }
 
-    /// <summary>Since when it waits for its delivery, UTC.</summary>
+    /// <summary>When the event started waiting for delivery.</summary>
     public DateTimeOffset QueuedAt => ReplayedAt ?? AcceptedAt;
 
-    /// <summary>Whether it was never refused or replayed.</summary>
+    /// <summary>Whether the event was never refused or replayed.</summary>
     public bool IsFresh => Refusals == 0 && !IsReplayed;
 }

@@ -4,15 +4,17 @@ using Webhook.Domain.Notifications;
 
 namespace Webhook.Domain;
 
-/// <summary>Sending again, dropping for good, and erasing.</summary>
+/// <summary>Rules for replaying, dropping and erasing events.</summary>
 internal static class ReplayRules
 {
-    /// <summary>Why a subscription goes on that nobody resumed.</summary>
+    /// <summary>
+    /// The <see cref="SubscriptionResumed.Cause"/> of a replay. The value is stored and matched, so it must not change.
+    /// </summary>
     public const string Cause = "replay";
 
     public static Decision Parked(SubscriptionState state, ReplayParkedEvents command, DateTimeOffset now)
     {
-        if ((ActionRules.Missing(state) ?? ActionRules.Cancelled(state)) is { } rejected)
+        if ((ActionRules.IfMissing(state) ?? ActionRules.IfCancelled(state)) is { } rejected)
         {
             return rejected;
         }
@@ -26,17 +28,17 @@ internal static class ReplayRules
                     new ParkedEventReplayed(held.EventId, now, held.Payload) { AcceptedAt = held.AcceptedAt })
             .ToList();
         // compat: 0.3
-        // Every replay begins here. It has refused events tried again once, and not with each event that follows. While it is
-        // paused, nothing is tried, and a node of version 0.3.0 would take the record for the end of the pause.
+        // Every replay starts here, so deferred events are retried once per replay, not once per replayed event. No record is
+        // written during a pause: nothing would be sent, and a 0.3.0 node would treat the record as the end of the pause.
         return new Decision(
-            events.Count == 0 ? Revival(state, now, !state.IsPaused && !state.Held.Deferred.IsEmpty) : events,
-            new Answer.Of(new Replayed(found.Count, ids.Except(found).ToList())));
+            events.Count == 0 ? ResumeIfNeeded(state, now, !state.IsPaused && !state.Held.Deferred.IsEmpty) : events,
+            new CommandReply.Direct(new Replayed(found.Count, ids.Except(found).ToList())));
     }
 
     public static Decision Delivered(
         DeliveryPolicy policy, SubscriptionState state, ReplayDeliveredEvent command, DateTimeOffset now)
     {
-        if ((ActionRules.Missing(state) ?? ActionRules.Cancelled(state)) is { } rejected)
+        if ((ActionRules.IfMissing(state) ?? ActionRules.IfCancelled(state)) is { } rejected)
         {
             return rejected;
         }
@@ -56,24 +58,24 @@ internal static class ReplayRules
 
         if (state.Held.Find(command.EventId) is not null)
         {
-            // It is queued already: one more entry would only send it twice.
-            return new Decision(Revival(state, now), new Answer.Of(new Replayed(1, [])));
+            // The event is already queued; a second entry would deliver it twice.
+            return new Decision(ResumeIfNeeded(state, now), new CommandReply.Direct(new Replayed(1, [])));
         }
 
         if (command.Payload.IsEmpty)
         {
             // compat: 0.3
-            // A node of version 0.3.0 takes the record of a replay for the payload, though that was erased.
-            return new Decision(Revival(state, now), new Answer.Of(new Replayed(0, [command.EventId])));
+            // A 0.3.0 node requests the replay even if the payload was erased.
+            return new Decision(ResumeIfNeeded(state, now), new CommandReply.Direct(new Replayed(0, [command.EventId])));
         }
 
         // compat: 0.4
-        // One that an earlier version delivered gets its number now.
+        // Events delivered by older versions have no sequence number yet.
         var number = command.Number == 0 ? state.LastNumber + 1 : command.Number;
         return AcceptanceRules.IsFull(policy, state.Held, command.Payload.Length)
             ? new Decision(
-                Revival(state, now),
-                new Answer.Of(new CommandRejected(
+                ResumeIfNeeded(state, now),
+                new CommandReply.Direct(new CommandRejected(
                     CommandFault.Full, "events",
                     $"The subscription holds {state.Held.Count} events, as many as it may; deliver or drop some first.")))
             : new Decision(
@@ -85,12 +87,12 @@ internal static class ReplayRules
                         NearlyFullOf = NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                     },
                 ],
-                new Answer.Of(new Replayed(1, [])));
+                new CommandReply.Direct(new Replayed(1, [])));
     }
 
     public static Decision Drop(SubscriptionState state, DropEvent command, DateTimeOffset now)
     {
-        if (ActionRules.Missing(state) is { } rejected)
+        if (ActionRules.IfMissing(state) is { } rejected)
         {
             return rejected;
         }
@@ -98,19 +100,20 @@ internal static class ReplayRules
         return state.Held.Find(command.EventId) is { } held
             ? new Decision(
                 [new EventDropped(command.EventId, now)],
-                new Answer.Of(SubscriptionViews.Event(held, state.Held.IsParked(held.EventId))))
+                new CommandReply.Direct(SubscriptionViews.Event(held, state.Held.IsParked(held.EventId))))
             : Decision.Rejected(
                 CommandFault.NotFound, "event",
                 "No event with this id is held; only undelivered and parked events can be dropped.");
     }
 
-    /// <summary>Also those that are not held: the journal may tell of them.</summary>
+    /// <summary>Erases events even if they are no longer queued or parked, since the journal may still contain them.</summary>
     public static Decision Erase(SubscriptionState state, EraseEvents command, DateTimeOffset now) =>
-        ActionRules.Missing(state)
-        ?? new Decision([new EventsErased(command.EventIds, now)], new Answer.Of(new ExpiredDeleted(command.SubscriptionId)));
+        ActionRules.IfMissing(state)
+        ?? new Decision(
+            [new EventsErased(command.EventIds, now)], new CommandReply.Direct(new ExpiredDeleted(command.SubscriptionId)));
 
-    /// <summary>A replay ends a suspension even where it finds nothing to queue, or no room.</summary>
-    private static IReadOnlyList<SubscriptionEvent> Revival(
+    /// <summary>A replay ends a suspension even if it finds no events or the queue is full.</summary>
+    private static IReadOnlyList<SubscriptionEvent> ResumeIfNeeded(
         SubscriptionState state,
         DateTimeOffset now,
         bool hasDeferred = false

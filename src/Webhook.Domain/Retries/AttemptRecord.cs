@@ -4,16 +4,16 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain;
 
-/// <summary>One attempt that ended, as it is recorded and shown.</summary>
-/// <param name="EventId">The event that was POSTed.</param>
-/// <param name="PayloadRecord">Sequence number of the journal record that carries the event's payload.</param>
-/// <param name="StartedAt">When the POST began, UTC.</param>
-/// <param name="DurationMs">From its start to its end, in milliseconds.</param>
-/// <param name="Outcome">The outcome after all rules; a refusal may count as failed.</param>
-/// <param name="Status">The HTTP status, or null when none arrived.</param>
-/// <param name="Error">Why it failed, in a sentence; null when a status says it all.</param>
-/// <param name="Excerpt">At most 256 bytes of the answer, secrets struck out; null when it was empty.</param>
-/// <param name="TimedOut">Whether the deadline ended it.</param>
+/// <summary>A completed delivery attempt.</summary>
+/// <param name="EventId">The id of the event.</param>
+/// <param name="PayloadRecord">The sequence number of the journal record that contains the event's payload.</param>
+/// <param name="StartedAt">When the request started, in UTC.</param>
+/// <param name="DurationMs">The duration of the request, in milliseconds.</param>
+/// <param name="Outcome">The final outcome. A refusal can count as a failure if the endpoint refuses every event.</param>
+/// <param name="Status">The HTTP status code; null if there was no response.</param>
+/// <param name="Error">Why the attempt failed; null if the status code is the only information.</param>
+/// <param name="Excerpt">Up to 256 bytes of the response body, with secrets redacted; null if the body was empty.</param>
+/// <param name="TimedOut">Whether the request timed out.</param>
 public sealed record AttemptRecord(
     string EventId,
     [property: JsonPropertyName("payload_at")] long PayloadRecord,
@@ -25,26 +25,23 @@ public sealed record AttemptRecord(
     string? Excerpt,
     bool TimedOut)
 {
-    /// <summary>What kind of error <see cref="Error"/> tells of.</summary>
+    /// <summary>The category of <see cref="Error"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }
 
-    /// <summary>
-    /// The event's number: days later, no other record may tell it. 0 in records of version 0.4.0 and before.
-    /// </summary>
+    /// <summary>The event's sequence number; 0 for attempts made by version 0.4.0 or older.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Number { get; init; }
 
-    /// <summary>When the POST ended, UTC.</summary>
     [JsonIgnore]
     public DateTimeOffset EndedAt => StartedAt.AddMilliseconds(DurationMs);
 
-    /// <summary>What went wrong, in words; null when it was delivered.</summary>
+    /// <summary>The error message to display; null if the event was delivered.</summary>
     [JsonIgnore]
     public string? Problem => Outcome == Outcome.Delivered ? null : Error ?? $"The endpoint answered {Status}.";
 
     /// <summary>
-    /// The same without what the endpoint said, which may repeat the payload, also in the target of a redirect.
+    /// Removes everything taken from the response, including a redirect's target, since it can echo the payload.
     /// </summary>
     public AttemptRecord WithoutAnswer() =>
         Excerpt is null && (Error is null || Status is null)
@@ -56,7 +53,9 @@ public sealed record AttemptRecord(
                 ErrorKind = Status is null ? ErrorKind : default,
             };
 
-    /// <summary>The record of <paramref name="result"/>, with the outcome that the rules made of it.</summary>
+    /// <summary>
+    /// Creates the record of an attempt. <paramref name="outcome"/> is the final outcome, which can differ from the result's.
+    /// </summary>
     public static AttemptRecord From(Attempt attempt, PostResult result, Outcome outcome) => new(
         attempt.EventId,
         attempt.Event.PayloadRecord,
@@ -73,31 +72,27 @@ public sealed record AttemptRecord(
     };
 }
 
-/// <summary>
-/// The latest attempts that a state keeps to be shown, oldest first: <see cref="SubscriptionState.AttemptsKept"/> at most.
-/// </summary>
-internal static class LatestAttempts
+/// <summary>Maintains the last <see cref="SubscriptionState.MaxRecentAttempts"/> attempts for display, oldest first.</summary>
+internal static class RecentAttempts
 {
-    /// <summary>What they are after one more.</summary>
-    public static ImmutableArray<AttemptRecord> After(ImmutableArray<AttemptRecord> attempts, AttemptRecord ended) =>
-        After(attempts, [ended], static one => one);
+    public static ImmutableArray<AttemptRecord> Append(ImmutableArray<AttemptRecord> attempts, AttemptRecord ended) =>
+        Append(attempts, [ended], static one => one);
 
-    /// <summary>What they are after several more.</summary>
-    /// <remarks>What stays is copied as a block: element by element, the type of each is looked at, and an attempt of a while ago
-    /// is in no cache any more.</remarks>
-    /// <param name="attempts">What they were.</param>
-    /// <param name="ended">What tells of the new ones, in their order.</param>
-    /// <param name="attemptOf">The attempt that one of them tells of.</param>
-    public static ImmutableArray<AttemptRecord> After<T>(
-        ImmutableArray<AttemptRecord> attempts, IReadOnlyList<T> ended, Func<T, AttemptRecord> attemptOf)
+    /// <summary>Appends attempts and drops the oldest beyond the limit.</summary>
+    /// <remarks>
+    /// Existing attempts are copied as a block. Copying them one by one checks each element's type, which causes a cache miss for
+    /// older attempts.
+    /// </remarks>
+    public static ImmutableArray<AttemptRecord> Append<T>(
+        ImmutableArray<AttemptRecord> attempts, IReadOnlyList<T> ended, Func<T, AttemptRecord> selector)
     {
-        var added = Math.Min(ended.Count, SubscriptionState.AttemptsKept);
-        var kept = Math.Min(attempts.Length, SubscriptionState.AttemptsKept - added);
+        var added = Math.Min(ended.Count, SubscriptionState.MaxRecentAttempts);
+        var kept = Math.Min(attempts.Length, SubscriptionState.MaxRecentAttempts - added);
         var latest = new AttemptRecord[kept + added];
         attempts.AsSpan(^kept..).CopyTo(latest);
         for (var i = 0; i < added; i++)
         {
-            latest[kept + i] = attemptOf(ended[ended.Count - added + i]);
+            latest[kept + i] = selector(ended[ended.Count - added + i]);
         }
 
         return ImmutableCollectionsMarshal.AsImmutableArray(latest);

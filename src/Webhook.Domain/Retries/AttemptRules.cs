@@ -3,10 +3,10 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>What the end of an attempt means for its event and for the subscription.</summary>
+/// <summary>Decides what an attempt's outcome means for its event and for the subscription.</summary>
 internal static class AttemptRules
 {
-    /// <summary>The outcome that a status stands for, before any rule that looks at other events.</summary>
+    /// <summary>Classifies an HTTP status code, before any rule that considers other events.</summary>
     public static Outcome OutcomeOf(int status) => status switch
     {
         >= 200 and <= 299 => Outcome.Delivered,
@@ -24,7 +24,7 @@ internal static class AttemptRules
             {
                 deliveries.Add(
                     new EventDelivered(
-                        RecordOf(state, outcome, Outcome.Delivered), outcome.Attempt.RetryEpoch == state.RetryEpoch)
+                        ToRecord(state, outcome, Outcome.Delivered), outcome.Attempt.RetryEpoch == state.RetryEpoch)
                     {
                         Late = RetentionRules.CopyFor(state, outcome.Attempt, now),
                     });
@@ -35,30 +35,29 @@ internal static class AttemptRules
     }
 
     /// <summary>
-    /// Whether another event must tell if the endpoint is broken or only cannot handle this one. Not where it was not reached,
-    /// nor where it asks for time.
+    /// Whether a probe must distinguish a broken endpoint from an event that it cannot handle. No probe is sent if the endpoint
+    /// was unreachable or asked for a delay.
     /// </summary>
     public static bool NeedsProbe(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
         Counts(policy, state, outcome, now)
         && !state.IsHeldBack
         && outcome.Result is { Outcome: not Outcome.Delivered, Reached: true }
-        && !RetryRules.AsksForTime(outcome.Result)
+        && !RetryRules.RequestsDelay(outcome.Result)
         && !IsRefusal(policy, state, outcome);
 
     /// <summary>
-    /// Whether a refusal or failure says anything. Not if it is out of date. If the endpoint may only be busy, its first answer
-    /// does not count, and no 429 does.
+    /// Whether a refusal or failure counts. Stale outcomes do not. If the endpoint may only be busy, neither does its first error
+    /// response or any 429.
     /// </summary>
     public static bool Counts(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
         IsCurrent(state, outcome)
         && !(RetryRules.MayBeBusy(policy, state, outcome.Result, now)
             && (outcome.Result.Status == RetryRules.TooManyRequests
-                || (state.Retry is not { ShortWaits: > 0 } && !outcome.CountsAtOnce)));
+                || (state.Retry is not { ShortWaits: > 0 } && !outcome.CountsImmediately)));
 
     /// <summary>
-    /// Decides on the end of an attempt. The first that fits counts: it belongs to an earlier owner, was delivered, was not sent
-    /// because the transformation failed, is out of date, may say only that the endpoint is busy, was refused, only this event
-    /// fails, the endpoint fails.
+    /// Classifies a completed attempt. The first match wins: from a discarded generation, delivered, transformation failed,
+    /// stale, endpoint possibly busy, refused, only this event fails, endpoint failing.
     /// </summary>
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now)
     {
@@ -74,22 +73,22 @@ internal static class AttemptRules
 
         if (outcome.Result.Outcome == Outcome.TransformationFailed)
         {
-            // Under other settings it may work; it is tried again then.
+            // If the settings changed meanwhile, the event stays queued and is retried with the new transformation.
             return new Decision(
                 [
                     IsCurrent(state, outcome)
-                        ? new TransformationFailed(RecordOf(state, outcome, Outcome.TransformationFailed), now)
-                        : Shown(state, outcome, now),
+                        ? new TransformationFailed(ToRecord(state, outcome, Outcome.TransformationFailed), now)
+                        : Informational(state, outcome, now),
                 ],
                 null);
         }
 
         if (!IsCurrent(state, outcome))
         {
-            var shown = Shown(state, outcome, now);
+            var shown = Informational(state, outcome, now);
             return new Decision(
                 [
-                    RetryRules.AskedForLonger(state, outcome.Result, now) is { } retry
+                    RetryRules.ExtendWait(state, outcome.Result, now) is { } retry
                         ? shown with { Consequence = FailureConsequence.Wait, Retry = retry }
                         : shown,
                 ],
@@ -98,7 +97,7 @@ internal static class AttemptRules
 
         if (!Counts(policy, state, outcome, now))
         {
-            var record = RecordOf(state, outcome, outcome.Result.Outcome);
+            var record = ToRecord(state, outcome, outcome.Result.Outcome);
             return new Decision([RetryRules.AfterFailure(policy, state, outcome, record, isRefused: false, now)], null);
         }
 
@@ -108,14 +107,17 @@ internal static class AttemptRules
         }
 
         return new Decision(
-            outcome.Probe is { } probe ? Probed(policy, state, outcome, probe, now) : [Failed(policy, state, outcome, now)],
+            outcome.Probe is { } probe
+                ? DecideAfterProbe(policy, state, outcome, probe, now)
+                : [Failed(policy, state, outcome, now)],
             null);
     }
 
     /// <summary>
-    /// What a probe says of a failure, and of all that failed beside it. The deliveries come last: they end a row of refusals.
+    /// Classifies a failure and its concurrent failures by the probe's outcome. A delivery is recorded last, because it resets
+    /// the count of consecutive refusals.
     /// </summary>
-    private static SubscriptionEvent[] Probed(
+    private static SubscriptionEvent[] DecideAfterProbe(
         DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, RecordOutcome probe, DateTimeOffset now)
     {
         if (probe.Result.Outcome != Outcome.Delivered && !CountsAsRefusal(state, probe))
@@ -123,79 +125,81 @@ internal static class AttemptRules
             return
             [
                 Failed(policy, state, outcome, now),
-                .. outcome.ConcurrentFailures.Select(beside => Shown(state, beside, now)),
-                Shown(state, probe, now),
+                .. outcome.ConcurrentFailures.Select(concurrent => Informational(state, concurrent, now)),
+                Informational(state, probe, now),
             ];
         }
 
-        var ofProbe = probe.Result.Outcome == Outcome.Delivered
+        var probeRecords = probe.Result.Outcome == Outcome.Delivered
             ? Delivered(state, new RecordDeliveries(probe.SubscriptionId, [probe]), now).Events
             : [Refused(policy, state, probe, state.Delivered, now)];
         var delivered = state.Delivered + (probe.Result.Outcome == Outcome.Delivered ? 1 : 0);
-        // The endpoint refused nothing that did not reach it.
-        var ofOthers = outcome.ConcurrentFailures.Select(
-            SubscriptionEvent (beside) =>
-                beside.Result.Reached ? Refused(policy, state, beside, delivered, now) : Shown(state, beside, now));
-        return [Refused(policy, state, outcome, delivered, now), .. ofOthers, .. ofProbe];
+        // A request that never reached the endpoint is not a refusal.
+        var concurrentRecords = outcome.ConcurrentFailures.Select(
+            SubscriptionEvent (concurrent) =>
+                concurrent.Result.Reached
+                    ? Refused(policy, state, concurrent, delivered, now)
+                    : Informational(state, concurrent, now));
+        return [Refused(policy, state, outcome, delivered, now), .. concurrentRecords, .. probeRecords];
     }
 
-    /// <summary>What came of attempts that were started before a change is shown and changes nothing.</summary>
+    /// <summary>False for an attempt that started before the retry state changed. Its outcome is only displayed.</summary>
     private static bool IsCurrent(SubscriptionState state, RecordOutcome outcome) =>
         outcome.Attempt.CreationRecord == state.CreationRecord && outcome.Attempt.RetryEpoch == state.RetryEpoch;
 
     private static bool CountsAsRefusal(SubscriptionState state, RecordOutcome outcome) =>
-        outcome.Result.Outcome == Outcome.Refused && state.ConsecutiveRefusals.Count < DeliveryPolicy.RefusalsInARow;
+        outcome.Result.Outcome == Outcome.Refused && state.ConsecutiveRefusals.Count < DeliveryPolicy.MaxConsecutiveRefusals;
 
     /// <summary>
-    /// Whether the event alone is refused. Once it was refused as often as it may be while the endpoint took no other, the
-    /// endpoint is in doubt.
+    /// Whether a refusal concerns only this event. If the event has used up its retries and no other event was delivered
+    /// meanwhile, the endpoint is suspected instead.
     /// </summary>
     private static bool IsRefusal(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome) =>
         CountsAsRefusal(state, outcome)
         && (
             state.Held.Find(outcome.Attempt.EventId) is not { } queued
             || queued.Refusals < policy.Retries
-            || TookAnother(state, queued, state.Delivered));
+            || DeliveredSinceRefusal(state, queued, state.Delivered));
 
-    /// <summary>Whether the endpoint took another event since it first refused this one.</summary>
-    private static bool TookAnother(SubscriptionState state, QueuedEvent queued, long delivered) =>
+    /// <summary>Whether another event was delivered since this event's first refusal.</summary>
+    private static bool DeliveredSinceRefusal(SubscriptionState state, QueuedEvent queued, long delivered) =>
         delivered > (queued.Refusals == 0 ? state.Delivered : queued.DeliveredBefore);
 
-    /// <summary>The event is deferred, or parked if it was refused too often while the endpoint took others.</summary>
+    /// <summary>Defers the event, or parks it if it was refused too often while other events were delivered.</summary>
     private static EventRefused Refused(
         DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, long delivered, DateTimeOffset now)
     {
         var isParked = state.Held.Find(outcome.Attempt.EventId) is { } queued
             && queued.Refusals >= policy.Retries
-            && TookAnother(state, queued, delivered);
-        var asked = RetryRules.AskedBy(outcome.Result);
+            && DeliveredSinceRefusal(state, queued, delivered);
+        var requested = RetryRules.RequestedDelay(outcome.Result);
         return new EventRefused(
-            RecordOf(state, outcome, Outcome.Refused),
+            ToRecord(state, outcome, Outcome.Refused),
             isParked ? null : RetryRules.BackoffAfter(outcome.Result, policy.Interval, TimeSpan.Zero, now),
             RestoresBudget: true,
             now)
         {
-            Hold = asked == TimeSpan.Zero ? null : RetryRules.BackoffAfter(outcome.Result, TimeSpan.Zero, asked, now),
+            Hold = requested == TimeSpan.Zero ? null : RetryRules.BackoffAfter(outcome.Result, TimeSpan.Zero, requested, now),
         };
     }
 
     /// <summary>
-    /// What an endpoint answered may repeat the payload, so it is not kept of an event that was dropped or erased meanwhile.
+    /// Creates the attempt's record. If the event was dropped or erased meanwhile, the response is omitted, since it can echo the
+    /// payload.
     /// </summary>
-    private static AttemptRecord RecordOf(SubscriptionState state, RecordOutcome outcome, Outcome counted)
+    private static AttemptRecord ToRecord(SubscriptionState state, RecordOutcome outcome, Outcome counted)
     {
         var record = AttemptRecord.From(outcome.Attempt, outcome.Result, counted);
-        var without = record.WithoutAnswer();
-        // Most answers say nothing: then the event need not be looked up.
-        return ReferenceEquals(without, record) || state.Held.Find(record.EventId) is not null ? record : without;
+        var redacted = record.WithoutAnswer();
+        // Most responses have nothing to remove, which saves the lookup.
+        return ReferenceEquals(redacted, record) || state.Held.Find(record.EventId) is not null ? record : redacted;
     }
 
-    private static AttemptFailed Shown(SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
-        new(RecordOf(state, outcome, outcome.Result.Outcome), FailureConsequence.None, null, now);
+    private static AttemptFailed Informational(SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
+        new(ToRecord(state, outcome, outcome.Result.Outcome), FailureConsequence.None, null, now);
 
     /// <summary>
-    /// The endpoint is not well. A refusal comes here when the endpoint took no other event while it refused this one as often as
-    /// it may.
+    /// Records an endpoint failure. This includes an event's last allowed refusal if no other event was delivered meanwhile.
     /// </summary>
     private static AttemptFailed Failed(
         DeliveryPolicy policy,
@@ -204,6 +208,6 @@ internal static class AttemptRules
         DateTimeOffset now
     ) =>
         RetryRules.AfterFailure(
-            policy, state, outcome, RecordOf(state, outcome, Outcome.Failed), isRefused: CountsAsRefusal(state, outcome),
+            policy, state, outcome, ToRecord(state, outcome, Outcome.Failed), isRefused: CountsAsRefusal(state, outcome),
             now);
 }

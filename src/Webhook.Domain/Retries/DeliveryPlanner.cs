@@ -1,106 +1,108 @@
 namespace Webhook.Domain;
 
-/// <summary>What an actor should do now.</summary>
-/// <param name="Start">Events to attempt, in this order.</param>
-/// <param name="Withdraw">Attempts of an earlier retry epoch, or of an event that was dropped: to be withdrawn unless they have
-/// begun.</param>
-/// <param name="Wake">The wait after which to look again; null when nothing becomes due by itself.</param>
+/// <summary>The attempts to start and withdraw now, and when to plan again.</summary>
+/// <param name="Start">Events to attempt, in order.</param>
+/// <param name="Withdraw">
+/// Attempts for an earlier retry epoch or a dropped event. They are withdrawn unless the POST has started.
+/// </param>
+/// <param name="Wake">The wait before the next attempt is due; null if nothing is scheduled.</param>
 public sealed record DeliveryPlan(IReadOnlyList<QueuedEvent> Start, IReadOnlyList<Attempt> Withdraw, Backoff? Wake)
 {
-    /// <summary>Nothing to do, now or later.</summary>
     public static readonly DeliveryPlan Nothing = new([], [], null);
 }
 
 /// <summary>
-/// Derives what to do from the state alone: after a decision, after a recovery and after a tick alike. An attempt starts only
-/// where both the durable state and the one that runs ahead of it allow it.
+/// Derives the next attempts from the state alone, so commands, timers and recovery share one code path. An attempt starts only
+/// if both the durable state and the state with pending writes allow it.
 /// </summary>
 public static class DeliveryPlanner
 {
-    /// <summary>Where several events are sent at the same time, of how many the learner is looked up for the next ones.</summary>
-    private const int LooksAhead = 256;
+    /// <summary>With concurrency, the maximum number of events to scan for a learner with no event in flight.</summary>
+    private const int MaxLookahead = 256;
 
-    /// <summary>The plan at <paramref name="now"/>.</summary>
-    /// <param name="durable">The state that rests on durable records.</param>
-    /// <param name="ahead">The same, or further by records that are being written.</param>
-    /// <param name="flight">What is under way.</param>
-    /// <param name="now">UTC.</param>
+    /// <summary>Plans the next attempts.</summary>
+    /// <param name="durable">The state after all confirmed records.</param>
+    /// <param name="ahead">The state including records that are still being written.</param>
+    /// <param name="inFlight">The attempts in flight.</param>
+    /// <param name="now">The current time.</param>
     public static DeliveryPlan Next(
-        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now)
+        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
     {
-        IReadOnlyList<Attempt> outdated = Outdated(ahead, flight) ?? [];
-        if (flight.IsStopping || ahead.IsHeldBack || ahead.Held.Outbox.IsEmpty)
+        IReadOnlyList<Attempt> outdated = Outdated(ahead, inFlight) ?? [];
+        if (inFlight.IsStopping || ahead.IsHeldBack || ahead.Held.Outbox.IsEmpty)
         {
-            return PlanOf([], outdated, null);
+            return CreatePlan([], outdated, null);
         }
 
-        if (flight.WriteFailureBackoff is { } hold && !hold.IsOver(now))
+        if (inFlight.WriteFailureBackoff is { } hold && !hold.IsOver(now))
         {
-            return PlanOf([], outdated, hold);
+            return CreatePlan([], outdated, hold);
         }
 
-        if (flight.Pace.Pausing is { } pause && !pause.IsOver(now))
+        if (inFlight.Throttle.CurrentPause is { } pause && !pause.IsOver(now))
         {
-            return PlanOf([], outdated, pause);
+            return CreatePlan([], outdated, pause);
         }
 
-        if (ahead.Retry is { } retry && !retry.Wait.IsOver(now) && flight.DueEpoch != ahead.RetryEpoch)
+        if (ahead.Retry is { } retry && !retry.Wait.IsOver(now) && inFlight.DueEpoch != ahead.RetryEpoch)
         {
-            return PlanOf([], outdated, retry.Wait);
+            return CreatePlan([], outdated, retry.Wait);
         }
 
-        // A wait goes on while a record that starts must rest on is being written: a timer set anew would begin it again after a
-        // jump of the clock.
-        var room = flight.FailureAwaitingProbe is null && MayStart(durable, ahead, flight, now) ? Room(ahead, flight) : 0;
+        // The plan keeps its wake time even while a pending write blocks new attempts. Resetting the timer would restart the wait
+        // after a clock jump.
+        var slots = inFlight.FailureAwaitingProbe is null && MayStart(durable, ahead, inFlight, now)
+            ? FreeSlots(ahead, inFlight)
+            : 0;
         IReadOnlyList<QueuedEvent> start = [];
-        if (room > 0)
+        if (slots > 0)
         {
-            start = Eligible(durable, ahead, flight, room, now, LearnersUnderWay(ahead, flight));
+            start = Eligible(durable, ahead, inFlight, slots, now, LearnersInFlight(ahead, inFlight));
         }
 
-        return PlanOf(start, outdated, ahead.Held.Deferred.IsEmpty ? null : NextDeferral(ahead, flight, now));
+        return CreatePlan(start, outdated, ahead.Held.Deferred.IsEmpty ? null : NextDeferral(ahead, inFlight, now));
     }
 
     /// <summary>
-    /// Whether all is durable that an attempt must rest on, and neither too many are in flight nor too many deliveries
-    /// unrecorded.
+    /// Whether all records that affect delivery are durable, and the limits on attempts in flight and on unrecorded deliveries
+    /// allow another attempt.
     /// </summary>
     public static bool MayStart(
         SubscriptionState durable,
         SubscriptionState ahead,
-        InFlightAttempts flight,
+        InFlightAttempts inFlight,
         DateTimeOffset now
     ) =>
         durable.ControlVersion == ahead.ControlVersion
-        && flight.Attempts.Length < ahead.Settings!.MaxInFlight
-        && flight.Unrecorded.Length < InFlightAttempts.UnrecordedAtMost
-        && !(now - flight.UnrecordedSince > InFlightAttempts.UnrecordedFor);
+        && inFlight.Attempts.Length < ahead.Settings!.MaxInFlight
+        && inFlight.Unrecorded.Length < InFlightAttempts.UnrecordedAtMost
+        && !(now - inFlight.UnrecordedSince > InFlightAttempts.MaxUnrecordedTime);
 
     /// <summary>
     /// Picks the probe: the newest event that is not deferred and has not failed as a probe yet, preferably one that overtakes no
     /// older event of its learner. Null if the failed event is the only durable one.
     /// </summary>
     public static QueuedEvent? Probe(
-        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now)
+        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
     {
-        var all = Eligible(durable, ahead, flight, int.MaxValue, now);
-        // By id too: the one that failed may have been dropped and replayed since.
+        var all = Eligible(durable, ahead, inFlight, int.MaxValue, now);
+        // Also compare ids, because dropping and replaying the failed event changes its position.
         all.RemoveAll(queued =>
-            flight.IsAwaitingProbe(queued.Position) || queued.EventId == flight.FailureAwaitingProbe?.Attempt.EventId);
-        var untried = all.FindAll(queued => !flight.Pace.FailedProbes.Contains(queued.Position));
+            inFlight.IsAwaitingProbe(queued.Position) || queued.EventId == inFlight.FailureAwaitingProbe?.Attempt.EventId);
+        var untried = all.FindAll(queued => !inFlight.Throttle.FailedProbes.Contains(queued.Position));
         var candidates = untried.Count > 0 ? untried : all;
-        var overtaking = OvertakingPositions(ahead, flight);
+        var overtaking = OvertakingPositions(ahead, inFlight);
         return candidates.FindLast(queued => !overtaking.Contains(queued.Position)) ?? candidates.LastOrDefault();
     }
 
     /// <summary>Positions of the events that are queued behind an undelivered event of the same learner.</summary>
-    private static HashSet<long> OvertakingPositions(SubscriptionState ahead, InFlightAttempts flight)
+    private static HashSet<long> OvertakingPositions(SubscriptionState ahead, InFlightAttempts inFlight)
     {
-        var delivered = flight.Unrecorded.Select(attempt => attempt.Position).ToHashSet();
+        var delivered = inFlight.Unrecorded.Select(attempt => attempt.Position).ToHashSet();
         var (learners, overtaking) = (new HashSet<ulong>(), new HashSet<long>());
         foreach (var (position, queued) in ahead.Held.Outbox)
         {
-            if (!delivered.Contains(position) && Learner.KeyIn(queued.Payload) is { } learner && !learners.Add(learner))
+            if (!delivered.Contains(position) && Learner.HashId(queued.Payload) is { } learner && !learners.Add(learner))
             {
                 overtaking.Add(position);
             }
@@ -109,20 +111,19 @@ public static class DeliveryPlanner
         return overtaking;
     }
 
-    private static DeliveryPlan PlanOf(IReadOnlyList<QueuedEvent> start, IReadOnlyList<Attempt> withdraw, Backoff? wake) =>
+    private static DeliveryPlan CreatePlan(IReadOnlyList<QueuedEvent> start, IReadOnlyList<Attempt> withdraw, Backoff? wake) =>
         start.Count == 0 && withdraw.Count == 0 && wake is null ? DeliveryPlan.Nothing : new DeliveryPlan(start, withdraw, wake);
 
-    private static List<Attempt>? Outdated(SubscriptionState ahead, InFlightAttempts flight)
+    private static List<Attempt>? Outdated(SubscriptionState ahead, InFlightAttempts inFlight)
     {
-        // Loops, and queries only behind conditions that seldom hold: this is looked at after everything that happens, most often
-        // for one event or none.
-        if (flight.Attempts.IsEmpty)
+        // Hot path: this runs after every change, usually for zero or one attempt, so it avoids LINQ.
+        if (inFlight.Attempts.IsEmpty)
         {
             return null;
         }
 
         List<Attempt>? outdated = null;
-        foreach (var attempt in flight.Attempts)
+        foreach (var attempt in inFlight.Attempts)
         {
             if (attempt.RetryEpoch != ahead.RetryEpoch
                 || attempt.CreationRecord != ahead.CreationRecord
@@ -135,48 +136,49 @@ public static class DeliveryPlanner
         return outdated;
     }
 
-    /// <summary>Only where something was steered since the attempt started is its position looked up.</summary>
+    /// <summary>Comparing the control version first avoids the queue lookup in the common case.</summary>
     private static bool IsDropped(Attempt attempt, SubscriptionState ahead) =>
         attempt.ControlVersion != ahead.ControlVersion && !ahead.Held.Outbox.ContainsKey(attempt.Position);
 
-    private static int Room(SubscriptionState ahead, InFlightAttempts flight)
+    private static int FreeSlots(SubscriptionState ahead, InFlightAttempts inFlight)
     {
-        var room = Math.Min(
-            ahead.Settings!.MaxInFlight - flight.Attempts.Length, InFlightAttempts.UnrecordedAtMost - flight.Unrecorded.Length);
+        var slots = Math.Min(
+            ahead.Settings!.MaxInFlight - inFlight.Attempts.Length,
+            InFlightAttempts.UnrecordedAtMost - inFlight.Unrecorded.Length);
         if (ahead.Retry is null)
         {
-            // One that was busy gets one POST at a time.
-            return flight.Pace.Pause == TimeSpan.Zero ? room : flight.Attempts.IsEmpty ? Math.Min(room, 1) : 0;
+            // A throttled endpoint gets one POST at a time.
+            return inFlight.Throttle.Pause == TimeSpan.Zero ? slots : inFlight.Attempts.IsEmpty ? Math.Min(slots, 1) : 0;
         }
 
-        // A retry is one probe, whatever the width; attempts of earlier epochs may still be ending beside it.
-        return IsProbing(ahead, flight) ? 0 : Math.Min(room, 1);
+        // A retry is a single POST regardless of concurrency. Attempts from earlier epochs may still be finishing.
+        return IsRetryInFlight(ahead, inFlight) ? 0 : Math.Min(slots, 1);
     }
 
-    private static bool IsProbing(SubscriptionState ahead, InFlightAttempts flight) =>
-        flight.Attempts.Any(a => a.RetryEpoch == ahead.RetryEpoch);
+    private static bool IsRetryInFlight(SubscriptionState ahead, InFlightAttempts inFlight) =>
+        inFlight.Attempts.Any(a => a.RetryEpoch == ahead.RetryEpoch);
 
     /// <summary>
-    /// At most <paramref name="room"/>, oldest first; what is accepted but not yet durable stands at the end and is not reached.
-    /// No event overtakes one of the same learner, if <paramref name="learners"/> says whose events are under way.
+    /// Returns up to <paramref name="slots"/> durable events that are due, oldest first. If <paramref name="learners"/> is given
+    /// (the learners with an event in flight), each learner's events stay in order.
     /// </summary>
     private static List<QueuedEvent> Eligible(
         SubscriptionState durable,
         SubscriptionState ahead,
-        InFlightAttempts flight,
-        int room,
+        InFlightAttempts inFlight,
+        int slots,
         DateTimeOffset now,
         HashSet<ulong>? learners = null)
     {
-        var looked = 0;
-        var eligible = new List<QueuedEvent>(Math.Min(room, ahead.Held.Outbox.Count));
-        // Both go by position: side by side, for a busy subscription holds dozens of successes that are not recorded yet, all
-        // before what it could send.
-        var unrecorded = flight.Unrecorded;
+        var scanned = 0;
+        var eligible = new List<QueuedEvent>(Math.Min(slots, ahead.Held.Outbox.Count));
+        // Both lists are sorted by position, so they are walked together. A busy subscription has dozens of unrecorded deliveries
+        // ahead of the first event that it can send.
+        var unrecorded = inFlight.Unrecorded;
         var next = 0;
         foreach (var (position, held) in ahead.Held.Outbox)
         {
-            if (eligible.Count == room || position > durable.LastPosition || looked == LooksAhead)
+            if (eligible.Count == slots || position > durable.LastPosition || scanned == MaxLookahead)
             {
                 break;
             }
@@ -187,14 +189,14 @@ public static class DeliveryPlanner
             }
 
             if ((next < unrecorded.Length && unrecorded[next].Position == position)
-                || (held.Deferral is { } deferral && !deferral.IsOver(now) && !flight.DuePositions.Contains(position))
-                || IsUnderWay(held, flight))
+                || (held.Deferral is { } deferral && !deferral.IsOver(now) && !inFlight.DuePositions.Contains(position))
+                || IsInFlight(held, inFlight))
             {
                 continue;
             }
 
-            looked += learners is null ? 0 : 1;
-            if (learners is null || Learner.KeyIn(held.Payload) is not { } learner || learners.Add(learner))
+            scanned += learners is null ? 0 : 1;
+            if (learners is null || Learner.HashId(held.Payload) is not { } learner || learners.Add(learner))
             {
                 eligible.Add(held);
             }
@@ -203,8 +205,8 @@ public static class DeliveryPlanner
         return eligible;
     }
 
-    /// <summary>Whose events are under way; null where one is sent at a time.</summary>
-    private static HashSet<ulong>? LearnersUnderWay(SubscriptionState ahead, InFlightAttempts flight)
+    /// <summary>The learners with an event in flight; null without concurrency.</summary>
+    private static HashSet<ulong>? LearnersInFlight(SubscriptionState ahead, InFlightAttempts inFlight)
     {
         if (ahead.Settings!.MaxInFlight == 1)
         {
@@ -212,7 +214,7 @@ public static class DeliveryPlanner
         }
 
         var learners = new HashSet<ulong>();
-        foreach (var attempt in flight.Attempts)
+        foreach (var attempt in inFlight.Attempts)
         {
             if (attempt.Learner is { } learner)
             {
@@ -223,10 +225,10 @@ public static class DeliveryPlanner
         return learners;
     }
 
-    /// <summary>By id too, since an event that was dropped and replayed during its attempt has a new position.</summary>
-    private static bool IsUnderWay(QueuedEvent held, InFlightAttempts flight)
+    /// <summary>Also compares ids, because dropping and replaying an event during its attempt changes its position.</summary>
+    private static bool IsInFlight(QueuedEvent held, InFlightAttempts inFlight)
     {
-        foreach (var attempt in flight.Attempts)
+        foreach (var attempt in inFlight.Attempts)
         {
             if (attempt.Position == held.Position || attempt.EventId == held.EventId)
             {
@@ -237,14 +239,16 @@ public static class DeliveryPlanner
         return false;
     }
 
-    private static Backoff? NextDeferral(SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now)
+    private static Backoff? NextDeferral(SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
     {
         var deferred = ahead.Held.Deferred;
-        // Not found, so the complement of where it would stand: behind all that are over.
+        // The search never matches, so its complement is the index of the first deferral that has not expired.
         for (var i = ~deferred.IndexOf((now, long.MaxValue)); i < deferred.Count; i++)
         {
             var position = deferred[i].Position;
-            if (!flight.HasPosition(position) && !flight.DuePositions.Contains(position) && !flight.IsAwaitingProbe(position))
+            if (!inFlight.HasPosition(position)
+                && !inFlight.DuePositions.Contains(position)
+                && !inFlight.IsAwaitingProbe(position))
             {
                 return ahead.Held.Outbox[position].Deferral;
             }

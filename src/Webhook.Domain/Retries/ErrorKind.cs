@@ -3,22 +3,22 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// What went wrong, where more follows from that than the text beside it says. Stored as a number, so that older nodes can read
-/// the kinds of newer ones.
+/// Error categories that need more handling than displaying the message. Stored as a number, so that older nodes can read
+/// categories added later.
 /// </summary>
 [JsonConverter(typeof(JsonNumberEnumConverter<ErrorKind>))]
 public enum ErrorKind
 {
-    /// <summary>Any other error; also all that versions before 0.5 recorded.</summary>
+    /// <summary>Any other error, including all errors recorded before version 0.5.</summary>
     Other = 0,
 
-    /// <summary>The callback URL is plain http, which is not allowed.</summary>
+    /// <summary>The callback URL uses plain HTTP, which is not allowed.</summary>
     PlainHttp = 1,
 
-    /// <summary>The endpoint's address is private or reserved.</summary>
+    /// <summary>The endpoint's IP address is private or reserved.</summary>
     ReservedAddress = 2,
 
-    /// <summary>No key at hand decrypts a secret.</summary>
+    /// <summary>No available key can decrypt a secret.</summary>
     UndecryptableSecret = 3,
 
     /// <summary>The key ring cannot be read.</summary>
@@ -27,18 +27,18 @@ public enum ErrorKind
     /// <summary>The callback URL's host name cannot be resolved.</summary>
     UnknownHost = 5,
 
-    /// <summary>No name server answered.</summary>
+    /// <summary>No DNS server responded.</summary>
     NoNameServer = 6,
 
-    /// <summary>The node lacks something that every POST needs, such as a free file handle.</summary>
+    /// <summary>The node ran out of a resource that every POST needs, such as file handles.</summary>
     NodeFault = 7,
 
-    /// <summary>The answer shows that another callback URL is needed. The error says which.</summary>
+    /// <summary>The response indicates a wrong callback URL. The error message has the details.</summary>
     WrongUrl = 8,
 
-    /// <summary>The answer shows that another Authorization value or header is needed. The error says which.</summary>
+    /// <summary>The response indicates a wrong Authorization value or custom header. The error message has the details.</summary>
     WrongAuthorization = 9,
 
-    /// <summary>The answer shows what keeps the endpoint from taking events. The error says what to change there.</summary>
+    /// <summary>The response indicates a misconfigured endpoint. The error message says what to change.</summary>
     EndpointSetup = 10,
 }

@@ -4,93 +4,89 @@ using Webhook.Domain.Commands;
 namespace Webhook.Domain;
 
 /// <summary>
-/// What an actor is doing that no record tells: attempts under way, successes whose record is not durable, and waits that a
-/// timer found over. Gone with the process, and derived again from the state. Short arrays: they are walked after everything that
-/// happens, and cost less to copy than trees to change.
+/// Delivery state that is not persisted: attempts in flight, deliveries that are not durable yet, and waits whose timer has
+/// fired. It is derived from the state again after a restart.
 /// </summary>
+/// <remarks>
+/// Uses arrays because they are short, are scanned after every change, and are cheaper to copy than trees are to update.
+/// </remarks>
 public sealed record InFlightAttempts
 {
-    /// <summary>The most successes that may be unrecorded while another attempt starts.</summary>
+    /// <summary>No attempt starts while this many deliveries are unrecorded.</summary>
     public const int UnrecordedAtMost = 64;
 
-    /// <summary>The longest that a success may be unrecorded while another attempt starts.</summary>
-    public static readonly TimeSpan UnrecordedFor = TimeSpan.FromMilliseconds(100);
+    /// <summary>No attempt starts while a delivery has been unrecorded for longer than this.</summary>
+    public static readonly TimeSpan MaxUnrecordedTime = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Nothing under way.</summary>
     public static readonly InFlightAttempts None = new();
 
-    /// <summary>Attempts under way, at most one for each position, in the order in which they began.</summary>
+    /// <summary>Attempts in flight in start order, at most one for each queue position.</summary>
     public ImmutableArray<Attempt> Attempts { get; private init; } = [];
 
-    /// <summary>Successes whose record is not durable, by position.</summary>
-    public ImmutableArray<UnrecordedSuccess> Unrecorded { get; private init; } = [];
+    /// <summary>Deliveries that are not durable yet, sorted by position.</summary>
+    public ImmutableArray<UnrecordedDelivery> Unrecorded { get; private init; } = [];
 
-    /// <summary>Since when the oldest of them waits for its record; null when none does.</summary>
+    /// <summary>When the oldest unrecorded delivery completed; null if there is none.</summary>
     public DateTimeOffset? UnrecordedSince { get; private init; }
 
-    /// <summary>The retry epoch whose retry a timer found due; the wall clock may disagree after a jump.</summary>
+    /// <summary>The retry epoch whose timer has fired. The retry is then due even if the wall clock has jumped back.</summary>
     public long DueEpoch { get; init; } = -1;
 
-    /// <summary>Positions of deferred events that a timer found due.</summary>
+    /// <summary>Positions of deferred events whose timer has fired.</summary>
     public ImmutableHashSet<long> DuePositions { get; init; } = [];
 
-    /// <summary>A failure whose meaning another event must tell; nothing else starts meanwhile. Null for none.</summary>
+    /// <summary>A failure that a probe must classify before any other attempt starts; null if there is none.</summary>
     public RecordOutcome? FailureAwaitingProbe { get; init; }
 
-    /// <summary>
-    /// Until when nothing starts, since the life before could not record what came of its attempts; null when it could.
-    /// </summary>
+    /// <summary>Delays all attempts after the previous incarnation failed to record an outcome; otherwise null.</summary>
     public Backoff? WriteFailureBackoff { get; init; }
 
-    /// <summary>How fast the endpoint takes events.</summary>
-    public Pace Pace { get; private init; } = Pace.Unknown;
+    public Throttle Throttle { get; private init; } = Throttle.None;
 
-    /// <summary>Whether the actor is about to stop and starts nothing more.</summary>
+    /// <summary>Whether the actor is stopping and must not start new attempts.</summary>
     public bool IsStopping { get; init; }
 
-    /// <summary>The same with this pace.</summary>
-    public InFlightAttempts With(Pace pace) => ReferenceEquals(pace, Pace) ? this : this with { Pace = pace };
+    public InFlightAttempts With(Throttle throttle) =>
+        ReferenceEquals(throttle, Throttle) ? this : this with { Throttle = throttle };
 
-    /// <summary>Begins <paramref name="attempt"/>.</summary>
     public InFlightAttempts Begin(Attempt attempt) => this with
     {
         Attempts = Attempts.Add(attempt),
         DuePositions = DuePositions.Remove(attempt.Position),
     };
 
-    /// <summary>Whether <paramref name="attempt"/> is under way: the very one, not another of the same event.</summary>
+    /// <summary>Whether this exact attempt is in flight, as opposed to another attempt for the same event.</summary>
     public bool Has(Attempt attempt) => IndexOf(attempt.Position) is >= 0 and var at && ReferenceEquals(Attempts[at], attempt);
 
-    /// <summary>Whether the event at <paramref name="position"/> is under way.</summary>
+    /// <summary>Whether the event at <paramref name="position"/> is in flight.</summary>
     public bool HasPosition(long position) => IndexOf(position) >= 0;
 
     /// <summary>
-    /// Whether the event at <paramref name="position"/> failed or was refused, and what that means is not known yet.
+    /// Whether the event at <paramref name="position"/> has a failure or refusal that a probe has yet to classify.
     /// </summary>
     public bool IsAwaitingProbe(long position) =>
         FailureAwaitingProbe is { } failure
         && (failure.Attempt.Position == position || failure.ConcurrentFailures.Any(other => other.Attempt.Position == position));
 
-    /// <summary>Ends <paramref name="attempt"/>.</summary>
     public InFlightAttempts End(Attempt attempt) =>
         IndexOf(attempt.Position) is >= 0 and var at ? this with { Attempts = Attempts.RemoveAt(at) } : this;
 
-    /// <summary>Ends <paramref name="attempt"/> with a success that is yet to be recorded.</summary>
+    /// <summary>Ends a successful attempt and tracks it until its record is durable.</summary>
     public InFlightAttempts EndDelivered(Attempt attempt, DateTimeOffset now) => this with
     {
         Attempts = IndexOf(attempt.Position) is >= 0 and var at ? Attempts.RemoveAt(at) : Attempts,
-        Unrecorded = Unrecorded.Insert(IndexAmongUnrecorded(attempt.Position), new UnrecordedSuccess(attempt.Position, now)),
+        Unrecorded = Unrecorded.Insert(InsertionIndex(attempt.Position), new UnrecordedDelivery(attempt.Position, now)),
         UnrecordedSince = UnrecordedSince ?? now,
     };
 
-    /// <summary>The record of these <paramref name="successes"/> is durable.</summary>
+    /// <summary>Stops tracking deliveries whose record is now durable.</summary>
     public InFlightAttempts Recorded(IReadOnlyList<RecordOutcome> successes)
     {
-        var left = ImmutableArray.CreateBuilder<UnrecordedSuccess>(Unrecorded.Length);
+        var left = ImmutableArray.CreateBuilder<UnrecordedDelivery>(Unrecorded.Length);
         DateTimeOffset? since = null;
         foreach (var success in Unrecorded)
         {
-            if (!IsAmong(successes, success.Position))
+            if (!ContainsPosition(successes, success.Position))
             {
                 left.Add(success);
                 since = since < success.Since ? since : success.Since;
@@ -101,16 +97,17 @@ public sealed record InFlightAttempts
     }
 
     /// <summary>
-    /// A timer set for <paramref name="until"/> went off: what waited no longer than that is due. An event in flight waits for
-    /// nothing, nor does one whose failure is in doubt; were it due already, it would not be deferred when it is refused again.
-    /// What was deferred in the future, as the clock has it since it was set back, is due too: each event would else wait an
-    /// interval after the one before.
+    /// Marks every wait that ends by <paramref name="until"/> as due, because the timer for that time has fired.
     /// </summary>
+    /// <remarks>
+    /// Events in flight or awaiting a probe are skipped; otherwise their next refusal would not defer them. Deferrals that start
+    /// in the future (the clock was set back) are also due; otherwise they would expire one interval apart.
+    /// </remarks>
     public InFlightAttempts MarkDue(SubscriptionState state, DateTimeOffset until, DateTimeOffset now) =>
         this with
         {
             WriteFailureBackoff = WriteFailureBackoff is { } hold && hold.Until <= until ? null : WriteFailureBackoff,
-            Pace = Pace.EndPause(until),
+            Throttle = Throttle.EndPause(until),
             DueEpoch = state.Retry is { } retry && retry.Wait.Until <= until ? state.RetryEpoch : DueEpoch,
             DuePositions = DuePositions.Union(
                 state.Held.Deferred.TakeWhile(deferred => deferred.Until <= until)
@@ -121,7 +118,7 @@ public sealed record InFlightAttempts
                     .Where(position => !HasPosition(position) && !IsAwaitingProbe(position))),
         };
 
-    private static bool IsAmong(IReadOnlyList<RecordOutcome> successes, long position)
+    private static bool ContainsPosition(IReadOnlyList<RecordOutcome> successes, long position)
     {
         for (var i = 0; i < successes.Count; i++)
         {
@@ -147,8 +144,8 @@ public sealed record InFlightAttempts
         return -1;
     }
 
-    /// <summary>From the end: most often it is the latest.</summary>
-    private int IndexAmongUnrecorded(long position)
+    /// <summary>Finds the insertion index. Searches from the end, since deliveries usually complete in order.</summary>
+    private int InsertionIndex(long position)
     {
         var at = Unrecorded.Length;
         while (at > 0 && Unrecorded[at - 1].Position > position)
@@ -160,7 +157,7 @@ public sealed record InFlightAttempts
     }
 }
 
-/// <summary>A success whose record is not durable.</summary>
-/// <param name="Position">The position of its event.</param>
-/// <param name="Since">When it came in, UTC.</param>
-public readonly record struct UnrecordedSuccess(long Position, DateTimeOffset Since);
+/// <summary>A delivery whose record is not durable yet.</summary>
+/// <param name="Position">The event's position in the queue.</param>
+/// <param name="Since">When the delivery completed.</param>
+public readonly record struct UnrecordedDelivery(long Position, DateTimeOffset Since);

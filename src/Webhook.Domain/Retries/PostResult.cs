@@ -2,33 +2,31 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain;
 
-/// <summary>The outcomes of an attempt.</summary>
+/// <summary>The outcome of a delivery attempt.</summary>
 public enum Outcome
 {
-    /// <summary>The endpoint answered 2xx.</summary>
+    /// <summary>The endpoint returned 2xx.</summary>
     Delivered,
 
-    /// <summary>The endpoint is well and dislikes this event.</summary>
+    /// <summary>The endpoint works, but does not accept this event.</summary>
     Refused,
 
-    /// <summary>Everything else: the endpoint, or the way to it, is not well.</summary>
+    /// <summary>The endpoint is broken or unreachable.</summary>
     Failed,
 
-    /// <summary>
-    /// The customer's transformation made nothing of the payload, so nothing was sent. It tells nothing of the endpoint.
-    /// </summary>
+    /// <summary>The payload transformation failed, so no request was sent.</summary>
     TransformationFailed,
 }
 
-/// <summary>How one POST ended.</summary>
-/// <param name="Outcome">The outcome by status or error alone, before any rule that looks at other events.</param>
-/// <param name="Status">The HTTP status, or null when none arrived.</param>
-/// <param name="Error">What went wrong, in sentences for people; null when the status says it all.</param>
-/// <param name="Excerpt">At most 256 bytes of the response body as text, secrets struck out.</param>
-/// <param name="RetryAfter">What an answer that is not 2xx asked for, not capped; null otherwise.</param>
-/// <param name="TimedOut">Whether the deadline ended it.</param>
-/// <param name="StartedAt">When the POST began, UTC.</param>
-/// <param name="Duration">From its start to its end.</param>
+/// <summary>The result of one POST.</summary>
+/// <param name="Outcome">The outcome based on the status or error alone, before any rule that considers other events.</param>
+/// <param name="Status">The HTTP status code; null if there was no response.</param>
+/// <param name="Error">The error message; null if the status code is the only information.</param>
+/// <param name="Excerpt">Up to 256 bytes of the response body, with secrets redacted.</param>
+/// <param name="RetryAfter">The uncapped <c>Retry-After</c> of a non-2xx response; otherwise null.</param>
+/// <param name="TimedOut">Whether the request timed out.</param>
+/// <param name="StartedAt">When the request started.</param>
+/// <param name="Duration">How long the request took.</param>
 public sealed record PostResult(
     Outcome Outcome,
     int? Status,
@@ -39,25 +37,22 @@ public sealed record PostResult(
     DateTimeOffset StartedAt,
     TimeSpan Duration)
 {
-    /// <summary>What kind of error <see cref="Error"/> tells of.</summary>
+    /// <summary>The category of <see cref="Error"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ErrorKind ErrorKind { get; init; }
 
-    /// <summary>
-    /// Whether the endpoint was reached: a connection to it stood, with TLS if the URL is https, and the request went out.
-    /// </summary>
+    /// <summary>Whether a connection was established (including TLS for HTTPS) and the request was sent.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Reached { get; init; }
 
-    /// <summary>Why an event may be lost though the endpoint answered 2xx, in sentences; only of a test.</summary>
+    /// <summary>For tests only: why the endpoint may lose events although it returned 2xx.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Warning { get; init; }
 
-    /// <summary>What was sent and what came back; only of a test.</summary>
+    /// <summary>For tests only: the request and the response.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HttpTranscript? Transcript { get; init; }
 
-    /// <summary>When the POST ended, UTC.</summary>
     [JsonIgnore]
     public DateTimeOffset EndedAt => StartedAt + Duration;
 }

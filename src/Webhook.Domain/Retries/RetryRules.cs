@@ -4,43 +4,44 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>When an endpoint that failed is tried again: how many retries there are, and how long each waits.</summary>
+/// <summary>The retry schedule: how many retries a failing endpoint gets, and how long each retry waits.</summary>
 internal static class RetryRules
 {
     public const int TooManyRequests = 429;
 
     /// <summary>
-    /// How often an endpoint that worked shortly before is tried again after seconds, before retries are used up. A 429 has its
-    /// own limit, which is a time.
+    /// How many short retries (seconds apart) a recently healthy endpoint gets before regular retries are used. 429 responses are
+    /// limited by time instead.
     /// </summary>
-    private const int ShortWaitsAtMost = 2;
+    private const int MaxShortWaits = 2;
 
-    /// <summary>Whether the endpoint wants fewer requests, or none for a while.</summary>
-    public static bool AsksForTime(PostResult result) => result.Status == TooManyRequests || AskedBy(result) != TimeSpan.Zero;
+    /// <summary>Whether the response is a 429 or has a <c>Retry-After</c> delay.</summary>
+    public static bool RequestsDelay(PostResult result) =>
+        result.Status == TooManyRequests || RequestedDelay(result) != TimeSpan.Zero;
 
-    /// <summary>The time that the endpoint asks for by <c>Retry-After</c>, up to an hour.</summary>
-    public static TimeSpan AskedBy(PostResult result)
+    /// <summary>The response's <c>Retry-After</c>, capped at one hour; zero if there is none.</summary>
+    public static TimeSpan RequestedDelay(PostResult result)
     {
-        var asked = result.RetryAfter ?? TimeSpan.Zero;
-        return asked < DeliveryPolicy.LongestRetryAfter ? asked : DeliveryPolicy.LongestRetryAfter;
+        var requested = result.RetryAfter ?? TimeSpan.Zero;
+        return requested < DeliveryPolicy.MaxRetryAfter ? requested : DeliveryPolicy.MaxRetryAfter;
     }
 
     /// <summary>
-    /// Whether an endpoint that did not deliver may only be busy: it delivered an event within the last interval, or asks for a
-    /// slower pace and did not do so for longer.
+    /// Whether a failing endpoint may only be busy: it accepted an event within the last interval, or it has been returning 429
+    /// for less than one interval.
     /// </summary>
     public static bool MayBeBusy(DeliveryPolicy policy, SubscriptionState state, PostResult result, DateTimeOffset now) =>
         result.Status == TooManyRequests
             ? !(now - state.Retry?.RateLimitedSince >= policy.Interval)
             : state.Retry is not { Number: > 0 } && now - state.DeliveredAt < policy.Interval;
 
-    /// <summary>The next retry, or the suspension after the last one.</summary>
-    /// <param name="policy">The configured numbers.</param>
-    /// <param name="state">The subscription, with the retry that was under way.</param>
-    /// <param name="outcome">How the attempt ended.</param>
-    /// <param name="record">The same, as it is recorded.</param>
-    /// <param name="isRefused">Whether the endpoint refused the event once too often. Then no retry is left.</param>
-    /// <param name="now">UTC.</param>
+    /// <summary>Schedules the next retry, or suspends the subscription after the last retry.</summary>
+    /// <param name="policy">The retry interval and the number of retries.</param>
+    /// <param name="state">The subscription's state, including the current retry.</param>
+    /// <param name="outcome">The failed attempt.</param>
+    /// <param name="record">The attempt's record for the journal.</param>
+    /// <param name="isRefused">Whether the event was refused too often, which suspends without further retries.</param>
+    /// <param name="now">The current time.</param>
     public static AttemptFailed AfterFailure(
         DeliveryPolicy policy,
         SubscriptionState state,
@@ -50,10 +51,11 @@ internal static class RetryRules
         DateTimeOffset now)
     {
         var retry = state.Retry ?? new Retry(0, new Backoff(now, now));
-        // Of two answers, the one that asks for more time.
-        var latest =
-            outcome.Probe is { } probe && AskedBy(probe.Result) > AskedBy(outcome.Result) ? probe.Result : outcome.Result;
-        var asked = AskedBy(latest);
+        // If there was a probe, the longer Retry-After applies.
+        var latest = outcome.Probe is { } probe && RequestedDelay(probe.Result) > RequestedDelay(outcome.Result)
+            ? probe.Result
+            : outcome.Result;
+        var requested = RequestedDelay(latest);
         var isRateLimited = outcome.Result.Status == TooManyRequests;
         var shortWaits = retry.ShortWaits ?? 0;
         if (isRateLimited)
@@ -61,9 +63,9 @@ internal static class RetryRules
             retry = retry with { RateLimitedSince = retry.RateLimitedSince ?? now };
         }
 
-        if (MayBeBusy(policy, state, outcome.Result, now) && (isRateLimited || (!isRefused && shortWaits < ShortWaitsAtMost)))
+        if (MayBeBusy(policy, state, outcome.Result, now) && (isRateLimited || (!isRefused && shortWaits < MaxShortWaits)))
         {
-            // No retry is used up.
+            // A short retry does not use up a regular retry.
             var wait = ShortWait(isRateLimited ? shortWaits : shortWaits + 1, policy.Interval);
             return new AttemptFailed(
                 record,
@@ -71,18 +73,18 @@ internal static class RetryRules
                 retry with
                 {
                     ShortWaits = shortWaits + 1,
-                    Wait = BackoffAfter(latest, TimeSpan.Zero, asked > wait ? asked : wait, now),
+                    Wait = BackoffAfter(latest, TimeSpan.Zero, requested > wait ? requested : wait, now),
                 },
                 now);
         }
 
         if (isRefused || retry.Number >= policy.Retries)
         {
-            var hold = asked == TimeSpan.Zero ? null : new Retry(0, BackoffAfter(latest, TimeSpan.Zero, asked, now));
+            var hold = requested == TimeSpan.Zero ? null : new Retry(0, BackoffAfter(latest, TimeSpan.Zero, requested, now));
             return new AttemptFailed(record, FailureConsequence.Suspend, hold, now);
         }
 
-        // After short waits, the interval counts from the attempt before them, unless they took longer than that.
+        // After short retries, the interval is measured from the first failure, unless it has already passed.
         var since = shortWaits > 0 && retry.RateLimitedSince is null && state.FailingSince + policy.Interval > now
             ? state.FailingSince
             : null;
@@ -93,39 +95,39 @@ internal static class RetryRules
             {
                 Number = retry.Number + 1,
                 ShortWaits = null,
-                Wait = BackoffAfter(latest, policy.Interval, asked, now, since),
+                Wait = BackoffAfter(latest, policy.Interval, requested, now, since),
             },
             now);
     }
 
     /// <summary>
-    /// A wait that another attempt began lasts at least as long as this answer asks for. Null if it does anyway, or if there is
-    /// none.
+    /// Extends the current wait if a concurrent attempt's <c>Retry-After</c> ends later. Returns null if there is no wait or it
+    /// is long enough.
     /// </summary>
-    public static Retry? AskedForLonger(SubscriptionState state, PostResult result, DateTimeOffset now)
+    public static Retry? ExtendWait(SubscriptionState state, PostResult result, DateTimeOffset now)
     {
-        var asked = AskedBy(result);
-        var wait = BackoffAfter(result, TimeSpan.Zero, asked, now);
-        return asked > TimeSpan.Zero && !state.IsHeldBack && state.Retry is { } retry && wait.Until > retry.Wait.Until
+        var requested = RequestedDelay(result);
+        var wait = BackoffAfter(result, TimeSpan.Zero, requested, now);
+        return requested > TimeSpan.Zero && !state.IsHeldBack && state.Retry is { } retry && wait.Until > retry.Wait.Until
             ? retry with { Wait = wait }
             : null;
     }
 
     /// <summary>
-    /// The interval counts from the start of the attempt or from <paramref name="since"/>, what the endpoint asks for from the
-    /// end of the attempt.
+    /// Computes a wait. The interval is measured from <paramref name="since"/> or the start of the attempt, and
+    /// <c>Retry-After</c> from the end of the attempt. The later time wins.
     /// </summary>
     public static Backoff BackoffAfter(
-        PostResult result, TimeSpan interval, TimeSpan asked, DateTimeOffset now, DateTimeOffset? since = null)
+        PostResult result, TimeSpan interval, TimeSpan requested, DateTimeOffset now, DateTimeOffset? since = null)
     {
-        var due = Latest(now, Latest((since ?? result.StartedAt) + interval, result.EndedAt + asked));
+        var due = Latest(now, Latest((since ?? result.StartedAt) + interval, result.EndedAt + requested));
 
-        // After a clock that was set back during the attempt, its start and end lie ahead of now.
-        var longest = now + (interval > asked ? interval : asked);
+        // If the clock was set back during the attempt, the attempt's start and end are in the future.
+        var longest = now + (interval > requested ? interval : requested);
         return new Backoff(now, due < longest ? due : longest);
     }
 
-    /// <summary>1, 2, 4 … seconds, at most the interval.</summary>
+    /// <summary>Exponential backoff from one second, capped at the interval.</summary>
     private static TimeSpan ShortWait(int doublings, TimeSpan interval)
     {
         var wait = TimeSpan.FromSeconds(Math.Pow(2, Math.Min(doublings, 20)));
@@ -135,15 +137,15 @@ internal static class RetryRules
     private static DateTimeOffset Latest(DateTimeOffset a, DateTimeOffset b) => a > b ? a : b;
 }
 
-/// <summary>The wait between a failed attempt and the next one.</summary>
-/// <param name="Number">The retry that comes next: 1 is the first.</param>
-/// <param name="Wait">Until it is due.</param>
+/// <summary>A scheduled retry.</summary>
+/// <param name="Number">The number of the next retry, starting at 1.</param>
+/// <param name="Wait">The wait until the retry is due.</param>
 public sealed record Retry(int Number, Backoff Wait)
 {
-    /// <summary>When the endpoint first answered 429 since its last delivery, UTC; null when it did not.</summary>
+    /// <summary>The time of the first 429 since the last delivery; null if there was none.</summary>
     public DateTimeOffset? RateLimitedSince { get; init; }
 
-    /// <summary>How many waits of seconds followed each other; null for none.</summary>
+    /// <summary>The number of consecutive short retries; null if there were none.</summary>
     [JsonPropertyName("rate_limits")]
     public int? ShortWaits { get; init; }
 }

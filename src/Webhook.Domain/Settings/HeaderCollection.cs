@@ -5,11 +5,10 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain;
 
-/// <summary>Values of headers by their names, which are the same in either case. In a change, null removes a header.</summary>
+/// <summary>Custom header values by case-insensitive name. In a settings change, a null value removes the header.</summary>
 [JsonConverter(typeof(HeaderCollectionConverter))]
 public sealed class HeaderCollection : IReadOnlyCollection<KeyValuePair<string, Secret?>>, IEquatable<HeaderCollection>
 {
-    /// <summary>No header.</summary>
     public static readonly HeaderCollection None = new(
         ImmutableSortedDictionary.Create<string, Secret?>(StringComparer.OrdinalIgnoreCase));
 
@@ -17,29 +16,27 @@ public sealed class HeaderCollection : IReadOnlyCollection<KeyValuePair<string, 
 
     private HeaderCollection(ImmutableSortedDictionary<string, Secret?> byName) => _byName = byName;
 
-    /// <summary>How many headers there are.</summary>
     public int Count => _byName.Count;
 
-    /// <summary>Their names, in alphabetical order.</summary>
+    /// <summary>The header names in alphabetical order.</summary>
     public IEnumerable<string> Names => _byName.Keys;
 
-    /// <summary>The value of the header <paramref name="name"/>; null when there is none.</summary>
     public Secret? this[string name] => _byName.GetValueOrDefault(name);
 
-    /// <summary>The same with this value, in the place of another one of the same name.</summary>
+    /// <summary>Adds or replaces a header.</summary>
     public HeaderCollection With(string name, Secret? value) => new(_byName.Remove(name).Add(name, value));
 
-    /// <summary>Whether the header <paramref name="name"/> is among them, be it to remove it.</summary>
+    /// <summary>Whether the header is present, even with a null value.</summary>
     public bool Contains(string name) => _byName.ContainsKey(name);
 
-    /// <summary>The same names with other values; null stays null.</summary>
+    /// <summary>Maps each non-null value.</summary>
     public HeaderCollection Select(Func<string, Secret, Secret?> valueOf) =>
         new(
             _byName.ToImmutableSortedDictionary(
                 header => header.Key, header => header.Value is { } value ? valueOf(header.Key, value) : null,
                 StringComparer.OrdinalIgnoreCase));
 
-    /// <summary>What <paramref name="change"/> makes of them; null when none is left.</summary>
+    /// <summary>Merges <paramref name="change"/> into these headers. Returns null if no headers remain.</summary>
     public HeaderCollection? After(HeaderCollection change)
     {
         ArgumentNullException.ThrowIfNull(change);
@@ -55,30 +52,26 @@ public sealed class HeaderCollection : IReadOnlyCollection<KeyValuePair<string, 
         return byName.IsEmpty ? null : new HeaderCollection(byName);
     }
 
-    /// <inheritdoc />
     public bool Equals(HeaderCollection? other) =>
         other is not null
         && Count == other.Count
         && _byName.All(header => other.Contains(header.Key) && other[header.Key] == header.Value);
 
-    /// <inheritdoc />
     public override bool Equals(object? obj) => Equals(obj as HeaderCollection);
 
-    /// <inheritdoc />
     public override int GetHashCode() =>
         _byName.Aggregate(0, (hash, header) =>
             HashCode.Combine(hash, StringComparer.OrdinalIgnoreCase.GetHashCode(header.Key), header.Value));
 
-    /// <summary>The names only.</summary>
+    /// <summary>Lists only the names, since the values are secret.</summary>
     public override string ToString() => string.Join(", ", Names);
 
-    /// <inheritdoc />
     public IEnumerator<KeyValuePair<string, Secret?>> GetEnumerator() => _byName.GetEnumerator();
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
 
-/// <summary>How headers stand in records and messages: an object of sealed values.</summary>
+/// <summary>Serializes headers in records and messages as a JSON object of encrypted values.</summary>
 internal sealed class HeaderCollectionConverter : JsonConverter<HeaderCollection>
 {
     private static readonly SecretConverter Value = new();

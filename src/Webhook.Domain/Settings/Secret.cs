@@ -4,23 +4,22 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// A header value or signing secret: in clear where it comes in (API) and where it is sent (Delivery), sealed everywhere
-/// between. It never prints itself, and in clear it is never written.
+/// A header value or signing secret. It is plaintext only on entry (the API) and on use (delivery), and encrypted everywhere in
+/// between. It is never printed, and plaintext is never serialized.
 /// </summary>
-/// <param name="Value">The text itself, or the sealed form of it.</param>
+/// <param name="Value">The plaintext or the ciphertext.</param>
 [JsonConverter(typeof(SecretConverter))]
 public sealed record Secret(string Value)
 {
-    /// <summary>Whether <see cref="Value"/> is encrypted. Two sealed forms of one text differ.</summary>
+    /// <summary>Whether <see cref="Value"/> is encrypted. Encrypting the same text twice gives different ciphertexts.</summary>
     public bool IsSealed { get; init; }
 
-    /// <summary>Stands for the value wherever an object is printed.</summary>
+    /// <summary>Keeps the value out of logs and error messages.</summary>
     public override string ToString() => "[secret]";
 }
 
 /// <summary>
-/// How a secret stands in records and messages: sealed, as <c>{"sealed":…}</c>. Nothing writes one in clear, whatever the caller
-/// forgot.
+/// Serializes a secret as <c>{"sealed":…}</c>. Throws for plaintext, so a caller that forgets to encrypt cannot leak it.
 /// </summary>
 internal sealed class SecretConverter : JsonConverter<Secret>
 {

@@ -4,16 +4,16 @@ using Webhook.Messages;
 
 namespace Webhook.Domain;
 
-/// <summary>What a <c>PUT</c> leads to.</summary>
+/// <summary>Rules for creating a subscription and changing its settings.</summary>
 internal static class SettingsChangeRules
 {
     private static readonly SubscriptionSettings Blank = new("", null, 1, null, null, null);
 
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
     {
-        if (SettingsRules.Check(command.Change, policy.AllowHttp, isNew: !state.IsActive) is { } fault)
+        if (SettingsRules.Check(command.Change, policy.AllowHttp, isNew: !state.IsActive) is { } error)
         {
-            return new Decision([], new Answer.Of(fault));
+            return new Decision([], new CommandReply.Direct(error));
         }
 
         var old = state.IsActive ? state.Settings! : Blank;
@@ -26,7 +26,7 @@ internal static class SettingsChangeRules
                     + "Remove one by giving null for its value.");
         }
 
-        if (command.Change.OAuth.Value?.MissingIn(old.OAuth) is { } missing)
+        if (command.Change.OAuth.Value?.FirstMissingField(old.OAuth) is { } missing)
         {
             return Decision.Rejected(
                 CommandFault.Invalid, $"oauth.{missing}",
@@ -48,7 +48,7 @@ internal static class SettingsChangeRules
 
         return new Decision(
             settings == old ? [] : [new SettingsChanged(settings, now, old.DiffersForEndpoint(settings))],
-            new Answer.View(Stored: false));
+            new CommandReply.View(Stored: false));
     }
 
     private static Decision Create(
@@ -66,7 +66,7 @@ internal static class SettingsChangeRules
                     + "discard=true to lose them.");
         }
 
-        // Unless the call says so, another URL's owner gets nothing of what was meant for the one before.
+        // A different URL may have a different owner, who must not get the old events unless the request says so.
         SubscriptionEvent created =
             isKept && !(command.Discard ?? isOtherUrl)
                 ? new SubscriptionRecreated(settings, now)
@@ -74,7 +74,7 @@ internal static class SettingsChangeRules
                 {
                     ForOperators = command.SubscriptionId == Ids.Operations ? true : null,
                 };
-        return new Decision([created], new Answer.View(Stored: true));
+        return new Decision([created], new CommandReply.View(Stored: true));
     }
 
     private static SubscriptionSettings Merge(SubscriptionSettings old, SettingsChange change, DateTimeOffset now)

@@ -5,24 +5,24 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Domain;
 
-/// <summary>What settings may hold; a fault names the field, what is wrong and the remedy, and never repeats a secret.</summary>
+/// <summary>Validates settings. Each error names the field, the problem and the fix, and never quotes a secret.</summary>
 public static partial class SettingsRules
 {
-    /// <summary>How many further headers a POST may carry.</summary>
+    /// <summary>The maximum number of custom headers.</summary>
     public const int HeadersAtMost = 10;
 
-    /// <summary>The longest transformation, in characters.</summary>
+    /// <summary>The maximum length of a transformation, in characters.</summary>
     public const int TransformationLength = 4_096;
 
-    private const int UrlLength = 2_048;
-    private const int AuthorizationLength = 4_096;
-    private const int HeaderNameLength = 128;
+    private const int MaxUrlLength = 2_048;
+    private const int MaxValueLength = 4_096;
+    private const int MaxHeaderNameLength = 128;
     private const string SecretPrefix = "whsec_";
 
     private static readonly SearchValues<char> HeaderNameCharacters =
         SearchValues.Create("!#$%&'*+-.^_`|~0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz");
 
-    /// <summary>What the POST sets itself, and what tells of the connection or of a body rather than of the request.</summary>
+    /// <summary>Headers that the sender sets itself, or that describe the connection or the body.</summary>
     private static readonly SearchValues<string> ReservedHeaders = SearchValues.Create(
         [
             "Allow",
@@ -44,17 +44,16 @@ public static partial class SettingsRules
         ],
         StringComparison.OrdinalIgnoreCase);
 
-    /// <summary>One that stands where the host does; in a path or query another URL is fine.</summary>
+    /// <summary>Matches a second scheme in place of the host. A URL inside the path or query is valid.</summary>
     [GeneratedRegex(@"^https?:/*https?(:/|//)", RegexOptions.IgnoreCase)]
     private static partial Regex RepeatedScheme { get; }
 
-    /// <summary>Words before a URL, such as its method, or another URL.</summary>
+    /// <summary>Matches a URL that follows other text, such as an HTTP method or another URL.</summary>
     [GeneratedRegex(@"\s\W*https?://", RegexOptions.IgnoreCase)]
-    private static partial Regex LaterUrl { get; }
+    private static partial Regex TextBeforeUrl { get; }
 
     /// <summary>
-    /// <paramref name="change"/> without what comes along when values are copied or read from files: spaces, line breaks and
-    /// invisible characters at their ends.
+    /// Trims the spaces, line breaks and invisible characters that pasting or reading from a file adds to values.
     /// </summary>
     public static SettingsChange Trim(SettingsChange change)
     {
@@ -74,10 +73,10 @@ public static partial class SettingsRules
         };
     }
 
-    /// <summary>The first fault of <paramref name="change"/>, or null.</summary>
-    /// <param name="change">The fields given.</param>
-    /// <param name="allowHttp">Whether <c>http</c> is allowed.</param>
-    /// <param name="isNew">Whether a subscription is created, and so needs a URL.</param>
+    /// <summary>Returns the first validation error, or null if the change is valid.</summary>
+    /// <param name="change">The fields to validate.</param>
+    /// <param name="allowHttp">Whether plain HTTP is allowed.</param>
+    /// <param name="isNew">Whether the subscription is being created, which requires a URL.</param>
     public static CommandRejected? Check(SettingsChange change, bool allowHttp, bool isNew) =>
         CheckUrl(change.CallbackUrl, allowHttp, isNew)
         ?? CheckMaxInFlight(change.MaxInFlight.Value)
@@ -86,97 +85,99 @@ public static partial class SettingsRules
         ?? CheckOAuth(change, allowHttp)
         ?? CheckSecrets(change);
 
-    /// <summary>The first fault of a secret that is in clear, or null; one that is sealed was checked before.</summary>
+    /// <summary>
+    /// Returns the first validation error in a plaintext secret, or null. Encrypted secrets were validated earlier.
+    /// </summary>
     public static CommandRejected? CheckSecrets(SettingsChange change) =>
-        CheckValue("authorization", "", InClear(change.Authorization))
-        ?? CheckSecret(InClear(change.SigningSecret))
+        CheckValue("authorization", "", Plaintext(change.Authorization))
+        ?? CheckSecret(Plaintext(change.SigningSecret))
         ?? CheckHeaders(change.Headers.Value)
-        ?? CheckValue("oauth.client_secret", "", InClear(change.OAuth.Value?.ClientSecret ?? default));
+        ?? CheckValue("oauth.client_secret", "", Plaintext(change.OAuth.Value?.ClientSecret ?? default));
 
     private static CommandRejected? CheckUrl(Optional<string> given, bool allowHttp, bool isNew)
     {
         if (!given.IsGiven)
         {
-            return isNew ? Fault("callback_url", "It is missing; a new subscription needs an absolute https URL.") : null;
+            return isNew ? Invalid("callback_url", "It is missing; a new subscription needs an absolute https URL.") : null;
         }
 
         var text = given.Value;
         if (string.IsNullOrWhiteSpace(text))
         {
-            return Fault(
+            return Invalid(
                 "callback_url", "It is blank and cannot be removed; give an absolute https URL, or cancel the subscription.");
         }
 
         return CheckUrl("callback_url", text, allowHttp, "authorization");
     }
 
-    /// <param name="field">The field to name.</param>
-    /// <param name="text">The URL, which is not blank.</param>
-    /// <param name="allowHttp">Whether <c>http</c> is allowed.</param>
-    /// <param name="credentials">The field for user names and passwords, which the URL must not hold.</param>
+    /// <summary>
+    /// Validates a non-blank URL. <paramref name="credentials"/> names the field to suggest if the URL contains a user name or
+    /// password.
+    /// </summary>
     private static CommandRejected? CheckUrl(string field, string text, bool allowHttp, string credentials)
     {
-        if (text.Length > UrlLength)
+        if (text.Length > MaxUrlLength)
         {
-            return Fault(field, $"It has {text.Length} characters; at most {UrlLength} are taken.");
+            return Invalid(field, $"It has {text.Length} characters; at most {MaxUrlLength} are taken.");
         }
 
-        if (LaterUrl.IsMatch(text))
+        if (TextBeforeUrl.IsMatch(text))
         {
-            return Fault(field, "It is not one URL alone; enter one, without words before it, such as POST.");
+            return Invalid(field, "It is not one URL alone; enter one, without words before it, such as POST.");
         }
 
         if (InvisibleCharacters.Find(text) is var (character, phrase))
         {
-            return Fault(
+            return Invalid(
                 field,
                 $"{phrase}; remove it, or write {Uri.EscapeDataString(character.ToString())} for it if it belongs to the URL.");
         }
 
         if (RepeatedScheme.IsMatch(text))
         {
-            return Fault(field, "It begins with a scheme twice, such as https://https://; write it once.");
+            return Invalid(field, "It begins with a scheme twice, such as https://https://; write it once.");
         }
 
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
             || url.Host.Length == 0
             || !text.Contains("://", StringComparison.Ordinal))
         {
-            return Fault(
+            return Invalid(
                 field,
                 "It is not an absolute URL; write it like https://example.com/hook, without quotes or other signs around it.");
         }
 
         if (HostName.InAscii(url) is null)
         {
-            return Fault(
+            return Invalid(
                 field,
                 "Its host is no name by the rules for international names (IDNA); write it as its owner registered it.");
         }
 
         if (url.Scheme == Uri.UriSchemeHttp && !allowHttp)
         {
-            return Fault(field, "Plain http:// is not allowed; use https://.") with { ErrorKind = ErrorKind.PlainHttp };
+            return Invalid(field, "Plain http:// is not allowed; use https://.") with { ErrorKind = ErrorKind.PlainHttp };
         }
 
         if (url.Scheme != Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttp)
         {
-            return Fault(field, $"The scheme {url.Scheme} is not taken; use https.");
+            return Invalid(field, $"The scheme {url.Scheme} is not taken; use https.");
         }
 
         if (url.UserInfo.Length > 0)
         {
-            return Fault(field, $"It holds a user name or password; put credentials into {credentials} instead.");
+            return Invalid(field, $"It holds a user name or password; put credentials into {credentials} instead.");
         }
 
         return text.Contains('#', StringComparison.Ordinal)
-            ? Fault(field, "It holds a fragment (#…), which is never sent; remove it.")
+            ? Invalid(field, "It holds a fragment (#…), which is never sent; remove it.")
             : null;
     }
 
-    /// <param name="field">The field to name.</param>
-    /// <param name="header">Begins what is said, where the field has several values.</param>
-    /// <param name="value">The value, if it is in clear.</param>
+    /// <summary>
+    /// Validates a plaintext value. <paramref name="header"/> prefixes the error if the field has several values.
+    /// </summary>
     private static CommandRejected? CheckValue(string field, string header, Secret? value)
     {
         if (value is null)
@@ -184,18 +185,18 @@ public static partial class SettingsRules
             return null;
         }
 
-        if (value.Value.Length > AuthorizationLength)
+        if (value.Value.Length > MaxValueLength)
         {
-            return Fault(field, $"{header}It has {value.Value.Length} characters; at most {AuthorizationLength} are taken.");
+            return Invalid(field, $"{header}It has {value.Value.Length} characters; at most {MaxValueLength} are taken.");
         }
 
         if (InvisibleCharacters.Find(value.Value, new Rune(' ')) is var (_, phrase))
         {
-            return Fault(field, $"{header}{phrase}; remove it.");
+            return Invalid(field, $"{header}{phrase}; remove it.");
         }
 
         return value.Value.EnumerateRunes().Any(r => r == Rune.ReplacementChar)
-            ? Fault(
+            ? Invalid(
                 field,
                 $"{header}It holds a broken character (half a surrogate pair or U+FFFD); write it as whole Unicode characters.")
             : null;
@@ -207,12 +208,12 @@ public static partial class SettingsRules
         {
             if (CheckHeaderName(name) is { } problem)
             {
-                return Fault("headers", problem);
+                return Invalid("headers", problem);
             }
 
-            if (CheckValue("headers", $"{name}: ", InClear(value)) is { } fault)
+            if (CheckValue("headers", $"{name}: ", Plaintext(value)) is { } error)
             {
-                return fault;
+                return error;
             }
         }
 
@@ -221,10 +222,10 @@ public static partial class SettingsRules
 
     private static string? CheckHeaderName(string name)
     {
-        if (name.Length is 0 or > HeaderNameLength || name.AsSpan().ContainsAnyExcept(HeaderNameCharacters))
+        if (name.Length is 0 or > MaxHeaderNameLength || name.AsSpan().ContainsAnyExcept(HeaderNameCharacters))
         {
-            return $"A header's name has 1 to {HeaderNameLength} letters, digits and hyphens, as in X-Api-Key; write it without "
-                + "a colon, and the value separately.";
+            return $"A header's name has 1 to {MaxHeaderNameLength} letters, digits and hyphens, as in X-Api-Key; write it "
+                + "without a colon, and the value separately.";
         }
 
         if (name.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
@@ -240,34 +241,34 @@ public static partial class SettingsRules
             : null;
     }
 
-    /// <summary>Whether <paramref name="expression"/> is too long to be read; null when it is not.</summary>
+    /// <summary>Rejects an expression that is too long to parse; otherwise returns null.</summary>
     public static CommandRejected? CheckTransformation(string? expression) =>
         expression?.Length > TransformationLength
-            ? Fault("transformation", $"It has {expression.Length} characters; at most {TransformationLength} are taken.")
+            ? Invalid("transformation", $"It has {expression.Length} characters; at most {TransformationLength} are taken.")
             : null;
 
     private static CommandRejected? CheckEmail(string? email) =>
         string.IsNullOrWhiteSpace(email) || EmailAddress.Is(email)
             ? null
-            : Fault(
+            : Invalid(
                 "contact_email",
                 "It is not one e-mail address; write it like webhooks@example.com, without a name or other signs around it.");
 
     private static CommandRejected? CheckOAuth(SettingsChange change, bool allowHttp) =>
         change.OAuth.Value is not { } client ? null
         : !string.IsNullOrWhiteSpace(change.Authorization.Value?.Value)
-            ? Fault(
+            ? Invalid(
                 "oauth",
                 "It cannot stand beside authorization, since a POST has one Authorization header; give one of them, and leave "
                     + "the other out.")
         : (string.IsNullOrWhiteSpace(client.TokenUrl.Value)
                 ? null
                 : CheckUrl("oauth.token_url", client.TokenUrl.Value, allowHttp, "client_id and client_secret"))
-            ?? CheckValue("oauth.client_id", "", InClear(client.ClientId))
-            ?? CheckValue("oauth.scope", "", InClear(client.Scope));
+            ?? CheckValue("oauth.client_id", "", Plaintext(client.ClientId))
+            ?? CheckValue("oauth.scope", "", Plaintext(client.Scope));
 
     private static CommandRejected? CheckMaxInFlight(int? value) =>
-        value is < 1 or > 32 ? Fault("max_in_flight", $"{value} is out of range; give 1 (keeps order) to 32.") : null;
+        value is < 1 or > 32 ? Invalid("max_in_flight", $"{value} is out of range; give 1 (keeps order) to 32.") : null;
 
     private static CommandRejected? CheckSecret(Secret? value)
     {
@@ -281,12 +282,13 @@ public static partial class SettingsRules
             && Convert.TryFromBase64String(value.Value[SecretPrefix.Length..], key, out var length)
             && length is >= 24 and <= 64
                 ? null
-                : Fault("secret", "It is not a Standard Webhooks secret; write whsec_ and the base64 of 24 to 64 random bytes.");
+                : Invalid(
+                    "secret", "It is not a Standard Webhooks secret; write whsec_ and the base64 of 24 to 64 random bytes.");
     }
 
-    private static Secret? InClear(Optional<Secret> given) => given.Value is { IsSealed: false } secret ? secret : null;
+    private static Secret? Plaintext(Optional<Secret> given) => given.Value is { IsSealed: false } secret ? secret : null;
 
-    private static Secret? InClear(Optional<string> given) => given.Value is { } text ? new Secret(text) : null;
+    private static Secret? Plaintext(Optional<string> given) => given.Value is { } text ? new Secret(text) : null;
 
-    private static CommandRejected Fault(string field, string detail) => new(CommandFault.Invalid, field, detail);
+    private static CommandRejected Invalid(string field, string detail) => new(CommandFault.Invalid, field, detail);
 }

@@ -2,13 +2,15 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Domain;
 
-/// <summary>What the customer configured; already checked.</summary>
-/// <param name="CallbackUrl">Absolute URL, as written.</param>
-/// <param name="Authorization">Value of the <c>Authorization</c> header, byte for byte; null for none.</param>
-/// <param name="MaxInFlight">1 keeps the order; with 2–32, only the events of each learner keep it.</param>
-/// <param name="SigningSecret"><c>whsec_…</c>, or null for no signature.</param>
-/// <param name="PreviousSecret">The secret that <paramref name="SigningSecret"/> replaced.</param>
-/// <param name="PreviousSecretUntil">Until when <paramref name="PreviousSecret"/> still signs, UTC.</param>
+/// <summary>A subscription's validated settings.</summary>
+/// <param name="CallbackUrl">The absolute URL, as entered.</param>
+/// <param name="Authorization">The exact value of the <c>Authorization</c> header; null for no header.</param>
+/// <param name="MaxInFlight">
+/// The concurrency. 1 keeps all events in order; 2–32 keeps only each learner's events in order.
+/// </param>
+/// <param name="SigningSecret">The <c>whsec_…</c> secret; null if requests are not signed.</param>
+/// <param name="PreviousSecret">The signing secret before the last rotation.</param>
+/// <param name="PreviousSecretUntil">When <paramref name="PreviousSecret"/> expires.</param>
 public sealed record SubscriptionSettings(
     string CallbackUrl,
     Secret? Authorization,
@@ -17,33 +19,33 @@ public sealed record SubscriptionSettings(
     Secret? PreviousSecret,
     DateTimeOffset? PreviousSecretUntil)
 {
-    /// <summary>Further headers of each POST; null for none.</summary>
+    /// <summary>Custom headers for each request; null if there are none.</summary>
     public HeaderCollection? Headers { get; init; }
 
-    /// <summary>JMESPath expression that makes the body of each POST out of the payload; null sends the payload.</summary>
+    /// <summary>A JMESPath expression that transforms the payload into the request body; null sends the payload as is.</summary>
     public string? Transformation { get; init; }
 
-    /// <summary>E-mail address that is told when data stops and flows again; null for none.</summary>
+    /// <summary>The email address to notify of outages and recoveries; null if there is none.</summary>
     public string? ContactEmail { get; init; }
 
-    /// <summary>As whom tokens for the <c>Authorization</c> header are fetched; null for a fixed value, or none.</summary>
+    /// <summary>The client that obtains tokens for the <c>Authorization</c> header; null if OAuth is not used.</summary>
     [JsonPropertyName("oauth")]
     public OAuthClient? OAuth { get; init; }
 
-    /// <summary>Host of the callback URL; empty where a record holds something that is no URL.</summary>
+    /// <summary>The host name of the callback URL; empty if the stored URL is invalid.</summary>
     [JsonIgnore]
     public string Host => Uri.TryCreate(CallbackUrl, UriKind.Absolute, out var url) ? url.Host : "";
 
-    /// <summary>The secrets that sign a POST at <paramref name="now"/>, newest first.</summary>
+    /// <summary>The signing secrets that are valid at <paramref name="now"/>, newest first.</summary>
     public IReadOnlyList<Secret> SecretsAt(DateTimeOffset now) =>
         SigningSecret is null ? []
         : PreviousSecret is not null && now < PreviousSecretUntil ? [SigningSecret, PreviousSecret]
         : [SigningSecret];
 
-    /// <summary>Until when the secret before the present one signs too, UTC; null when it does not.</summary>
+    /// <summary>When the previous signing secret expires; null if it is no longer in use.</summary>
     public DateTimeOffset? OverlapAt(DateTimeOffset now) => SecretsAt(now).Count > 1 ? PreviousSecretUntil : null;
 
-    /// <summary>The same with other secrets.</summary>
+    /// <summary>Maps every secret in the settings.</summary>
     public SubscriptionSettings SelectSecrets(Func<Secret, Secret> select) => this with
     {
         Authorization = Authorization is null ? null : select(Authorization),
@@ -53,7 +55,7 @@ public sealed record SubscriptionSettings(
         OAuth = OAuth is null ? null : OAuth with { ClientSecret = select(OAuth.ClientSecret) },
     };
 
-    /// <summary>Whether going to <paramref name="other"/> changes how a POST is made, and so deserves a fresh try.</summary>
+    /// <summary>Whether switching to <paramref name="other"/> changes the request, which justifies an immediate retry.</summary>
     public bool DiffersForEndpoint(SubscriptionSettings other) =>
         CallbackUrl != other.CallbackUrl || Authorization != other.Authorization || SigningSecret != other.SigningSecret
         || !Equals(Headers, other.Headers) || Transformation != other.Transformation || OAuth != other.OAuth;

@@ -1,17 +1,17 @@
 namespace Webhook.Domain;
 
-/// <summary>What a statement says of an event. One record may tell only a part of it.</summary>
-/// <param name="Number">Its number.</param>
-/// <param name="EventId">Its id; empty where it was erased, or is not known.</param>
+/// <summary>An event's entry in a delivery statement. Its fields can be spread over several journal records.</summary>
+/// <param name="Number">The event's sequence number.</param>
+/// <param name="EventId">The event's id; empty if it was erased or is unknown.</param>
 public sealed record EventSummary(long Number, string EventId)
 {
-    /// <summary>When it was accepted, UTC; null where another record tells.</summary>
+    /// <summary>When the event was accepted; null if another record has that time.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
 
-    /// <summary>When it was first delivered, UTC; null if it was not, or another record tells.</summary>
+    /// <summary>When the event was first delivered; null if it was not, or if another record has that time.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
-    /// <summary>Whose lesson it is.</summary>
+    /// <summary>Hashes that identify the learner for erasure requests.</summary>
     public LearnerMark Learner { get; init; }
 
     /// <summary>Combines the entries of each event into one, and keeps the order of first deliveries.</summary>
@@ -46,7 +46,7 @@ public sealed record EventSummary(long Number, string EventId)
         };
     }
 
-    /// <summary>The same without what could lead to a person.</summary>
+    /// <summary>Removes everything that could identify the learner.</summary>
     public EventSummary Erased() => this with { EventId = "", Learner = default };
 
     /// <summary>Summaries store milliseconds, and a sweep must not move an event into another time range.</summary>

@@ -4,31 +4,31 @@ using System.Text.Json;
 
 namespace Webhook.Domain;
 
-/// <summary>Whose lesson a payload tells of.</summary>
-/// <param name="Name">May be empty.</param>
-/// <param name="Email">Empty if there is none.</param>
+/// <summary>The learner who completed the lesson.</summary>
+/// <param name="Name">The learner's name; may be empty.</param>
+/// <param name="Email">The learner's email address; empty if there is none.</param>
 public sealed record Learner(string Name, string Email)
 {
-    private const int Shown = 80;
+    private const int MaxDisplayLength = 80;
 
-    /// <summary>Bytes of JSON for one character, where it is escaped.</summary>
+    /// <summary>The size of an escaped character in JSON.</summary>
     private const int CharacterBytes = 6;
 
-    /// <summary>As lists show it: a name may be as long as a payload.</summary>
+    /// <summary>Truncates the name and email address for lists, since either can be as long as a payload.</summary>
     public Learner ForList() =>
-        Name.Length > Shown || Email.Length > Shown
-            ? new Learner(WholeCharacters.Shorten(Name, Shown), WholeCharacters.Shorten(Email, Shown))
+        Name.Length > MaxDisplayLength || Email.Length > MaxDisplayLength
+            ? new Learner(WholeCharacters.Shorten(Name, MaxDisplayLength), WholeCharacters.Shorten(Email, MaxDisplayLength))
             : this;
 
-    /// <summary>The most that it has on its way between nodes, in bytes.</summary>
-    internal int BytesAtMost => 40 + (CharacterBytes * (Name.Length + Email.Length));
+    /// <summary>An upper bound on the serialized size in messages between nodes.</summary>
+    internal int MaxBytes => 40 + (CharacterBytes * (Name.Length + Email.Length));
 
-    /// <summary>The learner in a payload; null where it names none, as notifications to operators do.</summary>
+    /// <summary>Reads the learner from a payload. Returns null if there is none, as in operator notifications.</summary>
     public static Learner? In(ReadOnlyMemory<byte> payload) =>
-        FieldsIn(payload) is var (name, email, _) ? new Learner(name, email) : null;
+        ReadFields(payload) is var (name, email, _) ? new Learner(name, email) : null;
 
-    /// <summary>Tells learners apart by <c>user.id</c>; null where a payload names none.</summary>
-    public static ulong? KeyIn(ReadOnlyMemory<byte> payload)
+    /// <summary>Hashes a payload's <c>user.id</c>. Returns null if the field is missing.</summary>
+    public static ulong? HashId(ReadOnlyMemory<byte> payload)
     {
         try
         {
@@ -43,8 +43,8 @@ public sealed record Learner(string Name, string Email)
         }
     }
 
-    /// <summary>Whether a search for <paramref name="text"/> finds an event; <c>#17</c> is that with the number 17.</summary>
-    public static bool IsFound(string text, string eventId, long number, Learner? learner)
+    /// <summary>Whether an event matches the search <paramref name="text"/>. <c>#17</c> matches sequence number 17.</summary>
+    public static bool MatchesSearch(string text, string eventId, long number, Learner? learner)
     {
         ArgumentNullException.ThrowIfNull(text);
         ArgumentNullException.ThrowIfNull(eventId);
@@ -55,8 +55,10 @@ public sealed record Learner(string Name, string Email)
         bool Has(string value) => value.Contains(text, StringComparison.OrdinalIgnoreCase);
     }
 
-    /// <summary>By what a payload names its learner: empty where it does not say, and null where there is no learner.</summary>
-    internal static (string Name, string Email, string Id)? FieldsIn(ReadOnlyMemory<byte> payload)
+    /// <summary>
+    /// Reads the learner's fields from a payload. Missing fields are empty; null means that there is no learner.
+    /// </summary>
+    internal static (string Name, string Email, string Id)? ReadFields(ReadOnlyMemory<byte> payload)
     {
         try
         {
@@ -85,12 +87,12 @@ public sealed record Learner(string Name, string Email)
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // Whatever is held can be listed.
+            // A malformed payload must not break the event list.
             return null;
         }
     }
 
-    /// <summary>Goes to the value with this name in the object that the reader is at.</summary>
+    /// <summary>Advances the reader to the value of the named property in the current object.</summary>
     private static bool Find(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
     {
         if (reader.TokenType != JsonTokenType.StartObject)

@@ -1,24 +1,24 @@
 namespace Webhook.Domain;
 
-/// <summary>Identifies a learner by e-mail address or id.</summary>
-/// <param name="Email">The e-mail address, in upper or lower case.</param>
-/// <param name="Id">The id; upper and lower case make a difference.</param>
+/// <summary>Identifies a learner by email address or id.</summary>
+/// <param name="Email">The email address, compared case-insensitively.</param>
+/// <param name="Id">The id, compared case-sensitively.</param>
 public sealed record LearnerKey(string? Email, string? Id)
 {
-    /// <summary>The e-mail address, without invisible characters at its ends.</summary>
+    /// <summary>The email address, trimmed of invisible characters.</summary>
     public string? Email { get; init; } = Email is null ? null : InvisibleCharacters.Trim(Email);
 
-    /// <summary>The id, without invisible characters at its ends.</summary>
+    /// <summary>The id, trimmed of invisible characters.</summary>
     public string? Id { get; init; } = Id is null ? null : InvisibleCharacters.Trim(Id);
 
     /// <summary>Whether a payload is about this learner.</summary>
     public bool IsIn(ReadOnlyMemory<byte> payload) =>
-        Learner.FieldsIn(payload) is var (_, email, id)
+        Learner.ReadFields(payload) is var (_, email, id)
         && (IsSame(email, Email, StringComparison.OrdinalIgnoreCase) || IsSame(id, Id, StringComparison.Ordinal));
 
     /// <summary>
-    /// Whether a text, such as what an endpoint answered, has the learner's address, and not only as a part of another one. Ids
-    /// are too short to tell.
+    /// Whether a text, such as a response body, contains the learner's complete email address and not just a longer address that
+    /// includes it. Ids are too short to search for reliably.
     /// </summary>
     public bool IsMentioned(string? text)
     {
@@ -45,10 +45,10 @@ public sealed record LearnerKey(string? Email, string? Id)
         static bool IsInAddress(char c) => char.IsLetterOrDigit(c) || c is '.' or '-' or '_' or '+';
     }
 
-    /// <summary>Keeps the person out of what is printed.</summary>
+    /// <summary>Keeps personal data out of logs.</summary>
     public override string ToString() => nameof(LearnerKey);
 
-    /// <summary>Payloads are kept as they came, with a blank that slipped in at an end.</summary>
+    /// <summary>Trims the stored value, because payloads keep any stray whitespace that the sender included.</summary>
     private static bool IsSame(string found, string? wanted, StringComparison comparison) =>
         !string.IsNullOrEmpty(wanted) && InvisibleCharacters.Trim(found).Equals(wanted, comparison);
 }

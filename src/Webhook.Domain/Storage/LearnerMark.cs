@@ -4,25 +4,24 @@ using System.Text;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Short hashes of a learner's address and id. They find the events of a learner who is to be erased when the payloads are gone,
-/// and name nobody.
+/// Short hashes of a learner's email address and id. They let an erasure request find the learner's events after the payloads are
+/// deleted, without storing the address or id.
 /// </summary>
-/// <param name="Email">Of the e-mail address; 0 for none.</param>
-/// <param name="Id">Of the id; 0 for none.</param>
+/// <param name="Email">The hash of the email address; 0 if there is none.</param>
+/// <param name="Id">The hash of the id; 0 if there is none.</param>
 public readonly record struct LearnerMark(uint Email, uint Id)
 {
-    /// <summary>That of a learner who is looked for.</summary>
     public static LearnerMark Of(LearnerKey learner)
     {
         ArgumentNullException.ThrowIfNull(learner);
         return new LearnerMark(Hash(learner.Email?.ToUpperInvariant()), Hash(learner.Id));
     }
 
-    /// <summary>That of the learner in a payload; the default where it names none.</summary>
+    /// <summary>Hashes the learner in a payload. Returns the default value if there is no learner.</summary>
     public static LearnerMark In(ReadOnlyMemory<byte> payload) =>
-        Learner.FieldsIn(payload) is var (_, email, id) ? Of(new LearnerKey(email, id)) : default;
+        Learner.ReadFields(payload) is var (_, email, id) ? Of(new LearnerKey(email, id)) : default;
 
-    /// <summary>Whether both are of the same learner.</summary>
+    /// <summary>Whether the email hashes or the id hashes match.</summary>
     public bool Fits(LearnerMark other) => (Email != 0 && Email == other.Email) || (Id != 0 && Id == other.Id);
 
     private static uint Hash(string? text) =>

@@ -72,7 +72,7 @@ internal sealed class PendingWrites(
         FlushEvents(now);
         FlushDeliveries(now);
         var decision = SubscriptionRules.Decide(policy, Ahead, command, now);
-        var write = decision.Answer is { } reply
+        var write = decision.Reply is { } reply
             ? new PendingWrite { Requests = new RequestBatch().Add(command, replyTo!), Replies = [reply] }
             : new PendingWrite
             {
@@ -175,16 +175,16 @@ internal sealed class PendingWrites(
         {
             var deliveries = _bufferedDeliveries is null ? null : new RecordDeliveries(id, _bufferedDeliveries);
             var decision = WriteCoalescing.Decide(policy, Ahead, batch.Commands, deliveries, now);
-            _bufferedEvents = batch.Skip(decision.Answers.Count);
-            var write = new PendingWrite { Requests = batch, Replies = decision.Answers };
+            _bufferedEvents = batch.Skip(decision.Replies.Count);
+            var write = new PendingWrite { Requests = batch, Replies = decision.Replies };
             if (decision.RecordsDeliveries)
             {
                 (write.Deliveries, _bufferedDeliveries, _isWritingDeliveries) = (_bufferedDeliveries, null, true);
             }
 
-            for (var i = 0; i < decision.Answers.Count; i++)
+            for (var i = 0; i < decision.Replies.Count; i++)
             {
-                if (decision.Answers[i] is Answer.Of { Message: Accepted })
+                if (decision.Replies[i] is CommandReply.Direct { Message: Accepted })
                 {
                     effects.Accepting(batch.ReplyTo[i]);
                 }
@@ -232,7 +232,7 @@ internal sealed class PendingWrites(
             }
 
             // Committing a no-op record confirms the ones before it.
-            records = [OperatorsNotified.OfNothing(now)];
+            records = [OperatorsNotified.NoOp(now)];
         }
 
         var pending = _pending ??= new(capacity: 1);
@@ -260,7 +260,7 @@ internal sealed class PendingWrite
     public RequestBatch? Requests { get; init; }
 
     /// <summary>The replies to the first <see cref="Requests"/>, in order. The rest belong to a later write.</summary>
-    public IReadOnlyList<Answer> Replies { get; init; } = [];
+    public IReadOnlyList<CommandReply> Replies { get; init; } = [];
 
     /// <summary>The deliveries in the record; null if there are none.</summary>
     public List<RecordOutcome>? Deliveries { get; set; }
@@ -282,9 +282,9 @@ internal sealed class RequestBatch
     /// <summary>The total size of the events' payloads.</summary>
     public int Bytes { get; private set; }
 
-    public bool IsFull => Commands.Count >= WriteCoalescing.EventsAtMost;
+    public bool IsFull => Commands.Count >= WriteCoalescing.MaxEvents;
 
-    public bool HasRoomFor(AcceptEvent command) => Bytes + command.Payload.Length <= WriteCoalescing.EventBytesAtMost;
+    public bool HasRoomFor(AcceptEvent command) => Bytes + command.Payload.Length <= WriteCoalescing.MaxEventBytes;
 
     public RequestBatch Add(SubscriptionCommand command, object replyTo)
     {

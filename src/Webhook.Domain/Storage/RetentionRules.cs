@@ -3,26 +3,26 @@ using Webhook.Domain.Events;
 namespace Webhook.Domain;
 
 /// <summary>
-/// How long personal data is kept. A record is deleted by its age, so the payload of an event that is delivered late would be
-/// deleted too early. The record of that delivery gets a copy.
+/// Rules for how long personal data is kept. Records are deleted by age, which would delete the payload of a late delivery too
+/// early, so that delivery's record gets a copy of the payload.
 /// </summary>
 public static class RetentionRules
 {
-    /// <summary>A delivery is late from here on. Records are kept for as much longer than the retention.</summary>
+    /// <summary>A delivery is late after this delay. Records are kept this much longer than the retention period.</summary>
     public static readonly TimeSpan LateAfter = TimeSpan.FromHours(6);
 
-    /// <summary>The copy that the record of this delivery needs; null when it is not late.</summary>
+    /// <summary>The payload copy for a late delivery's record; null if the delivery is not late.</summary>
     public static LatePayload? CopyFor(SubscriptionState state, Attempt attempt, DateTimeOffset now) =>
         now - attempt.Event.QueuedAt >= LateAfter && state.Held.Find(attempt.EventId) is { } held
             ? new LatePayload(held.AcceptedAt, held.Payload)
             : null;
 
     /// <summary>
-    /// The payloads that nobody may need any more once <paramref name="happened"/> is applied to <paramref name="before"/>, but
-    /// for delivered ones.
+    /// The payloads that <paramref name="record"/> drops, erases or discards, and that must therefore be deleted from the
+    /// journal.
     /// </summary>
-    public static IReadOnlyList<StoredPayload> DiscardedBy(SubscriptionState before, SubscriptionEvent happened) =>
-        happened switch
+    public static IReadOnlyList<StoredPayload> DiscardedBy(SubscriptionState before, SubscriptionEvent record) =>
+        record switch
         {
             EventsErased e => [.. e.EventIds.Select(eventId => new StoredPayload(eventId, StoredPayload.Everywhere))],
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
@@ -34,8 +34,8 @@ public static class RetentionRules
         };
 
     /// <summary>
-    /// The state without what has had its time: all that a subscription held which was cancelled before
-    /// <paramref name="endedBefore"/>, and what endpoints answered before, since an answer may repeat the payload.
+    /// Removes data older than <paramref name="endedBefore"/> from the state: a cancelled subscription's events and deduplication
+    /// window, and response excerpts, which can echo the payload.
     /// </summary>
     public static SubscriptionState Expire(SubscriptionState state, DateTimeOffset endedBefore)
     {

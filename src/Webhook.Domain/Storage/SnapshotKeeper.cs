@@ -4,45 +4,47 @@ using Webhook.Domain.Events;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Decides when a snapshot is taken, and has payloads deleted: dropped ones at once, and what has had its time when the node asks
-/// for it. A snapshot without them is stored first, so that no recovery needs the records that they stand in.
+/// Decides when to take snapshots, and coordinates payload deletion: immediately for dropped payloads, and on the node's request
+/// for expired payloads. A snapshot is saved first, so that recovery never needs the deleted records.
 /// </summary>
-/// <remarks>A deletion goes by <see cref="SaveWhenDue"/>, <see cref="Saved"/>, <see cref="ContinueDeletion"/> and
-/// <see cref="PayloadsDeleted"/>.</remarks>
+/// <remarks>
+/// The steps of a deletion are <see cref="SaveWhenDue"/>, <see cref="Saved"/>, <see cref="ContinueDeletion"/> and
+/// <see cref="PayloadsDeleted"/>.
+/// </remarks>
 internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
 {
     private static readonly TimeSpan DeletionRetryDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>The record that the latest snapshot covers last, whether or not it could be stored.</summary>
+    /// <summary>The sequence number of the last snapshot attempt, whether or not it succeeded.</summary>
     private long _lastTried;
 
-    /// <summary>The record that the latest stored snapshot covers last; 0 for none.</summary>
+    /// <summary>The sequence number of the last saved snapshot; 0 if there is none.</summary>
     private long _lastStored;
     private long _lastTriedPosition;
     private bool _isSaving;
 
-    /// <summary>Dropped payloads that may still stand in the journal.</summary>
+    /// <summary>Dropped payloads that may still be in the journal.</summary>
     private IReadOnlyList<StoredPayload> _discarded = [];
 
-    /// <summary>Whether some of them wait for a snapshot of their own.</summary>
+    /// <summary>Whether payloads were dropped that need a new snapshot before they can be deleted.</summary>
     private bool _hasNewlyDiscarded;
 
-    /// <summary>Whether the stored snapshot still lists payloads that are deleted by now.</summary>
-    private bool _namesDeleted;
+    /// <summary>Whether the saved snapshot still lists payloads that have since been deleted.</summary>
+    private bool _listsDeletedPayloads;
 
-    /// <summary>The latest request to delete what has had its time; null when none waits.</summary>
+    /// <summary>The pending request to delete expired payloads; null if there is none.</summary>
     private Expiry? _expiry;
 
-    /// <summary>Answers that wait until no dropped payload is left; null for none.</summary>
-    private List<(object ReplyTo, object Answer)>? _answers;
+    /// <summary>Replies to send once all dropped payloads are deleted; null if there are none.</summary>
+    private List<(object ReplyTo, object Reply)>? _pendingReplies;
 
-    /// <summary>What is being deleted; null for nothing.</summary>
+    /// <summary>The deletion in progress; null if there is none.</summary>
     private Deletion? _deletion;
 
-    /// <summary>Whether an answer of the snapshot store or the journal is to come.</summary>
+    /// <summary>Whether a snapshot or a deletion is in progress.</summary>
     public bool IsBusy => _isSaving || _deletion is not null;
 
-    public SubscriptionSnapshot Of(SubscriptionState durable) => new(durable, _discarded);
+    public SubscriptionSnapshot CreateSnapshot(SubscriptionState durable) => new(durable, _discarded);
 
     public void Recover(SubscriptionSnapshot snapshot, long sequence)
     {
@@ -51,11 +53,11 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// Notes the payloads that nobody needs once <paramref name="happened"/> is applied to <paramref name="before"/>.
+    /// Remembers the payloads that <paramref name="record"/> discards, so that they are deleted from the journal.
     /// </summary>
-    public void NoteDiscarded(SubscriptionState before, SubscriptionEvent happened)
+    public void NoteDiscarded(SubscriptionState before, SubscriptionEvent record)
     {
-        var discarded = RetentionRules.DiscardedBy(before, happened);
+        var discarded = RetentionRules.DiscardedBy(before, record);
         if (discarded.Count > 0)
         {
             _discarded = [.. _discarded, .. discarded];
@@ -63,40 +65,42 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
         }
     }
 
-    /// <summary>Answers when no payload is left in the journal that was dropped until now.</summary>
-    public void ReplyWhenDeleted(object replyTo, object answer)
+    /// <summary>Sends the reply once every payload dropped so far is deleted from the journal.</summary>
+    public void ReplyWhenDeleted(object replyTo, object reply)
     {
         if (_discarded.Count == 0)
         {
-            effects.Reply(replyTo, answer);
+            effects.Reply(replyTo, reply);
         }
         else
         {
-            (_answers ??= []).Add((replyTo, answer));
+            (_pendingReplies ??= []).Add((replyTo, reply));
         }
     }
 
-    /// <summary>This life is over: whoever waits for a deletion may ask the next one, which goes on with it.</summary>
-    public void Stopped(object answer)
+    /// <summary>
+    /// Rejects requests that are waiting for a deletion. The next incarnation continues it, so callers can retry.
+    /// </summary>
+    public void Stopped(object reply)
     {
-        foreach (var (replyTo, _) in _answers ?? [])
+        foreach (var (replyTo, _) in _pendingReplies ?? [])
         {
-            effects.Reply(replyTo, answer);
+            effects.Reply(replyTo, reply);
         }
 
-        _answers = null;
+        _pendingReplies = null;
     }
 
     public void SaveWhenDue(SubscriptionState durable)
     {
         var isNeededToDelete =
-            _deletion is null && (_hasNewlyDiscarded || _expiry is not null || (_namesDeleted && _discarded.Count == 0));
+            _deletion is null && (_hasNewlyDiscarded || _expiry is not null || (_listsDeletedPayloads && _discarded.Count == 0));
         if (!_isSaving && (isNeededToDelete || SnapshotRules.IsDue(durable, _lastTried, _lastTriedPosition)))
         {
-            (_isSaving, _namesDeleted) = (true, false);
+            (_isSaving, _listsDeletedPayloads) = (true, false);
             _lastTriedPosition = durable.LastPosition;
             BeginDeletion(durable, durable.Sequence);
-            effects.SaveSnapshot(Of(durable));
+            effects.SaveSnapshot(CreateSnapshot(durable));
         }
     }
 
@@ -109,27 +113,28 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// The next one follows after as many records again. Until then the records are needed, so nothing is deleted.
+    /// Handles a failed snapshot. The next snapshot follows the usual schedule, and nothing is deleted until then because
+    /// recovery needs the records.
     /// </summary>
     public void Failed(SubscriptionState durable)
     {
         _isSaving = false;
-        // The stored one may have what the state has lost since.
+        // The saved snapshot may contain data that has since expired from the state.
         _lastStored = 0;
         (_lastTried, _lastTriedPosition) = (durable.Sequence, durable.LastPosition);
-        GiveUpDeletion();
+        PostponeDeletion();
     }
 
     /// <summary>
-    /// Deletes what ended before <paramref name="endedBefore"/>; <paramref name="isChanged"/>: the state has lost some of it
-    /// already.
+    /// Deletes payloads that expired before <paramref name="endedBefore"/>. <paramref name="isChanged"/> means that expired data
+    /// was removed from the state, which requires a new snapshot.
     /// </summary>
     public void DeleteExpired(object replyTo, DateTimeOffset endedBefore, SubscriptionState durable, bool isChanged)
     {
         _expiry = new Expiry(replyTo, endedBefore);
         if (!isChanged && _lastStored == durable.Sequence && !_isSaving && _deletion is null)
         {
-            // The last snapshot is as good as another. A life that ended early may have left some before it.
+            // The last snapshot is current. Older snapshots may remain if a previous incarnation stopped early.
             BeginDeletion(durable, _lastStored);
             effects.DeleteOlderSnapshots(_lastStored);
         }
@@ -140,11 +145,11 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// Goes on with what was not deleted so far, behind a new snapshot: the stored one may be older than what was dropped.
+    /// Retries the deletion of dropped payloads. A new snapshot is saved first, since the last snapshot may predate the drop.
     /// </summary>
     public void DeleteDiscarded(SubscriptionState durable)
     {
-        // A deletion that is under way has them all, or is followed by another.
+        // A deletion in progress either covers all dropped payloads or is followed by another deletion.
         if (_discarded.Count > 0 && _deletion is null)
         {
             _hasNewlyDiscarded = true;
@@ -152,22 +157,22 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
         }
     }
 
-    /// <summary>No snapshot is left before that of record <paramref name="snapshot"/>, which is stored.</summary>
+    /// <summary>Deletes the payloads, now that <paramref name="snapshot"/> is saved and all older snapshots are gone.</summary>
     public void ContinueDeletion(long snapshot)
     {
-        if (!_isSaving && _deletion is { IsUnderWay: false } deletion && deletion.Payloads.UpTo <= snapshot)
+        if (!_isSaving && _deletion is { IsStarted: false } deletion && deletion.Payloads.UpTo <= snapshot)
         {
-            _deletion = deletion with { IsUnderWay = true };
+            _deletion = deletion with { IsStarted = true };
             effects.DeletePayloads(deletion.Payloads);
         }
     }
 
-    /// <summary>Snapshots before the latest are left, which may have the payloads: nothing counts as deleted yet.</summary>
+    /// <summary>Postpones the deletion, because older snapshots remain and may contain the payloads.</summary>
     public void SnapshotDeletionFailed()
     {
         if (!_isSaving)
         {
-            GiveUpDeletion();
+            PostponeDeletion();
         }
     }
 
@@ -177,13 +182,13 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
         _deletion = null;
         if (isDone)
         {
-            _namesDeleted |= deletion.Payloads.Discarded.Count > 0;
-            // Those that came since stand behind, maybe the same event once more.
+            _listsDeletedPayloads |= deletion.Payloads.Discarded.Count > 0;
+            // Payloads dropped during the deletion are at the end of the list, and may repeat an event id.
             _discarded = [.. _discarded.Skip(deletion.Payloads.Discarded.Count)];
-            if (_discarded.Count == 0 && _answers is { } answers)
+            if (_discarded.Count == 0 && _pendingReplies is { } replies)
             {
-                _answers = null;
-                answers.ForEach(waiting => effects.Reply(waiting.ReplyTo, waiting.Answer));
+                _pendingReplies = null;
+                replies.ForEach(waiting => effects.Reply(waiting.ReplyTo, waiting.Reply));
             }
 
             if (deletion.ReplyTo is { } replyTo)
@@ -193,7 +198,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
         }
         else
         {
-            // The snapshot may have been lost in a failover: the next deletion stores another.
+            // A failover may have lost the snapshot, so the next deletion saves a new one.
             _lastStored = 0;
             effects.SetTimer(SubscriptionTimer.PayloadDeletion, DeletionRetryDelay);
         }
@@ -202,11 +207,11 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// Forgets the deletion that waits for a snapshot. What was dropped is tried again later; who asked for the rest asks again.
+    /// Abandons a deletion that has not started. A timer retries dropped payloads; the requester retries expired payloads.
     /// </summary>
-    private void GiveUpDeletion()
+    private void PostponeDeletion()
     {
-        _deletion = _deletion is { IsUnderWay: true } ? _deletion : null;
+        _deletion = _deletion is { IsStarted: true } ? _deletion : null;
         if (_discarded.Count > 0)
         {
             effects.SetTimer(SubscriptionTimer.PayloadDeletion, DeletionRetryDelay);
@@ -214,7 +219,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// Has the deletion wait for the snapshot of record <paramref name="snapshot"/>, and for the end of those before.
+    /// Prepares a deletion that starts once <paramref name="snapshot"/> is saved and older snapshots are deleted.
     /// </summary>
     private void BeginDeletion(SubscriptionState durable, long snapshot)
     {
@@ -229,42 +234,42 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
         }
     }
 
-    /// <summary>A request to delete what ended before a time.</summary>
     private sealed record Expiry(object ReplyTo, DateTimeOffset EndedBefore);
 
-    /// <summary>A deletion, and who waits for it.</summary>
+    /// <summary>A deletion and the recipient of its reply.</summary>
     private sealed record Deletion(object? ReplyTo, PayloadDeletion Payloads)
     {
-        public bool IsUnderWay { get; init; }
+        public bool IsStarted { get; init; }
     }
 }
 
-/// <summary>What is to be deleted from a subscription's records.</summary>
-/// <param name="SubscriptionId">Whose records.</param>
-/// <param name="UpTo">Number of the last record that a snapshot stands for; later ones stay as they are.</param>
-/// <param name="WrittenBefore">Records from before this time have had their time, but for the payloads of held events. Null for
-/// none.</param>
-/// <param name="Discarded">Payloads that go whatever their age.</param>
-/// <param name="Held">The events that the subscription holds.</param>
+/// <summary>Describes the payloads to delete from a subscription's journal records.</summary>
+/// <param name="SubscriptionId">The subscription's id.</param>
+/// <param name="UpTo">The last record that a snapshot covers. Later records are left unchanged.</param>
+/// <param name="WrittenBefore">
+/// Records older than this have expired, except for payloads of queued and parked events. Null if nothing expires.
+/// </param>
+/// <param name="Discarded">Payloads to delete regardless of age.</param>
+/// <param name="Held">The subscription's queued and parked events.</param>
 public sealed record PayloadDeletion(
     string SubscriptionId, long UpTo, DateTimeOffset? WrittenBefore, IReadOnlyList<StoredPayload> Discarded, EventQueue Held)
 {
-    /// <summary>The record that created the subscription: what stands before belonged to another owner.</summary>
+    /// <summary>The record that created the subscription. Earlier records belong to a previous owner of the id.</summary>
     public long CreationRecord { get; init; }
 }
 
-/// <summary>What the snapshot store keeps of an actor.</summary>
-/// <param name="State">Durable state.</param>
-/// <param name="Discarded">Payloads that were dropped, and may still stand in the journal.</param>
+/// <summary>The contents of a subscription's snapshot.</summary>
+/// <param name="State">The durable state.</param>
+/// <param name="Discarded">Dropped payloads that may still be in the journal.</param>
 public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList<StoredPayload> Discarded)
 {
     /// <summary>
-    /// Records for a database that ends at record <paramref name="highest"/>, by their numbers, oldest first. The state is in the
-    /// snapshot; these keep the payloads of held events where their history looks for them, and the last number.
+    /// Recreates the records missing from a database that ends at <paramref name="highest"/>, ordered by sequence number. The
+    /// snapshot has the state; these records restore the payloads for the event history, and the journal's last sequence number.
     /// </summary>
     public IReadOnlyList<KeyValuePair<long, SubscriptionEvent>> RecordsAfter(long highest, DateTimeOffset now)
     {
-        var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = OperatorsNotified.OfNothing(now) };
+        var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = OperatorsNotified.NoOp(now) };
         foreach (var record in State.Held.Outbox.Values.Concat(State.Held.Parked.Values)
                 .Where(e => e.PayloadRecord > highest)
                 .GroupBy(e => e.PayloadRecord))
@@ -282,31 +287,29 @@ public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList
     }
 }
 
-/// <summary>A payload in the journal.</summary>
+/// <summary>The location of a payload in the journal.</summary>
 /// <param name="EventId">The event's id.</param>
-/// <param name="PayloadRecord">Sequence number of the record that has the payload, or <see cref="Everywhere"/>.</param>
+/// <param name="PayloadRecord">The sequence number of the record that contains the payload, or <see cref="Everywhere"/>.</param>
 public sealed record StoredPayload(string EventId, [property: JsonPropertyName("payload_at")] long PayloadRecord)
 {
-    /// <summary>
-    /// For an event that was erased: every record that tells of it loses the payload, and what the endpoint answered.
-    /// </summary>
+    /// <summary>Marks an erased event, whose payload and responses are removed from every record.</summary>
     public const long Everywhere = 0;
 }
 
 /// <summary>When to take a snapshot.</summary>
 public static class SnapshotRules
 {
-    private const int EveryAtLeast = 200;
+    private const int MinInterval = 200;
 
     /// <summary>
-    /// Whether enough happened since the last snapshot to pay for another: what a snapshot holds grows with the
-    /// events held and the ids remembered, so that one of a fixed number of records would cost a busy subscription more than its
-    /// events do. A record may tell of many events, and a recovery goes through them all.
+    /// Whether enough has happened since the last snapshot. The threshold grows with the queue and the deduplication window,
+    /// because fixed-interval snapshots would cost a busy subscription more than its events do. Events count as well as records,
+    /// since one record can contain many events.
     /// </summary>
-    /// <param name="durable">The state now.</param>
-    /// <param name="sequence">Number of the last record that the last snapshot covers.</param>
-    /// <param name="lastPosition">The latest position that it covers.</param>
+    /// <param name="durable">The current state.</param>
+    /// <param name="sequence">The last record that the previous snapshot covers.</param>
+    /// <param name="lastPosition">The last queue position that the previous snapshot covers.</param>
     public static bool IsDue(SubscriptionState durable, long sequence, long lastPosition) =>
         Math.Max(durable.Sequence - sequence, durable.LastPosition - Math.Max(lastPosition, sequence))
-        >= Math.Max(EveryAtLeast, Math.Max(2L * durable.Held.Count, durable.Remembered.Count / 2));
+        >= Math.Max(MinInterval, Math.Max(2L * durable.Held.Count, durable.Remembered.Count / 2));
 }

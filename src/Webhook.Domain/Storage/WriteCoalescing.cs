@@ -4,48 +4,47 @@ using Webhook.Domain.Events;
 namespace Webhook.Domain;
 
 /// <summary>
-/// What shares a record, since a record costs more than all that it says. Events that come in while another record is being
-/// written share the next one. Successes share a record with each other and with the next event. What is not recorded is POSTed
-/// twice after a crash. So a success waits only briefly, only if more events are likely, and only if it changes nothing else.
+/// Decides which events and deliveries share a journal record, since the overhead of a record outweighs its contents. Events that
+/// arrive during a write share the next record, and deliveries can join them.
 /// </summary>
+/// <remarks>
+/// An unrecorded delivery is repeated after a crash, so it is buffered only briefly, only if more events are likely, and only if
+/// it changes nothing else.
+/// </remarks>
 public static class WriteCoalescing
 {
-    /// <summary>The most that wait.</summary>
-    public const int AtMost = InFlightAttempts.UnrecordedAtMost / 2;
+    /// <summary>The maximum number of buffered deliveries.</summary>
+    public const int MaxDeliveries = InFlightAttempts.UnrecordedAtMost / 2;
 
-    /// <summary>The most events that share a record.</summary>
-    public const int EventsAtMost = 64;
+    /// <summary>The maximum number of events in one record.</summary>
+    public const int MaxEvents = 64;
 
-    /// <summary>The most bytes of payloads that share a record, unless one alone has more.</summary>
-    public const int EventBytesAtMost = 64 * 1024;
+    /// <summary>The maximum payload size of one record, unless it contains a single larger event.</summary>
+    public const int MaxEventBytes = 64 * 1024;
 
     /// <summary>
-    /// Events that follow each other like this bring the next one within about a <see cref="DeliveryPolicy.CoalescingDelay"/> of
-    /// a success.
+    /// If events arrive at most this far apart, the next event is expected within about
+    /// <see cref="DeliveryPolicy.CoalescingDelay"/> of a delivery.
     /// </summary>
-    private static readonly TimeSpan CloseTogether = TimeSpan.FromMilliseconds(150);
+    private static readonly TimeSpan MaxBurstGap = TimeSpan.FromMilliseconds(150);
 
-    /// <summary>Whether successes may wait at present.</summary>
-    /// <param name="policy">The configured numbers.</param>
-    /// <param name="ahead">All that was decided so far.</param>
-    /// <param name="flight">What is under way, these successes included.</param>
-    /// <param name="now">The present time, UTC.</param>
-    public static bool MayWait(DeliveryPolicy policy, SubscriptionState ahead, InFlightAttempts flight, DateTimeOffset now) =>
-        !flight.IsStopping
-        && flight.Unrecorded.Length < AtMost
+    /// <summary>Whether deliveries may stay buffered. <paramref name="inFlight"/> must already include them.</summary>
+    public static bool MayWait(DeliveryPolicy policy, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now) =>
+        !inFlight.IsStopping
+        && inFlight.Unrecorded.Length < MaxDeliveries
         && ChangesNothingElse(ahead)
-        && (HasMoreToSend(ahead, flight) || AreCloseTogether(policy, ahead.Remembered, now));
+        && (HasMoreToSend(ahead, inFlight) || IsBurst(policy, ahead.Remembered, now));
 
     /// <summary>
-    /// Decides on events that came in one after the other: one record tells of all that are accepted, and of the successes that
-    /// wait. It ends before an event that needs a record of its own.
+    /// Decides on a batch of events, and combines the accepted events and the buffered deliveries into one record. Stops at an
+    /// event that needs its own record.
     /// </summary>
-    /// <param name="policy">The configured numbers.</param>
-    /// <param name="state">All that was decided so far.</param>
-    /// <param name="arrived">The events, at least one.</param>
-    /// <param name="waiting">The successes; null for none.</param>
-    /// <param name="now">The present time, UTC.</param>
-    public static ArrivalDecision Decide(
+    /// <param name="policy">The queue's limits.</param>
+    /// <param name="state">The state including pending writes.</param>
+    /// <param name="arrived">The events in order of arrival; at least one.</param>
+    /// <param name="waiting">The buffered deliveries; null if there are none.</param>
+    /// <param name="now">The current time.</param>
+    public static BatchDecision Decide(
         DeliveryPolicy policy, SubscriptionState state, IReadOnlyList<SubscriptionCommand> arrived, RecordDeliveries? waiting,
         DateTimeOffset now)
     {
@@ -56,61 +55,60 @@ public static class WriteCoalescing
                 ? d
                 : null;
         var next = SubscriptionRules.BeginRecord(state);
-        next = delivered is null ? next : SubscriptionRules.ApplyPartAndNote(next, delivered);
+        next = delivered is null ? next : SubscriptionRules.ApplyAndNotify(next, delivered);
         var accepted = new List<EventAccepted>(arrived.Count);
-        var answers = new List<Answer>(arrived.Count);
+        var replies = new List<CommandReply>(arrived.Count);
         for (var i = 0; i < arrived.Count; i++)
         {
             var decision = SubscriptionRules.Decide(policy, next, arrived[i], now);
             if (decision.Events is [EventAccepted one])
             {
-                next = SubscriptionRules.ApplyPartAndNote(next, one);
+                next = SubscriptionRules.ApplyAndNotify(next, one);
                 accepted.Add(one);
             }
             else if (decision.Events.Count > 0)
             {
                 if (i == 0)
                 {
-                    return new ArrivalDecision(decision.Events, [decision.Answer!], null, false);
+                    return new BatchDecision(decision.Events, [decision.Reply!], null, false);
                 }
 
                 break;
             }
 
-            answers.Add(decision.Answer!);
+            replies.Add(decision.Reply!);
         }
 
         return accepted.Count == 0
-            ? new ArrivalDecision([], answers, null, false)
-            : new ArrivalDecision(
-                [delivered is null && accepted is [var only] ? only : new EventsAccepted(delivered, accepted)], answers, next,
+            ? new BatchDecision([], replies, null, false)
+            : new BatchDecision(
+                [delivered is null && accepted is [var only] ? only : new EventsAccepted(delivered, accepted)], replies, next,
                 delivered is not null);
     }
 
-    private static bool HasMoreToSend(SubscriptionState ahead, InFlightAttempts flight) =>
-        ahead.Held.Outbox.Count - ahead.Held.Deferred.Count > flight.Unrecorded.Length;
+    private static bool HasMoreToSend(SubscriptionState ahead, InFlightAttempts inFlight) =>
+        ahead.Held.Outbox.Count - ahead.Held.Deferred.Count > inFlight.Unrecorded.Length;
+
+    /// <summary>Whether another event is likely soon: the last two arrived close together, and recently.</summary>
+    private static bool IsBurst(DeliveryPolicy policy, DeduplicationWindow window, DateTimeOffset now) =>
+        window.Latest is { Gap: var gap, At: var at }
+        && gap <= MaxBurstGap
+        && now - at <= MaxBurstGap + policy.CoalescingDelay;
 
     /// <summary>
-    /// Whether another event is likely to come within a moment: the last two were close, and the last is not long past.
-    /// </summary>
-    private static bool AreCloseTogether(DeliveryPolicy policy, DeduplicationWindow remembered, DateTimeOffset now) =>
-        remembered.Latest is { Gap: var gap, At: var at }
-        && gap <= CloseTogether
-        && now - at <= CloseTogether + policy.CoalescingDelay;
-
-    /// <summary>
-    /// Whether a success changes no more than its own event's fate: it ends no wait, and nobody waits to be told of it.
+    /// Whether a delivery would affect only its own event, without ending a retry wait or triggering a notification.
     /// </summary>
     private static bool ChangesNothingElse(SubscriptionState state) =>
         state is { Retry: null, LastError: null, IsHeldBack: false, Notifications.Outage: null };
 }
 
-/// <summary>What events that arrived lead to.</summary>
-/// <param name="Events">The records to persist; empty when nothing changes.</param>
-/// <param name="Answers">What to answer once they are durable: one for each event that was decided on, in order. The others are
-/// to be decided on next.</param>
-/// <param name="After">What <see cref="SubscriptionRules.Apply"/> makes of the one record; null where it was not made on the
-/// way.</param>
-/// <param name="RecordsDeliveries">Whether the record tells of the successes that wait.</param>
-public sealed record ArrivalDecision(
-    IReadOnlyList<SubscriptionEvent> Events, IReadOnlyList<Answer> Answers, SubscriptionState? After, bool RecordsDeliveries);
+/// <summary>The result of deciding on a batch of events.</summary>
+/// <param name="Events">The records to persist; empty if nothing changes.</param>
+/// <param name="Replies">
+/// One reply for each decided event, sent once the records are durable. The remaining events go into the next batch.
+/// </param>
+/// <param name="After">The state after the record; null if it has not been computed.</param>
+/// <param name="RecordsDeliveries">Whether the record includes the buffered deliveries.</param>
+public sealed record BatchDecision(
+    IReadOnlyList<SubscriptionEvent> Events, IReadOnlyList<CommandReply> Replies, SubscriptionState? After,
+    bool RecordsDeliveries);

@@ -4,8 +4,8 @@ using System.Text;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Host names as name servers know them (IDNA). The runtime leaves case and composed letters to ICU, which many machines do not
-/// have; without it <c>Ärzte</c> would be looked up under another name than <c>ärzte</c>.
+/// Converts international host names to their DNS form (IDNA). .NET relies on ICU for case folding and composition, and many
+/// machines lack it; <c>Ärzte</c> and <c>ärzte</c> would then resolve differently.
 /// </summary>
 public static class HostName
 {
@@ -18,9 +18,7 @@ public static class HostName
 
     private static readonly IdnMapping Mapping = new();
 
-    /// <summary>
-    /// Small letters that Unicode composes, by the mark that follows the letter: the letters, and what becomes of each.
-    /// </summary>
+    /// <summary>Unicode compositions by combining mark: the lowercase base letters, and the composed form of each.</summary>
     private static readonly Dictionary<char, (string Letters, string Composed)> Marks = new()
     {
         ['\u0300'] = ("aeiouünеиēōwâăêôơưy", "àèìòùǜǹѐѝḕṑẁầằềồờừỳ"),
@@ -55,7 +53,7 @@ public static class HostName
         ['\u309a'] = ("はひふへほハヒフヘホ", "ぱぴぷぺぽパピプペポ"),
     };
 
-    /// <summary>The host of <paramref name="url"/> in ASCII; null when it has no such form.</summary>
+    /// <summary>The ASCII (Punycode) form of the URL's host; null if the host has no valid form.</summary>
     public static string? InAscii(Uri url)
     {
         ArgumentNullException.ThrowIfNull(url);
@@ -64,7 +62,7 @@ public static class HostName
             var host = url.HostNameType == UriHostNameType.Dns && !Ascii.IsValid(url.Host)
                 ? Mapping.GetAscii(Compose(url.Host.ToLowerInvariant()))
                 : url.IdnHost;
-            // The zone of an IPv6 address is not brought into ASCII.
+            // IdnHost leaves non-ASCII characters in an IPv6 zone id.
             return host.Length > 0 && Ascii.IsValid(host) ? host : null;
         }
         catch (Exception e) when (e is UriFormatException or ArgumentException)
@@ -73,7 +71,7 @@ public static class HostName
         }
     }
 
-    /// <summary>The host of <paramref name="url"/> as its owner writes it: <c>bücher.example</c>.</summary>
+    /// <summary>The Unicode form of the URL's host for display, such as <c>bücher.example</c>.</summary>
     public static string ForPeople(Uri url)
     {
         var host = InAscii(url) ?? url.Host;
@@ -87,7 +85,7 @@ public static class HostName
         }
     }
 
-    /// <summary>Puts small letters and the marks that follow them together, as names are registered.</summary>
+    /// <summary>Composes lowercase letters with their combining marks, which is the form in which names are registered.</summary>
     private static string Compose(string text)
     {
         var composed = new StringBuilder(text.Length);

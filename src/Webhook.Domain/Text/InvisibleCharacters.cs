@@ -3,15 +3,13 @@ using System.Text;
 
 namespace Webhook.Domain;
 
-/// <summary>Characters that nobody sees, and that come along when text is copied or read from a file.</summary>
+/// <summary>Handles invisible characters, which often end up in text that is pasted or read from a file.</summary>
 public static class InvisibleCharacters
 {
-    /// <summary>
-    /// Letters, marks and symbols that Unicode does not count as spaces or controls, and that show nothing all the same.
-    /// </summary>
+    /// <summary>Characters that render as blank although Unicode does not classify them as spaces or controls.</summary>
     private const string Blanks = "\u034F\u115F\u1160\u17B4\u17B5\u2800\u3164\uFFA0";
 
-    /// <summary><paramref name="text"/> without spaces, line breaks and other invisible characters at its ends.</summary>
+    /// <summary>Removes leading and trailing spaces, line breaks and other invisible characters.</summary>
     public static string Trim(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -32,18 +30,14 @@ public static class InvisibleCharacters
         return text[start..end];
     }
 
-    /// <summary><paramref name="text"/> without any invisible character.</summary>
     public static string Remove(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         return string.Concat(text.EnumerateRunes().Where(rune => !IsInvisible(rune)));
     }
 
-    /// <summary>
-    /// The first invisible character of <paramref name="text"/> that is not among <paramref name="allowed"/>; null when there is
-    /// none.
-    /// </summary>
-    /// <returns>The character, and a phrase that says which it is and where.</returns>
+    /// <summary>Finds the first invisible character that is not in <paramref name="allowed"/>.</summary>
+    /// <returns>The character and a phrase with its name and position; null if there is none.</returns>
     public static (Rune Character, string Phrase)? Find(string text, params ReadOnlySpan<Rune> allowed)
     {
         ArgumentNullException.ThrowIfNull(text);
@@ -60,7 +54,6 @@ public static class InvisibleCharacters
         return null;
     }
 
-    /// <summary>Whether nobody sees <paramref name="rune"/>.</summary>
     internal static bool IsInvisible(Rune rune) =>
         Rune.GetUnicodeCategory(rune)
             is UnicodeCategory.Control
@@ -70,7 +63,7 @@ public static class InvisibleCharacters
                 or UnicodeCategory.ParagraphSeparator
         || (rune.IsBmp && Blanks.Contains((char)rune.Value, StringComparison.Ordinal));
 
-    /// <summary>An invisible character in words.</summary>
+    /// <summary>The name of an invisible character, for error messages.</summary>
     internal static string NameOf(Rune rune) => rune.Value switch
     {
         ' ' => "a space",

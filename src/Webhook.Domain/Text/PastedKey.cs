@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Domain;
 
-/// <summary>What comes along when a key is copied from a document, a chat or a sample, and makes it another one.</summary>
+/// <summary>Detects extra text that was pasted along with an API key, such as quotes or a header name.</summary>
 public static partial class PastedKey
 {
     [GeneratedRegex(@"^Authorization\s*:\s*", RegexOptions.IgnoreCase)]
@@ -12,28 +12,28 @@ public static partial class PastedKey
     private static partial Regex Scheme { get; }
 
     /// <summary>
-    /// What does not belong to a key that has neither spaces nor quotes, in a sentence that repeats nothing of it; null when
-    /// nothing is to be seen.
+    /// Describes the extra text around a key, without quoting the key; null if there is none. Assumes that valid keys contain no
+    /// spaces or quotes.
     /// </summary>
     public static string? FaultOf(string pasted)
     {
         ArgumentNullException.ThrowIfNull(pasted);
-        var faults = new List<string>();
+        var problems = new List<string>();
         var key = InvisibleCharacters.Trim(pasted);
-        while (Next(key) is var (fault, rest))
+        while (Next(key) is var (problem, rest))
         {
-            faults.Add(fault);
+            problems.Add(problem);
             key = InvisibleCharacters.Trim(rest);
         }
 
         var hidden = InvisibleCharacters.Find(key) is var (_, phrase) ? $"{phrase}; remove it." : null;
-        return faults.Count > 0
-            ? $"What you entered {string.Join(" and ", faults)}; enter the key "
+        return problems.Count > 0
+            ? $"What you entered {string.Join(" and ", problems)}; enter the key "
                 + $"alone.{(hidden is null ? "" : $" In the key, {char.ToLowerInvariant(hidden[0])}{hidden[1..]}")}"
             : hidden;
     }
 
-    /// <summary>Whether <paramref name="text"/> stands in quotes of one kind.</summary>
+    /// <summary>Whether <paramref name="text"/> is enclosed in a matching pair of quotes.</summary>
     private static bool IsQuoted(string text) => text is [var first, .., var last] && first switch
     {
         '"' or '\'' or '`' => last == first,
@@ -44,7 +44,7 @@ public static partial class PastedKey
         _ => false,
     };
 
-    private static (string Fault, string Key)? Next(string key) =>
+    private static (string Problem, string Key)? Next(string key) =>
         IsQuoted(key) ? ("stands in quotes", key[1..^1])
         : HeaderName.Match(key) is { Success: true } name ? ("begins with “Authorization:”", key[name.Length..])
         : Scheme.Match(key) is { Success: true } scheme ? ("begins with “Bearer”", key[scheme.Length..])

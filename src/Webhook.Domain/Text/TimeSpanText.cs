@@ -4,18 +4,16 @@ using System.Xml;
 
 namespace Webhook.Domain;
 
-/// <summary>
-/// Reads a time span as people write it: <c>00:05:00</c>, <c>7.00:00:00</c>, <c>5m</c>, <c>1h 30m</c>, <c>PT5M</c>.
-/// </summary>
+/// <summary>Parses durations such as <c>00:05:00</c>, <c>7.00:00:00</c>, <c>5m</c>, <c>1h 30m</c> and <c>PT5M</c>.</summary>
 internal static partial class TimeSpanText
 {
-    /// <summary>What to write.</summary>
+    /// <summary>The accepted formats, for error messages.</summary>
     public const string Form = "[days.]hours:minutes:seconds, such as 00:05:00, or with a unit, such as 5m";
 
-    /// <summary>Reads <paramref name="text"/>.</summary>
-    /// <param name="text">The text.</param>
-    /// <param name="span">The time span.</param>
-    /// <param name="reading">How it is read, where another reader might take it otherwise; null where it has one meaning.</param>
+    /// <summary>
+    /// Parses a duration. If the text is ambiguous, <paramref name="reading"/> describes how it was interpreted; otherwise it is
+    /// null.
+    /// </summary>
     public static bool TryParse(string text, out TimeSpan span, out string? reading)
     {
         reading = null;
@@ -71,7 +69,7 @@ internal static partial class TimeSpanText
         }
     }
 
-    /// <summary>The framework takes <c>24:00:00</c> for 24 days.</summary>
+    /// <summary>Parses <c>hours:minutes[:seconds]</c>, because <c>TimeSpan.Parse</c> reads <c>24:00:00</c> as 24 days.</summary>
     private static bool TryParseClock(string text, out TimeSpan span, out string? reading)
     {
         (span, reading) = (default, null);

@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Whatever kills a process, whenever.</summary>
+/// <summary>Recovery from a crash at any point.</summary>
 public class CrashTests
 {
     [Theory]
@@ -28,7 +28,7 @@ public class CrashTests
     }
 
     [Fact]
-    public void What_fell_due_while_the_process_was_down_is_tried_at_once()
+    public void A_retry_that_became_due_during_downtime_starts_immediately()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -40,7 +40,7 @@ public class CrashTests
     }
 
     [Fact]
-    public void An_attempt_without_an_outcome_costs_nothing_and_is_made_again()
+    public void An_attempt_without_an_outcome_is_repeated_and_does_not_count()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -66,7 +66,7 @@ public class CrashTests
     }
 
     [Fact]
-    public void A_record_that_made_it_before_the_crash_counts()
+    public void A_record_committed_just_before_the_crash_is_recovered()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -105,7 +105,7 @@ public class CrashTests
     }
 
     [Fact]
-    public void An_event_that_two_nodes_accepted_in_turns_is_held_once()
+    public void An_event_accepted_by_two_nodes_is_queued_once()
     {
         var at = DateTimeOffset.UnixEpoch;
         var settings = new SubscriptionSettings("https://example.com/hook", null, 1, null, null, null);

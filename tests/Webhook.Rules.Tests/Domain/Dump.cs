@@ -3,7 +3,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>A state as text that is equal exactly when the states are.</summary>
+/// <summary>Renders a state as text, so that states can be compared.</summary>
 internal static class Dump
 {
     public static string Of(SubscriptionState state)

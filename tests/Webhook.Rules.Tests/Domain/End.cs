@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>How a test lets a POST end.</summary>
+/// <summary>A scripted result for a POST.</summary>
 internal sealed record End(Outcome Outcome, int? Status, string? Error = null, TimeSpan? RetryAfter = null, bool TimedOut = false, string Excerpt = "")
 {
     public static readonly End Ok = new(Outcome.Delivered, 200);

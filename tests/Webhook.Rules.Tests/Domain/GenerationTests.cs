@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Cancel, and create again.</summary>
+/// <summary>Cancelling a subscription and creating it again.</summary>
 public class GenerationTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Created_again_it_goes_on_with_all_that_it_held_under_the_new_settings()
+    public void A_recreated_subscription_keeps_its_events_and_uses_the_new_settings()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.Put(authorization: "Bearer old");
@@ -49,7 +49,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Created_again_it_tries_at_once_whatever_the_endpoint_did_before()
+    public void A_recreated_subscription_delivers_immediately()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("refused");
@@ -65,7 +65,7 @@ public class GenerationTests
     [Theory]
     [InlineData(false, 1)]
     [InlineData(true, 0)]
-    public void Under_another_URL_the_call_must_say_what_becomes_of_the_events_it_holds(bool discard, int undelivered)
+    public void Recreating_with_a_different_URL_requires_the_discard_option(bool discard, int undelivered)
     {
         const string other = "https://example.org/hook";
         var subscription = TestSubscription.Active();
@@ -80,7 +80,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Under_another_URL_one_that_holds_no_events_begins_clean_without_a_word()
+    public void Recreating_an_empty_subscription_with_a_different_URL_needs_no_discard_option()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -92,13 +92,13 @@ public class GenerationTests
     }
 
     [Fact]
-    public void After_the_retention_it_begins_clean()
+    public void Recreating_after_the_retention_period_starts_empty()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
         subscription.Cancel();
         subscription.Pass(subscription.Policy.Retention - TimeSpan.FromSeconds(1));
-        // Cancelling it once more prolongs nothing.
+        // A second cancellation does not extend the retention period.
         subscription.Cancel();
         Assert.IsType<CommandRejected>(subscription.Put(url: "https://example.org/hook"));
         subscription.Seconds(1);
@@ -107,7 +107,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void A_success_of_before_the_cancellation_counts_when_it_is_created_again()
+    public void A_delivery_from_before_the_cancellation_counts_after_recreation()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -120,7 +120,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Creating_it_again_needs_the_URL_again()
+    public void Recreating_requires_a_URL()
     {
         var subscription = TestSubscription.Active();
         subscription.Cancel();
@@ -128,7 +128,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Created_again_with_discard_it_is_empty_in_every_respect()
+    public void Recreating_with_discard_resets_everything()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.Put(authorization: "Bearer old");
@@ -149,7 +149,7 @@ public class GenerationTests
     [InlineData(200)]
     [InlineData(422)]
     [InlineData(500)]
-    public void Outcomes_of_before_are_ignored_once_all_was_discarded(int status)
+    public void Outcomes_from_a_discarded_generation_are_ignored(int status)
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -180,7 +180,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void Cancelling_twice_changes_nothing_and_steering_a_cancelled_one_is_a_conflict()
+    public void Cancelling_is_idempotent_and_other_commands_then_conflict()
     {
         var subscription = TestSubscription.Active();
         subscription.Cancel();
@@ -193,7 +193,7 @@ public class GenerationTests
     }
 
     [Fact]
-    public void What_was_never_created_is_not_found_and_costs_no_record()
+    public void An_unknown_subscription_returns_not_found_and_writes_no_record()
     {
         var subscription = TestSubscription.Missing();
         Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(subscription.Accept("a")).Reason);

@@ -1,10 +1,10 @@
 namespace Webhook.Tests.Domain;
 
-/// <summary>What the list of subscriptions shows of one, and when that is written.</summary>
+/// <summary>The contents of a subscription's list row, and when the row is written.</summary>
 public class ListRowTests
 {
     [Fact]
-    public void A_long_host_name_is_cut_to_what_every_database_takes()
+    public void A_long_host_name_is_truncated_to_fit_every_database()
     {
         var subscription = TestSubscription.Missing();
         subscription.Put(url: $"https://{string.Join('.', Enumerable.Repeat("a", 150))}/");
@@ -12,7 +12,7 @@ public class ListRowTests
     }
 
     [Fact]
-    public void The_count_of_a_subscription_that_is_never_done_follows_within_seconds_and_the_last_one_at_once()
+    public void The_queued_count_is_updated_within_seconds_and_an_empty_queue_immediately()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c", "d");
@@ -23,7 +23,7 @@ public class ListRowTests
             subscription.Finish(subscription.Open.Single(), End.Ok);
         }
 
-        // There is always one on its way.
+        // An event is always in flight.
         for (var i = 0; i < 10; i++)
         {
             subscription.Accept($"next-{i}");
@@ -86,7 +86,7 @@ public class ListRowTests
     }
 
     [Fact]
-    public void A_row_lacks_one_event_at_most_while_all_wait_for_their_turn()
+    public void The_queued_count_is_off_by_at_most_one_while_events_wait_for_a_permit()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.NoPermits = true;
@@ -96,7 +96,7 @@ public class ListRowTests
     }
 
     [Fact]
-    public void What_a_crash_kept_from_the_list_is_written_by_the_next_life_and_a_sleeper_wakes_without_a_row()
+    public void The_row_is_rewritten_after_a_crash_but_not_after_passivation()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Ok;
@@ -111,7 +111,7 @@ public class ListRowTests
     }
 
     [Fact]
-    public void One_that_moves_to_another_node_leaves_the_right_count()
+    public void A_hand_off_writes_the_exact_count()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -122,7 +122,7 @@ public class ListRowTests
     }
 
     [Fact]
-    public void The_row_says_why_the_latest_attempt_failed_in_text_that_every_database_takes()
+    public void The_row_has_the_last_error_sanitized_for_every_database()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");

@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What a pause stops, and what a resume starts again.</summary>
+/// <summary>Pausing and resuming.</summary>
 public class PauseTests
 {
     [Fact]
@@ -61,7 +61,7 @@ public class PauseTests
     }
 
     [Fact]
-    public void A_pause_outlives_a_restart_and_ends_a_wait()
+    public void A_pause_survives_a_restart_and_ends_a_retry_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -74,7 +74,7 @@ public class PauseTests
     }
 
     [Fact]
-    public void Resume_tries_now_with_a_fresh_budget_also_from_waiting()
+    public void A_resume_retries_immediately_and_resets_retries()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Broken;
@@ -86,7 +86,7 @@ public class PauseTests
     }
 
     [Fact]
-    public void Resume_and_pause_twice_change_nothing()
+    public void Pause_and_resume_are_idempotent()
     {
         var subscription = TestSubscription.Active();
         subscription.Resume();

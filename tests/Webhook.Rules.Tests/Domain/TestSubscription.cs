@@ -8,8 +8,8 @@ using Webhook.Messages;
 namespace Webhook.Tests.Domain;
 
 /// <summary>
-/// Drives the product's own <see cref="SubscriptionMachine"/> on a virtual clock: the test plays journal, endpoint, operators and timers. All
-/// that would take no time happens at once, unless the test holds it back.
+/// Runs the real <see cref="SubscriptionMachine"/> on a virtual clock, and fakes the journal, the endpoint, the operators'
+/// subscription and the timers. Effects complete immediately unless the test holds them back.
 /// </summary>
 internal sealed class TestSubscription : ISubscriptionEffects
 {
@@ -18,11 +18,11 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public static readonly DateTimeOffset Epoch = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
-    /// <summary>Deliveries are recorded at once; a test that is about their shared records says otherwise.</summary>
+    /// <summary>The default test policy, which records deliveries immediately.</summary>
     public static readonly DeliveryPolicy Standard =
         new(TimeSpan.FromMinutes(5), Retries: 3, EventLimit: 10_000, Retention: TimeSpan.FromDays(3), AllowHttp: false) { CoalescingDelay = TimeSpan.Zero };
 
-    /// <summary>Deliveries wait for company, as in a node.</summary>
+    /// <summary>A policy that coalesces writes, as a real node does.</summary>
     public static readonly DeliveryPolicy Coalescing = Standard with { CoalescingDelay = TimeSpan.FromMilliseconds(80) };
 
     private readonly Queue<SubscriptionEvent> _writing = new();
@@ -46,7 +46,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public DeliveryPolicy Policy { get; }
 
-    /// <summary>Shared with other subscriptions where a test is about that.</summary>
+    /// <summary>The memory budget, which a test can share between subscriptions.</summary>
     public MemoryBudget Memory { get; }
 
     /// <summary>Whether it was evicted, and the time until its next attempt.</summary>
@@ -58,7 +58,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public InFlightAttempts InFlight => _machine.InFlight;
 
-    /// <summary>How many records the last recovery did not find.</summary>
+    /// <summary>The number of records that the last recovery found missing.</summary>
     public long MissingRecords => _machine.MissingRecords;
 
     /// <summary>The durable records, oldest first.</summary>
@@ -70,70 +70,72 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>Whether records stay unconfirmed until the test confirms them.</summary>
     public bool HoldsRecords { get; set; }
 
-    /// <summary>Everything that was answered, oldest first.</summary>
+    /// <summary>All replies, oldest first.</summary>
     public List<object> Answers { get; } = [];
 
-    /// <summary>How many commands of this life have no answer yet.</summary>
+    /// <summary>The number of commands in this incarnation that have no reply yet.</summary>
     public int Unanswered => _unanswered.Count;
 
-    /// <summary>Deliveries whose record is not being written yet.</summary>
+    /// <summary>The number of buffered deliveries.</summary>
     public int Waiting => InFlight.Unrecorded.Length - Unconfirmed.SelectMany(e => e.Parts).OfType<EventsDelivered>().Sum(e => e.Deliveries.Count);
 
-    /// <summary>Every POST that was handed over, oldest first, over all lives.</summary>
+    /// <summary>All POSTs across all incarnations, oldest first.</summary>
     public List<Post> Posts { get; } = [];
 
-    /// <summary>The POSTs of this life that have not ended.</summary>
+    /// <summary>The POSTs of this incarnation that have not ended.</summary>
     public IEnumerable<Post> Open => Posts.Where(p => !p.IsOver);
 
-    /// <summary>Answers every POST at once; null leaves it open.</summary>
+    /// <summary>Responds to each POST immediately, or returns null to leave the POST open.</summary>
     public Func<Post, End?> Endpoint { get; set; } = _ => null;
 
     /// <summary>Whether POSTs wait for a permit instead of starting.</summary>
     public bool NoPermits { get; set; }
 
-    /// <summary>Called before a POST is handed over.</summary>
+    /// <summary>Called before each POST is queued.</summary>
     public Action<Post> Watch { get; set; } = _ => { };
 
-    /// <summary>What the operators' subscription answers; null for nothing. Unless a test says otherwise, there is none.</summary>
+    /// <summary>
+    /// Returns the receipt for a notification, or null for no reply. By default there is no operators' subscription.
+    /// </summary>
     public Func<AcceptEvent, Receipt?> Operators { get; set; } = NoOperators;
 
-    /// <summary>Every notification that was handed over, repeats too, oldest first.</summary>
+    /// <summary>All notifications sent, including resends, oldest first.</summary>
     public List<AcceptEvent> HandedOver { get; } = [];
 
-    /// <summary>The rows that the list of subscriptions got, oldest first.</summary>
+    /// <summary>The rows written to the subscription list, oldest first.</summary>
     public List<SubscriptionListRow> ListRows { get; } = [];
 
-    /// <summary>Whether no snapshot can be stored.</summary>
+    /// <summary>Makes saving snapshots fail.</summary>
     public bool RefusesSnapshots { get; set; }
 
-    /// <summary>Whether no old snapshot can be deleted.</summary>
+    /// <summary>Makes deleting old snapshots fail.</summary>
     public bool KeepsOldSnapshots { get; set; }
 
-    /// <summary>Whether no payload can be deleted.</summary>
+    /// <summary>Makes deleting payloads fail.</summary>
     public bool KeepsPayloads { get; set; }
 
-    /// <summary>Whether a deletion of payloads goes on until <see cref="EndDeletion"/>.</summary>
+    /// <summary>Keeps payload deletions in progress until <see cref="EndDeletion"/> is called.</summary>
     public bool HoldsDeletions { get; set; }
 
     /// <summary>Dropped and erased events whose payloads were deleted.</summary>
     public List<string> Deleted { get; } = [];
 
-    /// <summary>Whether the subscription may leave memory after a while.</summary>
+    /// <summary>Whether the idle timeout is on.</summary>
     public bool MayPassivate { get; private set; }
 
     /// <summary>Whether a hand-off ended.</summary>
     public bool HasStopped { get; private set; }
 
-    /// <summary>Time that passed, whatever the wall clock says.</summary>
+    /// <summary>The monotonic clock.</summary>
     public TimeSpan Elapsed { get; private set; }
 
-    /// <summary>What the wall clock says.</summary>
+    /// <summary>The wall clock, which can jump.</summary>
     public DateTimeOffset Now => Epoch + Elapsed + _skew;
 
-    /// <summary>When the timer for the next attempt goes off, by the clock that never jumps; null when it is not set.</summary>
+    /// <summary>When the retry timer fires, on the monotonic clock; null if it is not set.</summary>
     public TimeSpan? FiresAt => At(SubscriptionTimer.Retry);
 
-    /// <summary>When deliveries have waited long enough for company; null when none waits.</summary>
+    /// <summary>When the coalescing timer fires; null if it is not set.</summary>
     public TimeSpan? CoalescesUntil => At(SubscriptionTimer.WriteCoalescing);
 
     public SubscriptionView View => SubscriptionViews.View(Policy, Durable, Id, "node:4053", InFlight.Attempts.Length, Now);
@@ -174,7 +176,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
         return subscription;
     }
 
-    /// <summary>A subscription with two events at once, <c>a</c> in flight and <c>b</c> behind it, whose deliveries wait for company.</summary>
+    /// <summary>A subscription that coalesces writes, with <c>a</c> in flight and <c>b</c> queued behind it.</summary>
     public static TestSubscription Brisk()
     {
         var subscription = Active(policy: Coalescing);
@@ -190,11 +192,11 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public static Receipt Taken(AcceptEvent notification) => new Accepted(notification.SubscriptionId, notification.EventId);
 
-    /// <summary>The state that recovery makes of <paramref name="records"/>.</summary>
+    /// <summary>The state after recovering from <paramref name="records"/>.</summary>
     public static SubscriptionState Replayed(IEnumerable<SubscriptionEvent> records) =>
         records.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
 
-    /// <summary>Sends <paramref name="message"/>; the answer, or null while it waits for a record.</summary>
+    /// <summary>Sends a message and returns the reply, or null if the reply is waiting for a write.</summary>
     public object? Do(ISubscriptionMessage message)
     {
         var question = new Question();
@@ -216,7 +218,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
         }
     }
 
-    /// <summary>Changes what is given; <c>""</c> removes.</summary>
+    /// <summary>Changes the given settings. An empty string removes a setting.</summary>
     public object? Put(
         string? url = null, string? authorization = null, int? maxInFlight = null, string? secret = null, bool? discard = null) =>
         Do(new PutSubscription(
@@ -243,10 +245,10 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public object? Drop(string eventId) => Do(new DropEvent(Id, eventId));
 
-    /// <summary>Has the subscription store a snapshot now, as the search for old payloads does; nothing is old enough to go.</summary>
+    /// <summary>Forces a snapshot through a retention sweep that finds nothing expired.</summary>
     public void TakeSnapshot() => Do(new DeleteExpired(Id, Epoch.AddYears(-1)));
 
-    /// <summary>Ends <paramref name="post"/> now; null: it never began, or was given up.</summary>
+    /// <summary>Ends a POST. A null <paramref name="end"/> means that it was withdrawn or abandoned.</summary>
     public void Finish(Post post, End? end)
     {
         EndPost(post, end?.Result(post.StartedAt!.Value, Elapsed - post.StartedAfter));
@@ -256,10 +258,10 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>Ends the open POST of <paramref name="eventId"/>.</summary>
     public void Finish(string eventId, End? end) => Finish(Open.First(p => p.EventId == eventId), end);
 
-    /// <summary>Gives a permit to a POST that waits for one.</summary>
+    /// <summary>Lets a POST that is waiting for a permit start.</summary>
     public void GivePermit(Post post) => post.Start(Now, Elapsed);
 
-    /// <summary>Confirms the oldest <paramref name="count"/> records, as far as there are any.</summary>
+    /// <summary>Confirms up to <paramref name="count"/> of the oldest pending records.</summary>
     public void Confirm(int count = int.MaxValue)
     {
         while (count-- > 0 && _writing.Count > 0)
@@ -278,18 +280,18 @@ internal sealed class TestSubscription : ISubscriptionEffects
         Settle();
     }
 
-    /// <summary>The subscription moves to another node.</summary>
+    /// <summary>Hands the subscription off to another node.</summary>
     public void HandOff()
     {
         _machine.HandOff(Now);
         Settle();
     }
 
-    /// <summary>The process dies and the subscription recovers; of the records being written, the oldest few may have made it.</summary>
-    /// <param name="surviving">How many.</param>
-    /// <param name="writeFailureBackoff">Set where a record could not be written.</param>
-    /// <param name="isUnconfirmed">Whether the last record may wait for a standby.</param>
-    /// <param name="isLost">Which records the database has lost, by their numbers.</param>
+    /// <summary>Crashes and recovers the subscription.</summary>
+    /// <param name="surviving">How many of the pending records were committed before the crash.</param>
+    /// <param name="writeFailureBackoff">The delay after a failed write, if any.</param>
+    /// <param name="isUnconfirmed">Whether the last record may be missing on the standby.</param>
+    /// <param name="isLost">Selects the records that the database has lost, by sequence number.</param>
     public void Restart(int surviving = 0, Backoff? writeFailureBackoff = null, bool isUnconfirmed = false, Func<int, bool>? isLost = null)
     {
         Journal.AddRange(_writing.Take(surviving));
@@ -320,10 +322,10 @@ internal sealed class TestSubscription : ISubscriptionEffects
         Settle();
     }
 
-    /// <summary>Sets the wall clock, and the wall clock only.</summary>
+    /// <summary>Moves the wall clock without affecting timers.</summary>
     public void JumpClock(TimeSpan by) => _skew += by;
 
-    /// <summary>Lets <paramref name="time"/> pass; timers go off when they are due.</summary>
+    /// <summary>Advances time and fires the timers that become due.</summary>
     public void Pass(TimeSpan time)
     {
         var end = Elapsed + time;
@@ -343,7 +345,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
 
     public void Seconds(double seconds) => Pass(TimeSpan.FromSeconds(seconds));
 
-    /// <summary>What records of one kind tell, oldest first, also where they share a record with others.</summary>
+    /// <summary>The recorded changes of one type, oldest first, including those that share a record.</summary>
     public IReadOnlyList<T> Recorded<T>()
         where T : SubscriptionEvent => Journal.SelectMany(e => e.Parts).OfType<T>().ToList();
 
@@ -477,7 +479,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     private void EndDeletionNow()
     {
         var deletion = _deletion!;
-        // A recovery goes on behind the snapshot: a record that it needs must not lose what it says.
+        // Recovery needs the records after the snapshot, so those must keep their payloads.
         Assert.All(deletion.Discarded, payload => Assert.InRange(payload.PayloadRecord, 0, _snapshot!.State.Sequence));
         Assert.Equal(_snapshot!.State.Sequence, deletion.UpTo);
         if (!KeepsPayloads)
@@ -495,7 +497,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
         _machine.Persisted(happened, Now);
     }
 
-    /// <summary>Lets happen what happens by itself in no time.</summary>
+    /// <summary>Runs all effects that complete immediately.</summary>
     private void Settle()
     {
         while (true)
@@ -516,35 +518,34 @@ internal sealed class TestSubscription : ISubscriptionEffects
         }
     }
 
-    /// <summary>Somebody who waits for an answer.</summary>
+    /// <summary>The recipient of a reply.</summary>
     private sealed class Question
     {
         public object? Answer { get; set; }
     }
 }
 
-/// <summary>One POST that was started, or that waits for a permit.</summary>
+/// <summary>A POST that has started or is waiting for a permit.</summary>
 internal sealed class Post(Attempt attempt, Retry? retry)
 {
     public Attempt Attempt { get; } = attempt;
 
     public string EventId => Attempt.EventId;
 
-    /// <summary>The settings it goes out under.</summary>
     public SubscriptionSettings Settings => Attempt.Settings;
 
-    /// <summary>The retry that it is; null when nothing failed before it.</summary>
+    /// <summary>The retry that this POST makes; null if nothing failed before it.</summary>
     public Retry? Retry { get; } = retry;
 
-    /// <summary>By the wall clock; null while it waits for a permit.</summary>
+    /// <summary>The start on the wall clock; null while the POST is waiting for a permit.</summary>
     public DateTimeOffset? StartedAt { get; private set; }
 
-    /// <summary>By the clock that never jumps.</summary>
+    /// <summary>The start on the monotonic clock.</summary>
     public TimeSpan StartedAfter { get; private set; }
 
     public bool IsWithdrawn { get; set; }
 
-    /// <summary>Whether it ended, or was lost with the process.</summary>
+    /// <summary>Whether the POST ended or was lost in a crash.</summary>
     public bool IsOver { get; set; }
 
     public void Start(DateTimeOffset now, TimeSpan elapsed) => (StartedAt, StartedAfter) = (now, elapsed);

@@ -2,15 +2,17 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Hours of an endpoint's life: events come in at their times, and the endpoint answers each POST after a while.</summary>
-/// <param name="events">The events, in the order of their times.</param>
-/// <param name="answer">The status of the answer to a POST of an event that begins at a time.</param>
+/// <summary>
+/// Simulates hours of traffic: events arrive on a schedule, and the endpoint responds to each POST after a delay.
+/// </summary>
+/// <param name="events">The events in chronological order.</param>
+/// <param name="answer">Returns the status code for an event and the start time of its POST.</param>
 internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events, Func<string, TimeSpan, int> answer)
 {
-    /// <summary>Instead of a status: nothing listens.</summary>
+    /// <summary>A pseudo status code for a refused connection.</summary>
     public const int Unreached = 0;
 
-    /// <summary>Instead of a status: no answer within 15 s.</summary>
+    /// <summary>A pseudo status code for a timeout after 15 s.</summary>
     public const int Silence = -1;
 
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
@@ -23,10 +25,10 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
 
     public DeliveryPolicy Policy { get; init; } = TestSubscription.Standard;
 
-    /// <summary>When the process dies; it runs again five seconds later.</summary>
+    /// <summary>When the process crashes. It restarts five seconds later.</summary>
     public TimeSpan? CrashAt { get; init; }
 
-    /// <summary>When the endpoint last took an event.</summary>
+    /// <summary>When the endpoint last accepted an event.</summary>
     public TimeSpan LastDelivery { get; private set; } = -TimeSpan.FromDays(1);
 
     /// <summary>When each event was first delivered.</summary>

@@ -3,7 +3,10 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Hours of an endpoint's life, with an interval of five minutes, three retries and answers after 50 ms. Ids of events that the endpoint cannot handle begin with "bad".</summary>
+/// <summary>
+/// Hours of traffic with a five-minute interval, three retries and 50 ms responses. The endpoint cannot handle events whose ids
+/// start with "bad".
+/// </summary>
 public class TimelineTests
 {
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(50);
@@ -40,7 +43,7 @@ public class TimelineTests
     }
 
     [Fact]
-    public void An_event_that_is_refused_alone_at_night_keeps_no_later_one_from_arriving()
+    public void An_event_refused_overnight_does_not_block_later_events()
     {
         var subscription = Live(Bad(1).Concat(Every(TimeSpan.Zero, 300, from: Hour)), (id, _) => IsBad(id) ? 422 : 200, 24 * Hour);
         Assert.Equal((300, 1, 1), (subscription.Durable.Delivered, subscription.ParkedIds.Count(), Suspensions(subscription)));
@@ -64,7 +67,7 @@ public class TimelineTests
     }
 
     [Fact]
-    public void Where_nothing_listens_all_is_kept_and_few_POSTs_are_made()
+    public void An_unreachable_endpoint_gets_few_POSTs_and_all_events_are_kept()
     {
         var subscription = Live(Every(Minute, 300), (_, _) => Timeline.Unreached, 5 * Hour);
         Assert.Equal(300, subscription.OutboxIds.Count());
@@ -72,7 +75,7 @@ public class TimelineTests
     }
 
     [Fact]
-    public void An_endpoint_that_refuses_everything_is_not_asked_for_each_event()
+    public void An_endpoint_that_refuses_everything_does_not_get_a_POST_for_every_event()
     {
         var subscription = Live(Every(TimeSpan.FromSeconds(0.1), 3_000), (_, _) => 410, TimeSpan.FromSeconds(299));
         Assert.InRange(subscription.Posts.Count, 5, 8);

@@ -5,7 +5,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What people see: phase, retry, what is due next.</summary>
+/// <summary>The subscription view: phase, retry state and next due time.</summary>
 public class ViewTests
 {
     [Fact]
@@ -32,7 +32,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void The_retry_shows_its_number_how_many_there_are_when_it_is_due_and_the_last_error()
+    public void The_retry_view_shows_number_total_due_time_and_last_error()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -52,7 +52,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void A_refused_event_that_steps_aside_leaves_the_subscription_idle_with_something_due()
+    public void A_deferred_event_leaves_the_subscription_idle_with_a_due_time()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -62,7 +62,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void A_retry_that_only_finds_events_stepping_aside_is_due_when_the_first_of_them_is()
+    public void A_retry_with_only_deferred_events_waits_for_the_first_deferral()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.Accept("a");
@@ -90,7 +90,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void A_view_rests_on_durable_records_only()
+    public void A_view_shows_only_durable_state()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -101,7 +101,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void Parked_and_undelivered_are_counted_apart()
+    public void Parked_and_queued_events_are_counted_separately()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.AcceptAll("a", "b", "c", "taken");
@@ -111,7 +111,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void The_latest_twenty_attempts_are_kept_of_however_many_one_record_tells() => Gen.Select(Gen.Int[0, 25], Gen.Int[1, 64]).Sample((before, together) =>
+    public void Only_the_last_20_attempts_of_a_large_batch_are_kept() => Gen.Select(Gen.Int[0, 25], Gen.Int[1, 64]).Sample((before, together) =>
     {
         var alone = Enumerable.Range(0, before).Select(i => new EventsDelivered([Delivery(i)], TestSubscription.Epoch));
         var all = new EventsDelivered([.. Enumerable.Range(before, together).Select(Delivery)], TestSubscription.Epoch);
@@ -140,7 +140,7 @@ public class ViewTests
     }
 
     [Fact]
-    public void Held_events_are_paged_by_place()
+    public void Events_are_paged_by_position()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c");

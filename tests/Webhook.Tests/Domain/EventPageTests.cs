@@ -6,14 +6,14 @@ namespace Webhook.Tests.Domain;
 
 public sealed class EventPageTests
 {
-    /// <summary>The largest frame of remoting is 256,000 bytes; an envelope and addresses need some.</summary>
+    /// <summary>Akka remoting's frame limit is 256,000 bytes, less room for the envelope and addresses.</summary>
     private const int FitsAFrame = 250_000;
 
     [Theory]
     [InlineData(128, 1_000)]
     [InlineData(36, 1_000)]
     [InlineData(5, 7)]
-    public void Pages_hold_all_events_once_and_none_is_larger_than_what_passes_between_nodes(int idLength, int limit)
+    public void Pages_contain_each_event_once_and_fit_in_a_remoting_frame(int idLength, int limit)
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();
@@ -24,7 +24,7 @@ public sealed class EventPageTests
         long? after = 0;
         while (after is { } cursor)
         {
-            var page = (EventList)SubscriptionViews.Answer(new GetHeldEvents(TestSubscription.Id, Parked: false, cursor, limit), TestSubscription.Standard, state, "node:4053", 0, TestSubscription.Epoch);
+            var page = (EventList)SubscriptionViews.Query(new GetHeldEvents(TestSubscription.Id, Parked: false, cursor, limit), TestSubscription.Standard, state, "node:4053", 0, TestSubscription.Epoch);
             Assert.InRange(page.Events.Count, 1, limit);
             Assert.InRange(ClusterRecords.Table.Write(page).Length, 1, FitsAFrame);
             seen.AddRange(page.Events.Select(e => e.EventId));

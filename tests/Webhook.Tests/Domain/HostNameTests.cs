@@ -15,7 +15,7 @@ public sealed class HostNameTests
     [InlineData("\u1112\u1161\u11ab\u1100\u116e\u11a8.example", "xn--3e0b707e.example")]
     [InlineData("EXAMPLE.com", "example.com")]
     [InlineData("[::1]", "::1")]
-    public void A_name_is_looked_up_as_it_was_registered_however_it_is_written(string written, string ascii)
+    public void Equivalent_spellings_give_the_same_ASCII_host_name(string written, string ascii)
     {
         var url = new Uri($"https://{written}:8443/hook?q=Ä");
         Assert.Equal(ascii, HostName.InAscii(url));
@@ -29,8 +29,8 @@ public sealed class HostNameTests
     [InlineData("https://xn--a.example/hook", "xn--a.example")]
     [InlineData("https://Example.com:8443/hook", "example.com")]
     [InlineData("https://[::1]/hook", "::1")]
-    public void People_read_it_as_its_owner_writes_it(string url, string host) => Assert.Equal(host, HostName.ForPeople(new Uri(url)));
+    public void Host_names_are_displayed_in_Unicode(string url, string host) => Assert.Equal(host, HostName.ForPeople(new Uri(url)));
 
     [Fact]
-    public void What_has_no_form_for_name_servers_is_none() => Assert.Null(HostName.InAscii(new Uri("https://xn--a\uFFFD.example/hook")));
+    public void An_invalid_host_name_has_no_ASCII_form() => Assert.Null(HostName.InAscii(new Uri("https://xn--a\uFFFD.example/hook")));
 }

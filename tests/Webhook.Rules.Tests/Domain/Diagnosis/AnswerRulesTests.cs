@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What gateways, automation services and frameworks answer, and what people are told to do about it.</summary>
+/// <summary>Diagnosing responses from gateways, automation services and frameworks.</summary>
 public sealed class AnswerRulesTests
 {
     [Theory]
@@ -29,7 +29,7 @@ public sealed class AnswerRulesTests
     [InlineData(403, "Error: Forbidden Your client does not have permission to get URL /hook from this server.", ErrorKind.EndpointSetup, "unauthenticated")]
     [InlineData(400, "no_text", ErrorKind.EndpointSetup, "transformation")]
     [InlineData(400, """{"message": "Cannot send an empty message", "code": 50006}""", ErrorKind.EndpointSetup, "transformation")]
-    public void An_answer_that_misleads_is_told_by_what_it_means(int status, string body, ErrorKind kind, string advice) =>
+    public void A_misleading_response_is_explained(int status, string body, ErrorKind kind, string advice) =>
         AssertExplains(new EndpointAnswer(status, body, false, _ => "", null), kind, advice);
 
     [Theory]
@@ -45,7 +45,7 @@ public sealed class AnswerRulesTests
     [InlineData(403, "Basic", "X-CSRF-Token: Required", "", ErrorKind.EndpointSetup, "CSRF")]
     [InlineData(401, "Bearer", "Server: Apache/2.4.62 (Debian)", "No token", ErrorKind.Other, "CGIPassAuth On")]
     [InlineData(403, "Bearer", "Server: Apache", "Authentication credentials were not provided.", ErrorKind.Other, "WSGIPassAuthorization On")]
-    public void What_was_sent_and_the_headers_of_the_answer_count_too(int status, string? scheme, string header, string body, ErrorKind kind, string advice) =>
+    public void The_diagnosis_considers_the_auth_scheme_and_response_headers(int status, string? scheme, string header, string body, ErrorKind kind, string advice) =>
         AssertExplains(new EndpointAnswer(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme), kind, advice);
 
     [Theory]
@@ -56,7 +56,7 @@ public sealed class AnswerRulesTests
     [InlineData(404, null, "Set-Cookie: csrftoken=a", "Not Found")]
     [InlineData(500, null, "", "MIDDLEWARE ['django.middleware.csrf.CsrfViewMiddleware']")]
     [InlineData(422, null, "", "ext_uid is unknown")]
-    public void Where_the_status_says_all_nothing_is_added(int status, string? scheme, string header, string body) =>
+    public void An_ordinary_error_response_gets_no_advice(int status, string? scheme, string header, string body) =>
         Assert.Null(AnswerRules.Explain(new EndpointAnswer(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme)));
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class AnswerRulesTests
     [InlineData(false, """{"status":"success"}""", null)]
     [InlineData(false, "Accepted", null)]
     [InlineData(false, "", null)]
-    public void A_test_that_was_answered_with_2xx_and_may_be_lost_is_doubted(bool isPage, string body, string? warning)
+    public void A_suspicious_2xx_response_to_a_test_causes_a_warning(bool isPage, string body, string? warning)
     {
         var doubt = AnswerRules.Doubt(new EndpointAnswer(200, body, isPage, _ => "", null));
         Assert.Equal(warning is null, doubt is null);

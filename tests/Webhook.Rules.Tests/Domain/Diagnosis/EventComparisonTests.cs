@@ -7,12 +7,12 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What is said of refused events: true, telling, and nothing where it could be chance.</summary>
+/// <summary>Differences between refused and accepted events must be true, significant and not due to chance.</summary>
 public sealed class EventComparisonTests
 {
     private static readonly string?[] Values = [null, "", "1", "22", "é", "O'Hara", "a long value of several words"];
 
-    /// <summary>Values of the fields a to d; null where one is missing.</summary>
+    /// <summary>Values for the fields a to d; null means that the field is missing.</summary>
     private static readonly Gen<string?[]> Fields = Gen.Int[0, Values.Length - 1].Select(i => Values[i]).Array[4];
 
     [Theory]
@@ -28,11 +28,11 @@ public sealed class EventComparisonTests
     [InlineData(1, 0)]
     [InlineData(1, 1)]
     [InlineData(1, 2)]
-    public void Few_events_say_nothing(int refused, int accepted) =>
+    public void Too_few_events_give_no_result(int refused, int accepted) =>
         Assert.Empty(Say(Some(refused, e => User(e).Remove("ext_uid")), Some(accepted)));
 
     [Fact]
-    public void A_field_that_some_accepted_event_lacks_too_is_no_reason() =>
+    public void A_field_that_an_accepted_event_also_lacks_is_not_reported() =>
         Assert.Empty(Say(Some(14, e => e.Remove("score_percent")), [.. Some(19), .. Some(1, e => e.Remove("score_percent"))]));
 
     [Fact]
@@ -58,12 +58,12 @@ public sealed class EventComparisonTests
     [InlineData("\"1\\u00a0\"", "characters such as a no-break space in user.custom_fields.Badge")]
     [InlineData("\"1😀\"", "characters such as “😀” in user.custom_fields.Badge")]
     [InlineData("\"777\"", "“777” in user.custom_fields.Badge")]
-    public void Customers_own_fields_are_compared_too(string badge, string said) => Assert.Equal(
+    public void Custom_fields_are_compared(string badge, string said) => Assert.Equal(
         [$"All 5 refused events have {said}."],
         Say(Some(5, e => Custom(e)["Badge"] = JsonNode.Parse(badge)), Some(20, (e, i) => Custom(e)["Badge"] = $"{i + 100}")));
 
     [Fact]
-    public void A_field_that_only_refused_events_have_is_named_as_a_transformation_would_name_it()
+    public void Fields_are_named_in_JMESPath_syntax()
     {
         Assert.Equal(
             ["All 5 refused events have a value in user.custom_fields.\"Cost \\\"centre\\\" <b>é\"."],
@@ -72,7 +72,7 @@ public sealed class EventComparisonTests
     }
 
     [Fact]
-    public void One_long_value_is_telling_only_if_it_is_much_longer()
+    public void A_single_long_value_is_reported_only_if_it_is_much_longer()
     {
         Assert.Empty(Say(Some(1, e => User(e)["name"] = new string('n', 25)), Some(20)));
         Assert.Equal(
@@ -86,7 +86,7 @@ public sealed class EventComparisonTests
         Say(Some(5, e => e["lesson"]!["title"] = new string('t', 999)), Some(20, (e, i) => e["lesson"]!["title"] = new string('u', 999) + (char)('a' + i))));
 
     [Fact]
-    public void Of_many_differences_the_strongest_few_are_told()
+    public void Only_the_strongest_differences_are_reported()
     {
         var said = Say(
             Some(5, e =>
@@ -106,10 +106,10 @@ public sealed class EventComparisonTests
     [InlineData("7")]
     [InlineData("[]")]
     [InlineData("{\"user\":7}")]
-    public void What_is_no_lesson_is_compared_all_the_same(string payload) => Assert.NotNull(Say(Some(3, payload), Some(5)));
+    public void Payloads_that_are_not_lessons_can_be_compared(string payload) => Assert.NotNull(Say(Some(3, payload), Some(5)));
 
     [Fact]
-    public void Thousands_of_different_fields_are_compared_at_once()
+    public void Thousands_of_fields_are_compared_quickly()
     {
         var many = Enumerable.Range(0, 60).Select(i => Lesson(i, (e, n) =>
         {
@@ -122,7 +122,7 @@ public sealed class EventComparisonTests
     }
 
     [Fact]
-    public void Whatever_is_said_is_true_whatever_the_events_are() => Gen.Select(Fields.Array[0, 8], Fields.Array[0, 12]).Sample(
+    public void Every_reported_difference_is_true() => Gen.Select(Fields.Array[0, 8], Fields.Array[0, 12]).Sample(
         (refused, accepted) =>
         {
             var found = EventComparison.Find(Of(refused), Of(accepted));
@@ -145,7 +145,7 @@ public sealed class EventComparisonTests
         iter: 2_000, threads: 1);
 
     [Fact]
-    public void What_only_refused_events_lack_is_found_in_whatever_else_differs() => Gen.Select(Fields.Array[2, 8], Fields.Array[5, 12], Gen.Int[0, 3]).Sample(
+    public void A_missing_field_is_found_among_other_differences() => Gen.Select(Fields.Array[2, 8], Fields.Array[5, 12], Gen.Int[0, 3]).Sample(
         (refused, accepted, field) =>
         {
             foreach (var (i, e) in refused.Index())
@@ -175,7 +175,7 @@ public sealed class EventComparisonTests
     private static List<JsonElement> Some(int number, Action<JsonObject, int>? change = null) =>
         [.. Enumerable.Range(0, number).Select(i => Lesson(i, change))];
 
-    /// <summary>A lesson of a learner of its own, with all fields.</summary>
+    /// <summary>A complete lesson payload with a unique learner.</summary>
     private static JsonElement Lesson(int number, Action<JsonObject, int>? change)
     {
         var lesson = JsonNode.Parse(SampleLesson.Payload.Span)!.AsObject();

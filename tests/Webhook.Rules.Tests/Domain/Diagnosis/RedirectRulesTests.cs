@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Where a redirect leads, and what people are told to do about it.</summary>
+/// <summary>Diagnosing redirects by their target.</summary>
 public sealed class RedirectRulesTests
 {
     private const string Hook = "https://example.com/hook";
@@ -22,7 +22,7 @@ public sealed class RedirectRulesTests
     [InlineData(303, "https://example.com/thanks", "answer 2xx itself")]
     [InlineData(302, "http://example.com/hook", "X-Forwarded-Proto")]
     [InlineData(301, Hook, "X-Forwarded-Proto")]
-    public void A_page_that_would_take_every_event_and_keep_none_is_never_proposed(int status, string to, string advice)
+    public void A_web_page_is_never_suggested_as_the_callback_URL(int status, string to, string advice)
     {
         var (kind, said) = RedirectRules.Explain(new EndpointRedirect(status, new Uri(Hook), new Uri(to), SetsCookie: false));
         Assert.Contains(advice, said, StringComparison.Ordinal);
@@ -33,7 +33,7 @@ public sealed class RedirectRulesTests
     [Theory]
     [InlineData(Hook)]
     [InlineData("https://example.com/hook?AspxAutoDetectCookieSupport=1")]
-    public void A_redirect_to_the_same_URL_with_a_cookie_wants_that_cookie(string to) =>
+    public void A_redirect_loop_with_a_cookie_is_diagnosed(string to) =>
         Assert.Contains("wants a cookie", RedirectRules.Explain(new EndpointRedirect(302, new Uri(Hook), new Uri(to), SetsCookie: true)).Advice, StringComparison.Ordinal);
 
     [Theory]

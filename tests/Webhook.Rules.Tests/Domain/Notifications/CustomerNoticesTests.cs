@@ -11,9 +11,9 @@ public sealed class CustomerNoticesTests
     private static readonly DeliveryHealth Healthy = new(Phase.Idle, null, 0, 0);
 
     [Fact]
-    public void A_dead_endpoint_with_steady_traffic_is_told_of_at_once_after_a_day_and_after_a_week_and_then_when_data_flows()
+    public void A_customer_gets_an_outage_email_reminders_after_a_day_and_a_week_and_a_recovery_email()
     {
-        // Suspended for two minutes, then new data wakes it and three retries fail.
+        // Suspended for two minutes, then a new event resumes delivery and three retries fail.
         var told = Tell(TimeSpan.FromDays(10), at => at < TimeSpan.FromDays(9) ? (at.Minutes % 17 < 2 ? Phase.Suspended : Phase.Waiting, Start) : (Phase.Idle, null));
         Assert.Equal(
             [
@@ -60,9 +60,9 @@ public sealed class CustomerNoticesTests
         Tell(TimeSpan.FromHours(12), at => at.Minutes == 59 ? (Phase.Idle, null) : (Phase.Waiting, Start.AddHours(at.Hours))));
 
     [Fact]
-    public void An_endpoint_that_works_now_and_then_fills_nobodys_mailbox()
+    public void A_flapping_endpoint_does_not_cause_a_flood_of_emails()
     {
-        // Each hour it takes data for half an hour, and is suspended for the other half.
+        // Each hour, the endpoint works for 30 minutes and the subscription is suspended for the other 30.
         var told = Tell(TimeSpan.FromDays(30), at => at.Minutes < 30 ? (Phase.Suspended, Start + at) : (Phase.Idle, null));
         Assert.Equal([CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage, CustomerNotice.Recovered, CustomerNotice.Outage], told.Take(5).Select(t => t.Notice));
         Assert.Equal(7, told.Count);
@@ -76,11 +76,11 @@ public sealed class CustomerNoticesTests
     [InlineData(Phase.Paused, 1)]
     [InlineData(Phase.Cancelled, 1)]
     [InlineData(Phase.Idle, 0)]
-    public void Nobody_is_reminded_of_a_subscription_that_was_paused_or_cancelled_or_has_nothing_to_send(Phase phase, int queued) =>
+    public void No_reminder_is_sent_for_a_paused_cancelled_or_empty_subscription(Phase phase, int queued) =>
         Assert.Single(Tell(TimeSpan.FromDays(8), at => (at == TimeSpan.Zero ? Phase.Suspended : phase, Start), queued));
 
     [Fact]
-    public void After_a_quiet_day_nothing_is_remembered()
+    public void Outage_history_resets_after_a_quiet_day()
     {
         var ended = new CustomerOutage(Start, 1) { EndedAt = Start, Recoveries = 3 };
         Assert.Equal((null, ended), CustomerNotices.Next(ended, Healthy, Start.AddHours(23), Policy));
@@ -88,7 +88,7 @@ public sealed class CustomerNoticesTests
     }
 
     [Fact]
-    public void Parked_events_are_told_of_once_a_day_as_long_as_there_are_any()
+    public void Parked_events_cause_one_email_a_day()
     {
         Assert.True(CustomerNotices.IsParkedDue(1, Phase.Idle, null, Start));
         Assert.False(CustomerNotices.IsParkedDue(2, Phase.Idle, Start, Start.AddHours(23)));
@@ -97,7 +97,7 @@ public sealed class CustomerNoticesTests
         Assert.False(CustomerNotices.IsParkedDue(1, Phase.Cancelled, null, Start));
     }
 
-    /// <summary>What a customer is told if somebody looks each minute.</summary>
+    /// <summary>The emails that a customer gets if the sweep runs every minute.</summary>
     private static List<(CustomerNotice Notice, TimeSpan At)> Tell(TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint, int queued = 1)
     {
         var told = new List<(CustomerNotice, TimeSpan)>();

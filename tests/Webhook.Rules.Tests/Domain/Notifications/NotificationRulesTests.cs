@@ -10,7 +10,7 @@ namespace Webhook.Tests.Domain;
 public class NotificationRulesTests
 {
     [Fact]
-    public void An_outage_is_told_once_and_the_first_delivery_after_it()
+    public void Operators_are_notified_once_of_an_outage_and_once_of_its_recovery()
     {
         var subscription = Told();
         Suspend(subscription, "a");
@@ -24,7 +24,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void A_suspension_is_told_with_host_reason_counts_and_what_happens_next_and_with_nothing_else_of_the_URL()
+    public void A_suspension_notification_has_host_reason_counts_and_next_step_but_not_the_full_URL()
     {
         var subscription = Told();
         subscription.Put(url: "https://example.com/hook/token-4711?key=4712", authorization: "Bearer 4713");
@@ -37,7 +37,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void An_event_that_is_parked_is_told()
+    public void Operators_are_notified_of_a_parked_event()
     {
         var subscription = Told();
         subscription.Endpoint = p => p.EventId == "a" ? End.Refused : End.Ok;
@@ -49,7 +49,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void Nearly_full_is_told_at_80_percent_and_not_again_until_it_fell_below_50()
+    public void Nearly_full_is_reported_at_80_percent_and_not_again_until_the_queue_falls_below_50()
     {
         var subscription = Told(TestSubscription.Standard with { EventLimit = 10 });
         subscription.Pause();
@@ -89,7 +89,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void Without_an_answer_it_is_handed_over_again_under_the_same_id_after_growing_waits_and_after_a_crash()
+    public void An_unacknowledged_notification_is_resent_with_the_same_id_after_backoff_and_after_a_crash()
     {
         var subscription = Told();
         subscription.Operators = _ => null;
@@ -130,7 +130,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void Of_an_endpoint_that_stays_dead_operators_hear_once_and_again_after_a_day()
+    public void Operators_are_reminded_of_a_continuing_outage_after_a_day()
     {
         var subscription = Told();
         subscription.Endpoint = _ => End.Unreached;
@@ -149,7 +149,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void Where_operators_have_no_subscription_nothing_is_recorded_and_nothing_is_left_to_do()
+    public void Without_an_operators_subscription_notifications_are_skipped()
     {
         var subscription = TestSubscription.Suspended();
         Assert.Single(subscription.HandedOver);
@@ -160,7 +160,7 @@ public class NotificationRulesTests
     }
 
     [Fact]
-    public void Only_the_newest_64_wait()
+    public void Only_the_newest_64_notifications_are_kept()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.Operators = _ => null;

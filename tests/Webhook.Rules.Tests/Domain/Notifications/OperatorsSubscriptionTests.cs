@@ -13,7 +13,7 @@ public class OperatorsSubscriptionTests
     private readonly SubscriptionState _operators = After(SubscriptionState.Initial, Put());
 
     [Fact]
-    public void It_takes_what_happened_since_it_was_created_and_no_old_news()
+    public void Notifications_from_before_the_subscription_was_created_are_rejected()
     {
         Assert.IsType<Accepted>(Receipt(OperatorsNotified(Created)));
         var old = Assert.IsType<Rejected>(Receipt(OperatorsNotified(Created.AddSeconds(-1))));
@@ -23,7 +23,7 @@ public class OperatorsSubscriptionTests
     }
 
     [Fact]
-    public void It_takes_no_lesson_events()
+    public void Lesson_events_are_rejected()
     {
         var rejected = Assert.IsType<Rejected>(Receipt(OperatorsNotified(Created) with { HappenedAt = null }));
         Assert.Equal(RejectReason.Invalid, rejected.Reason);
@@ -33,7 +33,7 @@ public class OperatorsSubscriptionTests
     }
 
     [Fact]
-    public void Nothing_is_told_of_itself()
+    public void The_operators_subscription_causes_no_notifications()
     {
         var held = After(_operators, OperatorsNotified(Created));
         var attempt = Attempt.Of(held, held.Held.Outbox.Values.Single());
@@ -49,7 +49,7 @@ public class OperatorsSubscriptionTests
         Assert.Equal(expected, OperatorsNotified(Created, subscription).EventId);
 
     [Fact]
-    public void The_longest_subscription_ids_stay_apart_within_128_characters()
+    public void Long_subscription_ids_give_distinct_event_ids_within_128_characters()
     {
         var ids = new[] { new string('a', 128), new string('a', 127) + "b", new string('a', 127) + "." }.Select(id => OperatorsNotified(Created, id).EventId).ToList();
         Assert.Equal(3, ids.Distinct(StringComparer.Ordinal).Count());
@@ -64,5 +64,5 @@ public class OperatorsSubscriptionTests
     private static SubscriptionState After(SubscriptionState state, SubscriptionCommand command, DateTimeOffset? now = null) =>
         SubscriptionRules.Decide(Policy, state, command, now ?? Created).Events.Aggregate(state, SubscriptionRules.Apply);
 
-    private object Receipt(AcceptEvent command) => Assert.IsType<Answer.Of>(SubscriptionRules.Decide(Policy, _operators, command, Created).Answer).Message;
+    private object Receipt(AcceptEvent command) => Assert.IsType<CommandReply.Direct>(SubscriptionRules.Decide(Policy, _operators, command, Created).Reply).Message;
 }

@@ -4,18 +4,18 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain.Properties;
 
-/// <summary>One thing that happens; what <paramref name="Kind"/> and <paramref name="Number"/> mean is up to <see cref="RandomLife"/>.</summary>
+/// <summary>One random step. <see cref="RandomLife"/> interprets <paramref name="Kind"/> and <paramref name="Number"/>.</summary>
 internal readonly record struct Step(int Kind, int Number);
 
-/// <summary>Lives through a sequence of steps and checks the rules after each.</summary>
+/// <summary>Runs a sequence of steps and checks the rules after each step.</summary>
 internal sealed class RandomLife
 {
     private const string Secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
-    /// <summary>What an endpoint answers that asks for <see cref="BusyFor"/>.</summary>
+    /// <summary>The status of a response whose <c>Retry-After</c> is <see cref="BusyFor"/>.</summary>
     public const int Busy = 503;
 
-    /// <summary>Longer than the interval.</summary>
+    /// <summary>Longer than the retry interval.</summary>
     public static readonly TimeSpan BusyFor = TimeSpan.FromMinutes(7);
 
     private static readonly End[] Ends =
@@ -48,7 +48,7 @@ internal sealed class RandomLife
         }
     }
 
-    /// <summary>Lets the endpoint recover and sees to it that nothing is left undelivered.</summary>
+    /// <summary>Makes the endpoint healthy and drains the queue.</summary>
     public void ToItsEnd()
     {
         Subscription.HoldsRecords = false;
@@ -85,7 +85,7 @@ internal sealed class RandomLife
                 Finish(Pick(Subscription.Open, number), number % 23 == 0 ? null : Ends[number % Ends.Length]);
                 break;
             case < 48 when Subscription.Posts.Count > 0:
-                // An outcome that comes in late, or twice.
+                // A late or duplicate outcome.
                 var old = Pick(Subscription.Posts, number);
                 if (old.IsOver)
                 {
@@ -105,7 +105,7 @@ internal sealed class RandomLife
                 break;
             case < 78:
                 _rules.Lives++;
-                // Every fifth time a record could not be written, and POSTs are held back for a moment.
+                // Every fifth restart follows a failed write, which delays POSTs briefly.
                 Subscription.Restart(number % 4, number % 5 == 0 ? new Backoff(Subscription.Now, Subscription.Now.AddSeconds(2)) : null);
                 break;
             case < 80 when _jumps:

@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain.Properties;
 
-/// <summary>What the journal's records must add up to.</summary>
+/// <summary>Invariants of the journal.</summary>
 internal sealed partial class Rules
 {
     private void CheckNothingIsLost()
@@ -38,12 +38,12 @@ internal sealed partial class Rules
         Assert.Equal(outstanding.Order(StringComparer.Ordinal), subscription.Durable.Held.Positions.Keys.Order(StringComparer.Ordinal));
         var recorded = subscription.Recorded<EventAccepted>().Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
         Assert.All(subscription.Answers.OfType<Accepted>(), receipt => Assert.Contains(receipt.EventId, recorded));
-        // A wrong one would be a loss that nobody sees: its sender takes the event for accepted.
+        // A wrong Duplicate receipt would lose an event silently, because the sender treats it as accepted.
         recorded.UnionWith(subscription.Recorded<DeliveredEventReplayed>().Select(e => e.EventId));
         Assert.All(subscription.Answers.OfType<Duplicate>(), receipt => Assert.Contains(receipt.EventId, recorded));
     }
 
-    /// <summary>Events are numbered without gaps, and what is complete stays so.</summary>
+    /// <summary>Sequence numbers have no gaps, and the completeness watermark never decreases.</summary>
     private void CheckNumbers()
     {
         var last = 0L;
@@ -60,7 +60,7 @@ internal sealed partial class Rules
                     pending[e.EventId] = e.Number;
                     break;
                 case DeliveredEventReplayed e:
-                    // One that was never accepted here is taken for an earlier version's.
+                    // An event that was never accepted here is treated as an older version's event.
                     Assert.InRange(e.Number, 1, last + 1);
                     last = Math.Max(last, e.Number);
                     break;
@@ -84,7 +84,7 @@ internal sealed partial class Rules
         _completeUntil = subscription.Durable.CompleteUntil;
     }
 
-    /// <summary>The interval counts from the start of the attempt, what the endpoint asks for from its end.</summary>
+    /// <summary>The interval is measured from the start of the attempt, and <c>Retry-After</c> from its end.</summary>
     private void CheckDueTimes()
     {
         if (ClockJumped)
@@ -106,12 +106,12 @@ internal sealed partial class Rules
             var ended = started.AddMilliseconds(failed.Attempt.DurationMs);
             var asked = failed.Attempt.Status == RandomLife.Busy ? RandomLife.BusyFor : TimeSpan.Zero;
             DateTimeOffset[] bounds = [started + subscription.Policy.Interval, ended + asked, failed.At];
-            // A probe that followed may have asked for more.
+            // The probe's response may have had a longer Retry-After.
             Assert.InRange(failed.Retry!.Wait.Until, bounds.Max(), bounds.Max() + RandomLife.BusyFor);
         }
     }
 
-    /// <summary>An endpoint that answers is not given up over one event while another could tell whether it works.</summary>
+    /// <summary>One failing event never suspends a reachable endpoint while a probe is possible.</summary>
     private void CheckProbes()
     {
         if (ClockJumped)
@@ -134,11 +134,11 @@ internal sealed partial class Rules
         }
     }
 
-    /// <summary>Whether a wait may use up no retry: the endpoint worked shortly before, or asked for time.</summary>
+    /// <summary>Whether a short retry is allowed: the endpoint worked recently or asked for a delay.</summary>
     private bool MayBeShort(SubscriptionState before, AttemptFailed failed) =>
         failed.At - before.DeliveredAt < subscription.Policy.Interval || before.Retry is { ShortWaits: > 0 } || failed.Attempt.Status == 429 || (before.Retry is not null && failed.Attempt.Status == RandomLife.Busy);
 
-    /// <summary>Never more than 1 + retries failures that count between two moments that make all retries available again.</summary>
+    /// <summary>At most 1 + retries failures count between two resets of the retry count.</summary>
     private void CheckBudget()
     {
         var failures = 0;

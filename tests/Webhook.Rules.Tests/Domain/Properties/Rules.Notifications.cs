@@ -4,12 +4,12 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain.Properties;
 
-/// <summary>What operators are told, against the records.</summary>
+/// <summary>Checks operator notifications against the journal.</summary>
 internal sealed partial class Rules
 {
     private readonly Dictionary<string, AcceptEvent> _told = new(StringComparer.Ordinal);
 
-    /// <summary>Takes <paramref name="notification"/> as the operators' subscription does: a repeat is the same to the byte.</summary>
+    /// <summary>Accepts a notification as the operators' subscription would. A resend must be byte-identical.</summary>
     public void Tell(AcceptEvent notification)
     {
         if (!_told.TryAdd(notification.EventId, notification))
@@ -18,7 +18,7 @@ internal sealed partial class Rules
         }
     }
 
-    /// <summary>All that the journal holds of it was told, and nothing else.</summary>
+    /// <summary>Every notification in the journal was sent, and no others.</summary>
     public void CheckAllIsTold()
     {
         Assert.Equal(ToTell().Order(StringComparer.Ordinal), _told.Keys.Order(StringComparer.Ordinal));

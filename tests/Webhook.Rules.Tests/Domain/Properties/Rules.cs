@@ -3,10 +3,13 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain.Properties;
 
-/// <summary>The rules, written down a second time from the outside: from POSTs, answers and records, without the core's state where possible.</summary>
+/// <summary>
+/// An independent restatement of the delivery rules. It checks POSTs, replies and records, and avoids the machine's state where
+/// possible.
+/// </summary>
 internal sealed partial class Rules(TestSubscription subscription)
 {
-    /// <summary>What the slowest of the test's endpoints asks for.</summary>
+    /// <summary>The longest <c>Retry-After</c> that the test endpoint sends.</summary>
     private static readonly TimeSpan LongestWait = RandomLife.BusyFor;
 
     private readonly HashSet<long> _startedPlaces = [];
@@ -14,22 +17,24 @@ internal sealed partial class Rules(TestSubscription subscription)
     private (int Records, string Text) _replayed = (-1, "");
     private ((long RetryEpoch, int RandomLife) Wait, TimeSpan At)? _waiting;
 
-    /// <summary>How often the process died.</summary>
+    /// <summary>The number of crashes so far.</summary>
     public int Lives { get; set; }
 
-    /// <summary>Set once the wall clock was set: due times are then only bounds.</summary>
+    /// <summary>Set after a clock jump, from when on due times are checked only as bounds.</summary>
     public bool ClockJumped { get; set; }
 
-    /// <summary>Set once more than one attempt may have been in flight, which gives up order.</summary>
+    /// <summary>Set once concurrency was enabled, which relaxes ordering.</summary>
     public bool WasWide { get; set; }
 
-    /// <summary>What the test's endpoint answered 2xx, by the subscription's start and id.</summary>
+    /// <summary>The events that got a 2xx response, by creation record and event id.</summary>
     public HashSet<(long CreationRecord, string EventId)> Answered { get; } = [];
 
-    /// <summary>What it answered 2xx since the process last died, by its position: only a replay, which gets another one, is sent again.</summary>
+    /// <summary>
+    /// The positions that got a 2xx response in each incarnation. Only a replay, which has a new position, may be sent again.
+    /// </summary>
     public HashSet<(int Life, long CreationRecord, long Position)> Delivered { get; } = [];
 
-    /// <summary>Checked before each POST.</summary>
+    /// <summary>Runs before each POST.</summary>
     public void OnStarting(Post post)
     {
         var state = subscription.Ahead;
@@ -50,14 +55,15 @@ internal sealed partial class Rules(TestSubscription subscription)
 
         if (!WasWide && _startedPlaces.Add(post.Attempt.Position) && !post.Attempt.IsProbe)
         {
-            // One that steps aside was refused, so POSTed: at another place where it was dropped and replayed during that attempt.
+            // A deferred event was POSTed before, possibly at another position if it was dropped and replayed during that
+            // attempt.
             Assert.True(
                 state.Held.Outbox.Values.TakeWhile(e => e.Position < post.Attempt.Position).All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
                 "A first POST overtakes an older event's.");
         }
     }
 
-    /// <summary>Checked after each step.</summary>
+    /// <summary>Runs after each step.</summary>
     public void Check()
     {
         CheckNothingIsLost();
@@ -75,7 +81,9 @@ internal sealed partial class Rules(TestSubscription subscription)
         Assert.Equal(subscription.Durable.Held.Count, subscription.Durable.Held.Outbox.Count + subscription.Durable.Held.Parked.Count);
     }
 
-    /// <summary>The records give the state that was lived. The journal only grows, so its text is made once for each length.</summary>
+    /// <summary>
+    /// Replaying the journal gives the live state. The journal only grows, so the result is cached by its length.
+    /// </summary>
     private void CheckReplay()
     {
         if (_replayed.Records != subscription.Journal.Count)
@@ -98,7 +106,7 @@ internal sealed partial class Rules(TestSubscription subscription)
 
         if (!ClockJumped)
         {
-            // Whatever may start has started, and the timer stands at the next wait: so every retry starts exactly when it is due.
+            // Everything due has started and the timer is set for the next wait, so every retry starts exactly on time.
             var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Ahead, subscription.InFlight, subscription.Now);
             Assert.Empty(plan.Start);
             Assert.Equal(plan.Wake is { } wake ? wake.Until - TestSubscription.Epoch : null, subscription.FiresAt);
@@ -110,7 +118,7 @@ internal sealed partial class Rules(TestSubscription subscription)
         }
     }
 
-    /// <summary>By the clock that never jumps, in one life of the process.</summary>
+    /// <summary>Measured on the monotonic clock, within one incarnation.</summary>
     private void CheckNoWaitIsTooLong()
     {
         Assert.True(subscription.FiresAt is null || subscription.FiresAt - subscription.Elapsed <= LongestWait, "A timer is set for longer than any wait.");

@@ -4,11 +4,11 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Rules 1 and 13: what is accepted, and what is not.</summary>
+/// <summary>Which events are accepted, and which are rejected.</summary>
 public class AcceptanceTests
 {
     [Fact]
-    public void Accepted_is_said_only_when_the_record_is_durable()
+    public void Accepted_is_sent_only_once_the_record_is_durable()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -20,7 +20,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void The_same_event_twice_in_a_row_is_a_duplicate_and_its_receipt_waits_as_well()
+    public void A_duplicate_receipt_waits_until_the_original_is_durable()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -44,11 +44,11 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void What_is_kept_of_a_payload_stays_the_same_in_all_versions_from_now_on() =>
+    public void The_payload_hash_is_stable_across_versions() =>
         Assert.Equal(new PayloadHash(0xf3d6e72eb800dea9, 0x9613f8bbf13ce4e5), PayloadHash.Of("payload"u8));
 
     [Fact]
-    public void Ids_differ_by_case()
+    public void Event_ids_are_case_sensitive()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "A");
@@ -56,7 +56,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void A_payload_of_64_KiB_is_taken_and_one_byte_more_is_not()
+    public void The_payload_limit_is_exactly_64_KiB()
     {
         var subscription = TestSubscription.Active();
         Assert.IsType<Accepted>(subscription.Accept("a", new byte[64 * 1024]));
@@ -76,7 +76,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void Ten_thousand_events_are_held_and_no_more_until_one_goes()
+    public void The_queue_is_limited_to_10000_events()
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();
@@ -93,7 +93,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void Where_it_is_full_an_event_is_worth_repeating_if_one_was_delivered_within_the_interval_or_none_has_failed()
+    public void A_full_queue_gives_a_retry_time_only_if_the_endpoint_delivered_recently_or_has_not_failed()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1 });
         subscription.Accept("a");
@@ -120,7 +120,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void Sixteen_MiB_are_held_and_no_more_and_parked_events_count()
+    public void The_queue_is_limited_to_16_MiB_including_parked_events()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.Accept("e0", new byte[64 * 1024]);
@@ -138,7 +138,7 @@ public class AcceptanceTests
     }
 
     [Fact]
-    public void Parked_events_count_against_the_number_held()
+    public void Parked_events_count_toward_the_event_limit()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0, EventLimit = 2 });
         subscription.Endpoint = _ => End.Refused;

@@ -4,13 +4,13 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Which ids are remembered.</summary>
+/// <summary>Which event ids stay in the deduplication window.</summary>
 public class DeduplicationWindowTests
 {
     private static readonly TimeSpan TenMinutes = TimeSpan.FromMinutes(10);
 
     [Fact]
-    public void The_last_thousand_are_remembered_however_old()
+    public void The_window_keeps_the_last_1000_ids_regardless_of_age()
     {
         var ids = Remember(DeduplicationWindow.None, 0, 1_000, TestSubscription.Epoch);
         ids = Remember(ids, 1_000, 1, TestSubscription.Epoch.AddDays(1));
@@ -20,7 +20,7 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void The_last_ten_minutes_are_remembered_when_they_are_more()
+    public void The_window_keeps_ten_minutes_of_ids_if_there_are_more_than_1000()
     {
         var ids = Remember(DeduplicationWindow.None, 0, 3_000, TestSubscription.Epoch);
         ids = Remember(ids, 3_000, 1, TestSubscription.Epoch + TenMinutes);
@@ -31,7 +31,7 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void Never_more_than_fifty_thousand()
+    public void The_window_keeps_at_most_50000_ids()
     {
         var ids = Remember(DeduplicationWindow.None, 0, 50_001, TestSubscription.Epoch);
         Assert.Equal(50_000, ids.Count);
@@ -40,7 +40,7 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void A_clock_set_back_forgets_nothing_early()
+    public void Setting_the_clock_back_expires_no_ids_early()
     {
         var ids = Remember(DeduplicationWindow.None, 0, 1_500, TestSubscription.Epoch);
         ids = Remember(ids, 1_500, 500, TestSubscription.Epoch.AddHours(-2));
@@ -48,7 +48,7 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void The_id_of_an_event_held_is_known_however_many_came_after_it()
+    public void A_queued_event_is_deduplicated_even_outside_the_window()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("held");
@@ -79,9 +79,9 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void Each_value_knows_its_own_ids_whatever_was_added_to_another() => Gen.Select(Gen.Int[0, 9], Gen.Int[0, 400]).List[1, 60].Sample(steps =>
+    public void Windows_that_share_a_log_do_not_see_each_others_ids() => Gen.Select(Gen.Int[0, 9], Gen.Int[0, 400]).List[1, 60].Sample(steps =>
     {
-        // Each step adds some ids to any of the values so far: the actor only ever goes on from the last one.
+        // Each step extends any earlier instance, although the actor only ever extends the latest.
         var values = new List<(DeduplicationWindow Ids, List<string> Known)> { (DeduplicationWindow.None, []) };
         foreach (var (from, count) in steps)
         {
@@ -89,7 +89,7 @@ public class DeduplicationWindowTests
             known = [.. known];
             for (var i = 0; i < count; i++)
             {
-                // Ids come back long after they were forgotten, and in the branches too.
+                // Ids recur long after they have expired, including in branches.
                 var id = $"e{(known.Count * 7) % 2_500}";
                 ids = ids.Add(new RememberedId(id, default, TestSubscription.Epoch.AddHours(known.Count), known.Count));
                 known.Add(id);

@@ -4,13 +4,13 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What is held.</summary>
+/// <summary>The queue data structure.</summary>
 public class EventQueueTests
 {
     private static readonly Gen<(int[] Refused, int[] Delivered)> Lives = Gen.Select(Gen.Int[0, 29].Array[0, 10], Gen.Int[0, 35].Array[0, 20]);
 
     [Fact]
-    public void Events_removed_together_leave_what_they_leave_one_by_one() => Lives.Sample((refused, delivered) =>
+    public void Removing_a_batch_equals_removing_its_events_one_by_one() => Lives.Sample((refused, delivered) =>
     {
         var held = Enumerable.Range(0, 30).Aggregate(EventQueue.None, (held, i) => held.Queue(Event(i)));
         held = refused.Aggregate(held, (held, i) => held.Refuse($"e{i}", i % 2 == 0 ? null : new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddMinutes(5)), 0));
@@ -21,7 +21,7 @@ public class EventQueueTests
     });
 
     [Fact]
-    public void All_queues_without_an_event_are_one_object()
+    public void Empty_queues_share_one_instance()
     {
         var held = EventQueue.None.Queue(Event(1));
         Assert.Same(EventQueue.None, held.Remove("e1"));

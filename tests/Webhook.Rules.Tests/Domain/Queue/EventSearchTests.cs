@@ -4,7 +4,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Which of the events that a subscription holds a search finds.</summary>
+/// <summary>Searching queued and parked events.</summary>
 public sealed class EventSearchTests
 {
     private static readonly DateTimeOffset At = TestSubscription.Epoch;
@@ -15,11 +15,11 @@ public sealed class EventSearchTests
     [InlineData("Özil", "event-2")]
     [InlineData("EVENT-2", "event-2")]
     [InlineData("lesson", "")]
-    public void It_looks_in_the_id_and_the_learners_name_and_address_in_either_case(string text, string found) =>
+    public void Search_matches_id_name_and_email_address_case_insensitively(string text, string found) =>
         Assert.Equal(found, string.Join(' ', Find(new GetHeldEvents(TestSubscription.Id, Parked: false, 0, 10) { Search = text }).Events.Select(e => e.EventId)));
 
     [Fact]
-    public void It_can_be_limited_to_deferred_ones_and_to_a_time()
+    public void Search_can_filter_by_deferral_and_time_range()
     {
         Assert.Equal("event-2", Assert.Single(Find(new GetHeldEvents(TestSubscription.Id, Parked: false, 0, 10) { Deferred = true }).Events).EventId);
         var between = Find(new GetHeldEvents(TestSubscription.Id, Parked: false, 0, 10) { Since = At.AddSeconds(1), Until = At.AddSeconds(2) });
@@ -27,7 +27,7 @@ public sealed class EventSearchTests
     }
 
     [Fact]
-    public void One_query_searches_no_more_than_a_subscription_can_spare_and_the_next_goes_on()
+    public void A_long_search_stops_at_its_limit_and_continues_on_the_next_page()
     {
         var large = new string('x', 60_000);
         var state = Holding(Enumerable.Range(1, 50).Select(i => (i == 40 ? "Ann" : "Ben", large)));
@@ -48,12 +48,12 @@ public sealed class EventSearchTests
     [InlineData("{\"type\":\"subscription.suspended\",\"data\":{\"user\":{\"name\":\"x\"}}}")]
     [InlineData("{\"user\":{\"name\":\"\\ud800\"}}")]
     [InlineData("{\"user\":7}")]
-    public void What_names_no_learner_is_listed_all_the_same(string payload) => Assert.Null(Learner.In(Encoding.UTF8.GetBytes(payload)));
+    public void A_payload_without_a_learner_can_still_be_listed(string payload) => Assert.Null(Learner.In(Encoding.UTF8.GetBytes(payload)));
 
-    private static EventList Find(GetHeldEvents query, SubscriptionState? state = null) => (EventList)SubscriptionViews.Answer(
+    private static EventList Find(GetHeldEvents query, SubscriptionState? state = null) => (EventList)SubscriptionViews.Query(
         query, TestSubscription.Standard, state ?? Holding([("Ann Ander", "ann@example.com"), ("Mesut Özil", ""), ("Hannah", "h@example.com")]), "node:4053", 0, At);
 
-    /// <summary>Events 1, 2 … of these learners, a second apart; the second is deferred.</summary>
+    /// <summary>Queues events 1, 2, … for these learners, one second apart. The second event is deferred.</summary>
     private static SubscriptionState Holding(IEnumerable<(string Name, string Email)> learners)
     {
         var held = EventQueue.None;

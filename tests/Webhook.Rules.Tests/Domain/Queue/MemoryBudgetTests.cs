@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Subscriptions of one node, whose queued events share its memory.</summary>
+/// <summary>Subscriptions that share one node's memory budget.</summary>
 public sealed class MemoryBudgetTests
 {
     private const int Mebibyte = 1024 * 1024;
@@ -114,7 +114,7 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void A_subscription_that_waits_leaves_memory_until_its_retry_when_others_need_the_room_and_stays_otherwise()
+    public void A_waiting_subscription_is_evicted_until_its_retry_only_if_memory_is_scarce()
     {
         var waiting = Active();
         waiting.Endpoint = _ => End.Broken;
@@ -130,7 +130,7 @@ public sealed class MemoryBudgetTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_subscription_that_sends_nothing_by_itself_leaves_memory_for_others(bool isPaused)
+    public void A_subscription_with_nothing_scheduled_can_be_evicted(bool isPaused)
     {
         var quiet = Active();
         if (isPaused)
@@ -149,9 +149,9 @@ public sealed class MemoryBudgetTests
     }
 
     [Fact]
-    public void Recoveries_wait_for_room_in_their_order_and_who_is_asked_something_goes_first()
+    public void Recoveries_wait_for_memory_in_order_and_urgent_recoveries_go_first()
     {
-        // Each may bring 16 MiB.
+        // Each recovery reserves 16 MiB.
         var memory = new MemoryBudget(20 * Mebibyte);
         var entered = new List<string>();
         var shares = new[] { "a", "b", "c", "d", "e" }.ToDictionary(name => name, _ => new MemoryBudget.Share(memory));

@@ -3,7 +3,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>By their numbers a receiver notices that an event is missing.</summary>
+/// <summary>Sequence numbers, which let a receiver detect missing events.</summary>
 public sealed class NumberTests
 {
     [Fact]
@@ -25,7 +25,7 @@ public sealed class NumberTests
     [InlineData("parked")]
     [InlineData("dropped")]
     [InlineData("erased")]
-    public void All_is_complete_up_to_the_oldest_event_that_was_neither_delivered_parked_dropped_nor_erased(string end)
+    public void The_watermark_stops_before_the_oldest_pending_event(string end)
     {
         var subscription = TestSubscription.Active(maxInFlight: 4, TestSubscription.Standard with { Retries = 0 });
         subscription.AcceptAll("a", "b", "c");
@@ -55,7 +55,7 @@ public sealed class NumberTests
     }
 
     [Fact]
-    public void An_event_that_is_sent_again_keeps_its_number_and_all_stays_complete()
+    public void A_replayed_event_keeps_its_number_and_does_not_lower_the_watermark()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.Endpoint = post => post.EventId == "b" ? End.TransformationFailed : End.Ok;
@@ -74,14 +74,14 @@ public sealed class NumberTests
         subscription.Finish("d", End.Ok);
         Assert.Equal([("b", 2), ("a", 1), ("e", 5)], Numbers(subscription));
         Assert.Equal(4, subscription.Durable.CompleteUntil);
-        // By these it keeps its number when it is sent again days later.
+        // A replay days later takes the event's sequence number from these records.
         Assert.All(subscription.Durable.Attempts, a => Assert.Equal(1 + "abcde".IndexOf(a.EventId, StringComparison.Ordinal), a.Number));
     }
 
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void They_go_on_when_a_subscription_is_cancelled_and_created_again(bool discard)
+    public void Numbers_continue_after_a_subscription_is_cancelled_and_created_again(bool discard)
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -93,7 +93,7 @@ public sealed class NumberTests
     }
 
     [Fact]
-    public void Those_that_an_earlier_version_accepted_get_numbers_from_1_before_any_is_sent()
+    public void Events_from_an_older_version_are_numbered_before_any_is_sent()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Ok;
@@ -108,7 +108,7 @@ public sealed class NumberTests
         subscription.HoldsRecords = true;
         subscription.Restart();
         Assert.Empty(subscription.Open);
-        // It died before that was durable, and does the same again.
+        // The node crashes before the numbering is durable, and assigns the same numbers again.
         subscription.Restart();
         subscription.HoldsRecords = false;
         subscription.Confirm();
@@ -119,14 +119,14 @@ public sealed class NumberTests
         Assert.Equal([("b", 2), ("c", 3)], Numbers(subscription));
         Assert.Single(subscription.Recorded<EventsNumbered>());
 
-        // One that was delivered before gets its number when it is sent again.
+        // An event delivered by an older version gets its number when it is replayed.
         subscription.ReplayDelivered("old-1");
         Assert.Equal([("b", 2), ("c", 3), ("old-1", 4)], Numbers(subscription));
         Assert.Equal(1, subscription.Durable.CompleteUntil);
     }
 
     [Fact]
-    public void After_an_update_without_held_events_the_next_is_the_first()
+    public void After_an_upgrade_with_an_empty_queue_numbering_starts_at_1()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Ok;

@@ -4,13 +4,13 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Sent again, or dropped for good.</summary>
+/// <summary>Replaying and dropping events.</summary>
 public class ReplayTests
 {
     private static readonly DeliveryPolicy ParksAtOnce = TestSubscription.Standard with { Retries = 0 };
 
     [Fact]
-    public void A_parked_event_is_never_sent_by_itself()
+    public void A_parked_event_is_never_retried_automatically()
     {
         var subscription = Parked("a");
         subscription.Pass(TimeSpan.FromDays(1));
@@ -22,7 +22,7 @@ public class ReplayTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_was_read_for_a_replay_before_another_owner_came_or_a_learner_was_erased_is_not_sent(bool isErased)
+    public void A_replay_is_rejected_after_an_erasure_or_a_change_of_owner(bool isErased)
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Ok;
@@ -47,7 +47,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_refused_event_is_tried_again_once_for_a_replay_however_many_events_that_has()
+    public void A_replay_retries_deferred_events_only_once_regardless_of_its_size()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = post => post.EventId == "x" ? End.Refused : End.Ok;
@@ -75,7 +75,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_replay_does_not_cut_short_the_time_that_the_endpoint_asked_for()
+    public void A_replay_honors_Retry_After()
     {
         var subscription = TestSubscription.Active(policy: ParksAtOnce);
         subscription.Accept("a");
@@ -87,7 +87,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_replayed_event_goes_to_the_end_with_its_refusals_forgotten()
+    public void A_replayed_event_moves_to_the_end_with_its_refusal_count_reset()
     {
         var subscription = Parked("a", "b");
         subscription.Accept("c");
@@ -97,7 +97,7 @@ public class ReplayTests
         Assert.Equal(["b"], subscription.ParkedIds);
         Assert.Equal(0, subscription.Durable.Held.Find("a")!.Refusals);
         subscription.Finish("c", End.Ok);
-        // The record that accepted it may be gone by the time this one's retention begins.
+        // The record that accepted the event may expire before the replay's record does.
         var replayed = subscription.Recorded<ParkedEventReplayed>().Single();
         Assert.Equal("a"u8.ToArray(), replayed.Payload.ToArray());
         Assert.Equal(subscription.Recorded<EventAccepted>().First(e => e.EventId == "a").At, replayed.AcceptedAt);
@@ -105,7 +105,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void An_event_that_is_dropped_while_its_POST_waits_for_a_place_is_not_sent()
+    public void An_event_dropped_while_waiting_for_a_permit_is_not_sent()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.NoPermits = true;
@@ -117,7 +117,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void All_that_are_parked_are_queued_in_order()
+    public void Replaying_all_parked_events_keeps_their_order()
     {
         var subscription = Parked("a", "b", "c");
         Assert.Equal(3, Assert.IsType<Replayed>(subscription.Replay()).Queued);
@@ -126,7 +126,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void Ids_that_are_not_parked_are_named_and_a_repeated_one_counts_once()
+    public void A_replay_reports_ids_that_are_not_parked_and_ignores_repeated_ids()
     {
         var subscription = Parked("a");
         var answer = Assert.IsType<Replayed>(subscription.Replay("a", "a", "x"));
@@ -135,7 +135,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void While_paused_replay_queues()
+    public void A_replay_during_a_pause_only_queues_events()
     {
         var subscription = Parked("a");
         subscription.Pause();
@@ -147,7 +147,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void While_it_waits_replay_starts_nothing()
+    public void A_replay_does_not_end_a_retry_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -159,7 +159,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_delivered_event_is_sent_again_under_its_id_and_respects_the_bounds()
+    public void A_replayed_delivery_keeps_its_id_and_respects_the_queue_limits()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1 });
         subscription.Accept("a");
@@ -170,7 +170,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void An_event_that_is_sent_again_keeps_the_time_of_its_first_acceptance_and_its_wait_begins_anew()
+    public void A_replayed_event_keeps_its_acceptance_time_and_gets_a_new_queue_time()
     {
         var subscription = TestSubscription.Active(policy: ParksAtOnce);
         subscription.Accept("a");
@@ -181,11 +181,11 @@ public class ReplayTests
         subscription.Restart();
         var attempt = subscription.Open.Single().Attempt;
         Assert.Equal((TestSubscription.Epoch, subscription.Now, subscription.Now), (attempt.Event.AcceptedAt, attempt.Event.QueuedAt, attempt.DueAt));
-        // All of its attempts are shown, those before the replay too.
+        // The history includes the attempts before the replay.
         var found = Assert.IsType<EventFound>(subscription.Do(new GetEvent(TestSubscription.Id, "a")));
         Assert.Equal((TestSubscription.Epoch, 2), (found.Held!.AcceptedAt, found.PayloadRecord));
 
-        // The record of its replay has the payload, so that of its delivery needs no copy.
+        // The replay's record has the payload, so the delivery's record needs no copy.
         subscription.Finish("a", End.Ok);
         Assert.Null(Assert.Single(subscription.Recorded<EventsDelivered>()[^1].Deliveries).Late);
     }
@@ -209,7 +209,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_dropped_event_is_gone_and_the_answer_shows_it_as_it_was()
+    public void Dropping_an_event_removes_it_and_returns_its_last_view()
     {
         var subscription = Parked("a");
         subscription.Accept("b");
@@ -237,7 +237,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void An_event_dropped_and_replayed_during_its_attempt_is_not_POSTed_beside_itself()
+    public void An_event_dropped_and_replayed_during_its_attempt_is_not_in_flight_twice()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.Accept("a");
@@ -249,7 +249,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void A_cancelled_subscription_s_events_can_still_be_dropped()
+    public void Events_of_a_cancelled_subscription_can_be_dropped()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -272,7 +272,7 @@ public class ReplayTests
     }
 
     [Fact]
-    public void An_event_whose_payload_was_erased_is_not_sent_though_a_node_of_version_0_3_asks_for_it()
+    public void An_erased_event_is_not_replayed_for_a_node_of_version_0_3()
     {
         var subscription = TestSubscription.Active();
         Assert.Equal(["a"], ((Replayed)subscription.Do(new ReplayDeliveredEvent(TestSubscription.Id, "a", default))!).NotFound);

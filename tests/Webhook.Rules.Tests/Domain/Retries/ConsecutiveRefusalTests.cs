@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>An endpoint that refuses everything is broken.</summary>
+/// <summary>An endpoint that refuses every event counts as failing.</summary>
 public class ConsecutiveRefusalTests
 {
     [Fact]
@@ -30,7 +30,7 @@ public class ConsecutiveRefusalTests
     }
 
     [Fact]
-    public void The_same_event_refused_again_and_again_is_one_of_the_five()
+    public void Repeated_refusals_of_one_event_count_once_toward_the_five()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = p => p.EventId == "ok" ? End.Ok : End.Refused;
@@ -42,7 +42,7 @@ public class ConsecutiveRefusalTests
     }
 
     [Fact]
-    public void A_delivery_between_them_starts_the_count_again()
+    public void A_delivery_resets_the_count_of_consecutive_refusals()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = p => p.EventId == "ok" ? End.Ok : End.Refused;
@@ -52,7 +52,7 @@ public class ConsecutiveRefusalTests
     }
 
     [Fact]
-    public void When_the_endpoint_works_again_the_newest_event_proves_it_and_all_others_follow()
+    public void A_successful_probe_releases_all_events_after_an_outage()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Refused;
@@ -65,7 +65,7 @@ public class ConsecutiveRefusalTests
     }
 
     [Fact]
-    public void A_resume_forgets_refusals()
+    public void A_resume_resets_refusals()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Refused;

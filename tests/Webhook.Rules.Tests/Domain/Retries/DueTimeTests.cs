@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>When a retry is due, also when the clock jumps.</summary>
+/// <summary>When retries are due, including after clock jumps.</summary>
 public class DueTimeTests
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
@@ -43,7 +43,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void A_clock_set_back_does_not_lengthen_a_wait_under_way()
+    public void Setting_the_clock_back_does_not_lengthen_a_running_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -55,7 +55,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void Nor_does_it_line_up_the_waits_of_refused_events()
+    public void Setting_the_clock_back_does_not_make_deferrals_expire_one_after_another()
     {
         var subscription = TestSubscription.Active();
         foreach (var eventId in new[] { "a", "b", "c" })
@@ -100,7 +100,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void A_clock_set_back_during_an_attempt_does_not_lengthen_what_the_endpoint_asked_for()
+    public void Setting_the_clock_back_during_an_attempt_does_not_lengthen_Retry_After()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -125,7 +125,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void A_clock_set_back_and_forth_does_not_lengthen_stepping_aside()
+    public void Clock_jumps_do_not_lengthen_a_deferral()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -142,7 +142,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void After_a_clock_set_back_dropping_an_event_does_not_begin_the_wait_again()
+    public void Dropping_an_event_after_a_clock_jump_does_not_restart_the_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -156,7 +156,7 @@ public class DueTimeTests
     }
 
     [Fact]
-    public void A_wait_is_never_negative_and_never_more_than_the_whole()
+    public void The_remaining_wait_is_between_zero_and_the_full_duration()
     {
         var wait = new Backoff(TestSubscription.Epoch, TestSubscription.Epoch + Interval);
         Assert.Equal(Interval, wait.Remaining(TestSubscription.Epoch.AddYears(-1)));

@@ -3,11 +3,11 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Settings change, pause or cancel during an attempt.</summary>
+/// <summary>Changing settings, pausing or cancelling during an attempt.</summary>
 public class InterruptionTests
 {
     [Fact]
-    public void A_POST_under_way_ends_under_the_old_settings_and_a_failure_costs_nothing()
+    public void A_POST_in_flight_keeps_the_old_settings_and_its_failure_does_not_count()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -21,7 +21,7 @@ public class InterruptionTests
     }
 
     [Fact]
-    public void A_refusal_under_the_old_settings_is_shown_and_costs_the_event_nothing_under_the_new_ones()
+    public void A_refusal_under_the_old_settings_is_shown_but_does_not_count()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -45,7 +45,7 @@ public class InterruptionTests
     }
 
     [Fact]
-    public void New_settings_are_tried_at_once_while_it_waits()
+    public void New_settings_end_a_retry_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -81,7 +81,7 @@ public class InterruptionTests
     }
 
     [Fact]
-    public void An_old_failure_does_not_end_the_new_settings_wait_nor_add_to_it()
+    public void A_stale_failure_does_not_change_the_wait_under_the_new_settings()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.Accept("a");
@@ -109,7 +109,7 @@ public class InterruptionTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_failure_after_a_pause_or_a_cancel_is_shown_and_costs_nothing(bool pause)
+    public void A_failure_after_a_pause_or_cancellation_is_shown_but_does_not_count(bool pause)
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -123,7 +123,7 @@ public class InterruptionTests
     }
 
     [Fact]
-    public void A_failure_that_came_in_after_a_resume_belongs_to_the_time_before()
+    public void A_failure_of_an_attempt_from_before_a_resume_does_not_count()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");

@@ -4,7 +4,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>After a failure the newest event tells a broken endpoint from an event that it cannot handle.</summary>
+/// <summary>After a failure, a probe distinguishes a broken endpoint from an event that it cannot handle.</summary>
 public class ProbeTests
 {
     [Fact]
@@ -19,7 +19,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void If_the_newest_event_is_delivered_the_failed_one_alone_is_deferred()
+    public void If_the_probe_is_delivered_only_the_failed_event_is_deferred()
     {
         var subscription = Failed();
         Assert.Equal(["c"], subscription.OpenIds);
@@ -53,7 +53,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void If_it_is_refused_the_endpoint_works_too()
+    public void A_refused_probe_shows_that_the_endpoint_works()
     {
         var subscription = Failed();
         subscription.Finish("c", End.Refused);
@@ -62,7 +62,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void If_it_fails_the_subscription_waits_and_no_event_counts_as_refused()
+    public void If_the_probe_fails_the_subscription_waits_and_no_refusal_is_counted()
     {
         var subscription = Failed();
         subscription.Finish("c", End.Timeout);
@@ -73,7 +73,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void What_else_fails_while_the_probe_is_under_way_is_deferred_too_if_the_endpoint_works()
+    public void Concurrent_failures_are_deferred_if_the_probe_succeeds()
     {
         var subscription = Wide();
         subscription.Finish("z", End.Ok);
@@ -83,7 +83,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void If_the_endpoint_is_broken_no_event_counts_as_refused_whatever_ended_beside_the_probe()
+    public void Concurrent_failures_are_not_refusals_if_the_probe_fails()
     {
         var subscription = Wide();
         subscription.Finish("z", End.Broken);
@@ -94,7 +94,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void An_event_that_was_not_sent_beside_the_probe_is_not_taken_for_refused()
+    public void A_concurrent_failure_that_never_reached_the_endpoint_is_not_a_refusal()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.AcceptAll("a", "b", "c");
@@ -106,7 +106,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_probe_that_is_delivered_counts_though_the_endpoint_took_another_event_before()
+    public void A_delivered_probe_counts_even_if_another_event_was_delivered_first()
     {
         var subscription = SixthRefusal("x", "y", "w");
         subscription.Finish("y", End.Ok);
@@ -117,7 +117,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void What_fails_beside_the_probe_is_judged_by_itself_if_another_delivery_settles_the_doubt()
+    public void A_concurrent_failure_is_classified_separately_once_another_event_is_delivered()
     {
         var subscription = SixthRefusal("x", "y", "v", "w");
         subscription.Finish("v", End.Broken);
@@ -128,7 +128,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_failure_after_the_doubt_was_settled_has_a_probe_of_its_own()
+    public void A_later_failure_gets_its_own_probe()
     {
         var subscription = SixthRefusal("x", "y", "u", "w");
         subscription.Finish("y", End.Ok);
@@ -140,7 +140,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void What_the_endpoint_asks_for_in_answer_to_the_probe_holds_though_another_delivery_settled_the_doubt()
+    public void Retry_After_on_a_probe_applies_even_if_another_event_was_delivered()
     {
         var subscription = SixthRefusal("x", "y", "w");
         subscription.Finish("y", End.Ok);
@@ -153,7 +153,7 @@ public class ProbeTests
     [InlineData(429)]
     [InlineData(503)]
     [InlineData(null)]
-    public void Where_the_endpoint_asks_for_time_or_was_not_reached_no_other_event_is_tried(int? status)
+    public void No_probe_is_sent_after_Retry_After_or_a_connection_failure(int? status)
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -163,7 +163,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_crash_between_the_failure_and_the_probe_s_end_repeats_both()
+    public void A_crash_during_the_probe_repeats_the_failure_and_the_probe()
     {
         var subscription = Failed();
         subscription.Restart();
@@ -174,7 +174,7 @@ public class ProbeTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void So_does_a_move_to_another_node_before_the_probe_begins(bool failsFirst)
+    public void A_hand_off_before_the_probe_repeats_the_failed_attempt(bool failsFirst)
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -197,7 +197,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_failure_of_the_only_event_counts_though_the_subscription_moves()
+    public void A_failure_of_the_only_event_counts_during_a_hand_off()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -209,12 +209,12 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_failure_in_doubt_sets_no_timer_though_the_clock_was_set_back()
+    public void A_failure_awaiting_its_probe_sets_no_timer_after_a_clock_jump()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
         subscription.Minutes(6);
-        // It took longer than an interval, so the event is due again at once.
+        // The attempt took longer than the interval, so the event is due again immediately.
         subscription.Finish("a", End.Refused);
         Assert.Equal(["a"], subscription.OpenIds);
         subscription.JumpClock(TimeSpan.FromHours(-1));
@@ -224,7 +224,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void Other_settings_are_tried_at_once_though_a_probe_of_the_old_ones_is_under_way()
+    public void New_settings_are_tried_immediately_while_an_old_probe_is_in_flight()
     {
         var subscription = Failed(maxInFlight: 2);
         subscription.Put(url: "https://example.com/other");
@@ -234,7 +234,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void An_event_that_comes_in_meanwhile_waits_for_the_probe()
+    public void A_new_event_waits_for_the_probe()
     {
         var subscription = Failed(maxInFlight: 8);
         subscription.Accept("d");
@@ -253,7 +253,7 @@ public class ProbeTests
         subscription.HoldsRecords = true;
         if (waitsForAnotherRecord)
         {
-            // One that holds no attempt back.
+            // A record that does not block attempts.
             subscription.Do(new RecordNotified(TestSubscription.Id, 0));
         }
 
@@ -268,7 +268,7 @@ public class ProbeTests
     }
 
     [Fact]
-    public void A_move_to_another_node_repeats_a_failure_whose_probe_was_not_durable_yet()
+    public void A_hand_off_repeats_a_failure_whose_probe_was_not_durable_yet()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -291,7 +291,10 @@ public class ProbeTests
         Assert.Equal([typeof(EventRefused), typeof(EventsDelivered)], subscription.Unconfirmed.Select(e => e.GetType()));
     }
 
-    /// <summary>Six events in a row were refused for the first time, so the newest tells whether the endpoint works. All but the last <paramref name="next"/> are in flight.</summary>
+    /// <summary>
+    /// Six consecutive events were refused for the first time, which triggers a probe. All but the last of
+    /// <paramref name="next"/> are in flight.
+    /// </summary>
     private static TestSubscription SixthRefusal(params string[] next)
     {
         var subscription = TestSubscription.Active(maxInFlight: next.Length - 1, policy: TestSubscription.Coalescing);
@@ -303,7 +306,7 @@ public class ProbeTests
         return subscription;
     }
 
-    /// <summary>Three of six events failed or were refused, and the newest tells whether the endpoint works.</summary>
+    /// <summary>Three of six events failed or were refused, and the newest event is the probe.</summary>
     private static TestSubscription Wide()
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);

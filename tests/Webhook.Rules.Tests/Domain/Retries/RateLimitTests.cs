@@ -2,11 +2,11 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>429 and <c>Retry-After</c>: the endpoint sets the pace.</summary>
+/// <summary>Handling of 429 and <c>Retry-After</c>.</summary>
 public class RateLimitTests
 {
     [Fact]
-    public void The_time_that_the_endpoint_asks_for_beside_another_answer_counts()
+    public void Retry_After_on_a_concurrent_response_is_honored()
     {
         var suspended = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         suspended.AcceptAll("a", "b");
@@ -36,7 +36,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void A_retry_after_that_is_later_counts()
+    public void A_longer_Retry_After_overrides_the_backoff()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Busy(TimeSpan.FromSeconds(2));
@@ -46,7 +46,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void An_endpoint_that_answers_429_for_longer_than_the_interval_is_broken()
+    public void A_429_counts_as_a_failure_after_one_interval()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Busy(null);
@@ -57,7 +57,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void Several_429s_at_once_count_as_one()
+    public void Concurrent_429s_count_once()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.AcceptAll("a", "b", "c", "d");
@@ -72,7 +72,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void After_a_refusal_with_retry_after_nothing_is_sent_before_it_is_over()
+    public void Retry_After_on_a_refusal_delays_all_events()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -83,7 +83,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void New_data_ends_a_suspension_but_not_what_the_endpoint_asked_for()
+    public void A_new_event_ends_a_suspension_but_honors_Retry_After()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { Retries = 0 });
         subscription.Accept("a");
@@ -97,7 +97,7 @@ public class RateLimitTests
     }
 
     [Fact]
-    public void A_resume_does_not_wait()
+    public void A_resume_overrides_Retry_After()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");

@@ -2,11 +2,11 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Refused events are deferred while the others go on, and parked in the end.</summary>
+/// <summary>Refused events are deferred while other events continue, and are eventually parked.</summary>
 public class RefusalTests
 {
     [Fact]
-    public void A_refused_event_steps_aside_is_parked_after_four_refusals_and_the_others_go_in_order()
+    public void A_refused_event_is_deferred_and_parked_after_four_refusals_while_others_continue_in_order()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = p => p.EventId == "a" ? End.Refused : End.Ok;
@@ -28,7 +28,7 @@ public class RefusalTests
     }
 
     [Fact]
-    public void It_comes_back_in_its_place_by_age_when_the_subscription_may_send()
+    public void A_deferred_event_returns_to_its_position_in_the_queue()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c");
@@ -40,7 +40,7 @@ public class RefusalTests
     }
 
     [Fact]
-    public void It_does_not_come_back_while_the_subscription_waits()
+    public void A_deferred_event_is_not_sent_during_a_retry_wait()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -71,7 +71,7 @@ public class RefusalTests
     }
 
     [Fact]
-    public void An_event_waits_aside_again_after_each_refusal_although_another_came_due_meanwhile()
+    public void Each_refusal_defers_an_event_again_even_if_another_deferral_expired_meanwhile()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -95,7 +95,7 @@ public class RefusalTests
     }
 
     [Fact]
-    public void Stepping_aside_outlives_a_restart()
+    public void A_deferral_survives_a_restart()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");

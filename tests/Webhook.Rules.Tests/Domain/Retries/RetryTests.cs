@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Waiting, suspended, and well again.</summary>
+/// <summary>The retry schedule, suspension and recovery.</summary>
 public class RetryTests
 {
     [Fact]
@@ -48,7 +48,7 @@ public class RetryTests
     }
 
     [Fact]
-    public void The_budget_belongs_to_the_subscription_and_not_to_an_event()
+    public void Retries_belong_to_the_subscription_and_not_to_an_event()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Unreached;
@@ -61,7 +61,7 @@ public class RetryTests
     }
 
     [Fact]
-    public void A_success_ends_the_wait_and_restores_the_budget_and_the_next_event_follows_at_once()
+    public void A_delivery_ends_the_wait_resets_retries_and_starts_the_next_event()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = p => p.EventId == "a" && subscription.Elapsed < TimeSpan.FromMinutes(15) ? End.Unreached : null;
@@ -77,7 +77,7 @@ public class RetryTests
     }
 
     [Fact]
-    public void A_refused_retry_ends_the_wait_and_restores_the_budget_as_well()
+    public void A_refused_retry_also_ends_the_wait_and_resets_retries()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -91,7 +91,7 @@ public class RetryTests
     }
 
     [Fact]
-    public void The_retry_takes_the_oldest_event_that_may_be_sent_then()
+    public void A_retry_sends_the_oldest_event_that_is_not_deferred()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c");
@@ -113,7 +113,7 @@ public class RetryTests
     }
 
     [Fact]
-    public void A_tick_that_is_no_longer_meant_changes_nothing()
+    public void A_stale_timer_has_no_effect()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");

@@ -4,11 +4,11 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What wakes a suspended subscription, and what does not.</summary>
+/// <summary>What does and does not end a suspension.</summary>
 public class SuspensionTests
 {
     [Fact]
-    public void A_new_event_wakes_it_oldest_first_with_a_fresh_budget()
+    public void A_new_event_ends_a_suspension_and_resets_retries()
     {
         var subscription = TestSubscription.Suspended();
         subscription.Minutes(45);
@@ -19,7 +19,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void A_duplicate_does_not()
+    public void A_duplicate_does_not_end_a_suspension()
     {
         var subscription = TestSubscription.Suspended();
         Assert.IsType<Duplicate>(subscription.Accept("a"));
@@ -27,7 +27,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void An_event_turned_away_for_another_reason_does_not()
+    public void Other_rejections_do_not_end_a_suspension()
     {
         var subscription = TestSubscription.Suspended();
         Assert.IsType<Rejected>(subscription.Accept("a", "another payload"));
@@ -36,7 +36,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void An_event_turned_away_because_the_outbox_is_full_does()
+    public void An_event_rejected_for_a_full_queue_ends_a_suspension()
     {
         var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
         var rejected = Assert.IsType<Rejected>(subscription.Accept("b"));
@@ -46,7 +46,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void Being_woken_by_an_event_that_found_no_room_outlives_a_crash()
+    public void A_suspension_ended_by_a_rejected_event_stays_ended_after_a_crash()
     {
         var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
         subscription.Accept("b");
@@ -58,7 +58,7 @@ public class SuspensionTests
     [InlineData("https://example.com/other", null, null)]
     [InlineData(null, "Bearer new", null)]
     [InlineData(null, null, "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
-    public void A_change_of_url_header_value_or_secret_wakes_it(string? url, string? authorization, string? secret)
+    public void Changing_the_URL_header_value_or_secret_ends_a_suspension(string? url, string? authorization, string? secret)
     {
         var subscription = TestSubscription.Suspended();
         subscription.Put(url, authorization, secret: secret);
@@ -68,7 +68,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void A_change_of_max_in_flight_alone_or_of_nothing_does_not()
+    public void An_unchanged_PUT_or_a_concurrency_change_does_not_end_a_suspension()
     {
         var subscription = TestSubscription.Suspended();
         subscription.Put(maxInFlight: 8);
@@ -77,7 +77,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void Resume_wakes_it_with_a_fresh_budget()
+    public void A_resume_ends_a_suspension_and_resets_retries()
     {
         var subscription = TestSubscription.Suspended();
         subscription.Resume();
@@ -86,7 +86,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void Replay_wakes_it_even_if_it_finds_nothing()
+    public void An_empty_replay_ends_a_suspension()
     {
         var subscription = TestSubscription.Suspended();
         Assert.Equal(0, Assert.IsType<Replayed>(subscription.Replay()).Queued);
@@ -94,7 +94,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void Replay_of_a_delivered_event_wakes_it_oldest_first()
+    public void Replaying_a_delivered_event_ends_a_suspension_and_sends_the_oldest_event_first()
     {
         var subscription = TestSubscription.Suspended();
         subscription.ReplayDelivered("x");
@@ -103,7 +103,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void Replay_that_finds_no_room_wakes_it_too()
+    public void A_replay_into_a_full_queue_ends_a_suspension()
     {
         var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
         Assert.Equal(CommandFault.Full, Assert.IsType<CommandRejected>(subscription.ReplayDelivered("x")).Reason);
@@ -111,7 +111,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void An_event_accepted_before_the_last_failure_is_no_new_data()
+    public void An_event_accepted_before_the_last_failure_does_not_end_the_suspension()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Broken;
@@ -123,7 +123,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void It_stays_suspended_over_a_restart_and_shows_why()
+    public void A_suspension_and_its_reason_survive_a_restart()
     {
         var subscription = TestSubscription.Suspended();
         subscription.Restart();
@@ -132,7 +132,7 @@ public class SuspensionTests
     }
 
     [Fact]
-    public void A_drop_does_not_wake_it()
+    public void Dropping_an_event_does_not_end_a_suspension()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Broken;

@@ -4,11 +4,11 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>An event that the customer's transformation makes nothing of.</summary>
+/// <summary>Events whose payload transformation fails.</summary>
 public class TransformationFailureTests
 {
     [Fact]
-    public void It_is_parked_at_once_and_the_next_one_is_sent()
+    public void A_failed_transformation_parks_the_event_and_delivery_continues()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b");
@@ -21,7 +21,7 @@ public class TransformationFailureTests
     }
 
     [Fact]
-    public void Many_of_them_say_nothing_of_the_endpoint()
+    public void Failed_transformations_never_count_against_the_endpoint()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.TransformationFailed;
@@ -49,7 +49,7 @@ public class TransformationFailureTests
     }
 
     [Fact]
-    public void Where_it_was_to_tell_whether_the_endpoint_works_another_event_does()
+    public void A_probe_whose_transformation_fails_is_replaced_by_another_probe()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c");
@@ -64,7 +64,7 @@ public class TransformationFailureTests
     }
 
     [Fact]
-    public void What_an_expression_failed_on_that_was_replaced_meanwhile_is_sent_by_the_new_one()
+    public void An_event_is_retried_if_its_failing_transformation_was_replaced_meanwhile()
     {
         var subscription = TestSubscription.Active();
         subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { Transformation = "bad" }, null));
@@ -77,7 +77,7 @@ public class TransformationFailureTests
     }
 
     [Fact]
-    public void Operators_are_told_of_it_as_of_any_parked_event()
+    public void Operators_are_notified_of_a_failed_transformation()
     {
         var subscription = TestSubscription.Active();
         subscription.Operators = TestSubscription.Taken;

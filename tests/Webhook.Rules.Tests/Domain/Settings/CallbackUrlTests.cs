@@ -3,7 +3,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Which callback URLs are taken.</summary>
+/// <summary>Validation of callback URLs.</summary>
 public class CallbackUrlTests
 {
     [Theory]
@@ -12,7 +12,7 @@ public class CallbackUrlTests
     [InlineData("HTTPS://EXAMPLE.COM/Hook")]
     [InlineData("https://bücher.example/hook")]
     [InlineData("https://[2001:db8::1]/hook")]
-    public void An_absolute_https_URL_is_taken_as_written(string url)
+    public void An_absolute_https_URL_is_stored_as_entered(string url)
     {
         var stored = Assert.IsType<SubscriptionStored>(TestSubscription.Missing().Put(url: url));
         Assert.Equal(url, stored.View.CallbackUrl);
@@ -39,7 +39,7 @@ public class CallbackUrlTests
     [InlineData("https://example.com/\r\nX: y")]
     [InlineData("https://example.com/\0")]
     [InlineData("https://xn--a\uFFFD.example/")]
-    public void Any_other_URL_is_refused_and_the_field_is_named(string url) =>
+    public void An_invalid_URL_is_rejected_with_the_field_name(string url) =>
         SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url));
 
     [Theory]
@@ -60,21 +60,21 @@ public class CallbackUrlTests
     [InlineData("HTTPS://HTTPS://example.com/hook")]
     [InlineData("https://https//example.com/hook")]
     [InlineData("https:https://example.com/hook")]
-    public void A_URL_with_two_schemes_is_refused_with_the_cause(string url) =>
+    public void A_URL_with_two_schemes_is_rejected_with_the_reason(string url) =>
         Assert.Contains("scheme twice", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("POST https://example.com/hook")]
     [InlineData("curl -X POST 'https://example.com/hook'")]
     [InlineData("https://example.com/a https://example.com/b")]
-    public void A_URL_with_words_or_another_one_beside_it_is_refused_with_the_cause(string url) =>
+    public void A_URL_next_to_other_text_is_rejected_with_the_reason(string url) =>
         Assert.Contains("not one URL alone", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("https://example.com/https://example.org/")]
     [InlineData("https://https.example.com/?next=https://https://")]
     [InlineData("https://httpbin.example/hook")]
-    public void A_URL_that_only_holds_another_is_taken(string url) => Assert.IsType<SubscriptionStored>(TestSubscription.Missing().Put(url: url));
+    public void A_URL_that_contains_another_URL_is_accepted(string url) => Assert.IsType<SubscriptionStored>(TestSubscription.Missing().Put(url: url));
 
     [Fact]
     public void A_URL_has_at_most_2048_characters()
@@ -85,7 +85,7 @@ public class CallbackUrlTests
     }
 
     [Fact]
-    public void Plain_http_is_refused_and_only_operators_are_told_the_setting_that_allows_it()
+    public void Plain_http_is_rejected_and_only_operators_see_the_setting_that_allows_it()
     {
         var fault = SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: "http://example.com/hook"));
         Assert.Equal("Plain http:// is not allowed; use https://.", fault.Detail);
@@ -95,7 +95,7 @@ public class CallbackUrlTests
     }
 
     [Fact]
-    public void A_new_subscription_needs_a_URL_and_an_old_one_cannot_lose_it()
+    public void The_URL_is_required_and_cannot_be_removed()
     {
         SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(authorization: "Bearer x"));
         SettingsRulesTests.AssertFault("callback_url", TestSubscription.Active().Put(url: ""));

@@ -3,13 +3,13 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What a change of the OAuth settings changes, and what it says of faults.</summary>
+/// <summary>Changing and validating OAuth settings.</summary>
 public class OAuthSettingsTests
 {
     private static readonly OAuthChange Whole = new("https://login.example.com/token", "client-1", new Secret("hush"), "events:write");
 
     [Fact]
-    public void What_is_left_out_stays_and_null_removes_all()
+    public void Omitted_fields_are_unchanged_and_null_removes_OAuth()
     {
         var subscription = TestSubscription.Active();
         Put(subscription, Whole);
@@ -20,7 +20,7 @@ public class OAuthSettingsTests
     }
 
     [Fact]
-    public void A_fixed_value_and_OAuth_take_each_other_s_place()
+    public void OAuth_and_a_fixed_Authorization_value_replace_each_other()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(authorization: "Bearer x");
@@ -33,7 +33,7 @@ public class OAuthSettingsTests
     }
 
     [Fact]
-    public void Both_in_one_change_are_refused()
+    public void Setting_both_OAuth_and_Authorization_is_rejected()
     {
         var change = SettingsChange.None with { OAuth = Whole, Authorization = new Secret("Bearer x") };
         var fault = Assert.IsType<CommandRejected>(TestSubscription.Active().Do(new PutSubscription(TestSubscription.Id, change, null)));
@@ -68,7 +68,7 @@ public class OAuthSettingsTests
 
     [Theory]
     [MemberData(nameof(Faults))]
-    public void A_fault_names_the_field_and_no_secret(OAuthChange change, string field, string detail)
+    public void An_error_names_the_field_and_quotes_no_secret(OAuthChange change, string field, string detail)
     {
         var fault = Assert.IsType<CommandRejected>(Put(TestSubscription.Active(), change));
         Assert.Equal(field, fault.Field);

@@ -4,7 +4,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What a change of settings changes, and what it does not.</summary>
+/// <summary>The effects of a settings change.</summary>
 public class SettingsChangeTests
 {
     private const string First = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
@@ -12,7 +12,7 @@ public class SettingsChangeTests
     private const string Third = "whsec_BfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
 
     [Fact]
-    public void What_is_left_out_stays_as_it_is()
+    public void Omitted_fields_are_unchanged()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.Put(authorization: "Bearer x", secret: First);
@@ -23,7 +23,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void Writing_what_is_there_writes_no_record()
+    public void An_unchanged_PUT_writes_no_record()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.Put(authorization: "Bearer x", secret: First);
@@ -34,7 +34,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void Another_header_or_transformation_wakes_a_suspended_subscription_and_another_contact_does_not()
+    public void Changing_a_header_or_transformation_ends_a_suspension_but_changing_the_contact_does_not()
     {
         foreach (var (change, wakes) in new (SettingsChange, bool)[]
         {
@@ -81,7 +81,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void A_faulty_change_changes_nothing_at_all()
+    public void An_invalid_change_has_no_effect()
     {
         var subscription = TestSubscription.Active();
         var before = Dump.Of(subscription.Durable);
@@ -90,7 +90,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void The_old_endpoint_s_refusals_say_nothing_about_the_new_one()
+    public void Changing_the_endpoint_resets_refusals()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Refused;
@@ -103,7 +103,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void A_replaced_secret_signs_beside_the_new_one_for_24_hours()
+    public void A_rotated_secret_stays_valid_for_24_hours()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(secret: First);
@@ -116,7 +116,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void Writing_the_same_secret_again_does_not_move_the_24_hours()
+    public void Setting_the_same_secret_again_does_not_extend_the_overlap()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(secret: First);
@@ -128,7 +128,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void A_third_secret_replaces_the_second_and_the_first_is_over()
+    public void A_second_rotation_invalidates_the_first_secret()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(secret: First);
@@ -150,7 +150,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void A_record_says_itself_whether_the_endpoint_is_another_since_sealing_anew_changes_forms()
+    public void The_record_stores_whether_the_endpoint_changed_because_encryption_changes_ciphertexts()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(authorization: "Bearer a");
@@ -167,7 +167,7 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void A_secret_prints_as_nothing_wherever_it_stands()
+    public void A_secret_is_never_printed()
     {
         var subscription = TestSubscription.Active();
         subscription.Put(authorization: "Bearer s3cr3t", secret: First);

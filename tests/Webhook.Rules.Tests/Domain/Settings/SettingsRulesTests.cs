@@ -2,7 +2,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>What the other settings may hold, and how a fault is told.</summary>
+/// <summary>Validation of header values, concurrency and signing secrets.</summary>
 public class SettingsRulesTests
 {
     private const string Secret24 = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
@@ -24,7 +24,7 @@ public class SettingsRulesTests
     [InlineData("Bearer s3cr3t\0")]
     [InlineData("Bearer\u00A0s3cr3t")]
     [InlineData("Bearer s3cr3t\u200B1")]
-    public void A_header_value_with_an_invisible_character_is_refused_and_not_repeated(string value)
+    public void A_header_value_with_an_invisible_character_is_rejected_without_quoting_it(string value)
     {
         var fault = AssertFault("authorization", TestSubscription.Active().Put(authorization: value));
         Assert.Contains("U+", fault.Detail, StringComparison.Ordinal);
@@ -32,7 +32,7 @@ public class SettingsRulesTests
     }
 
     [Fact]
-    public void A_header_value_that_UTF_8_cannot_carry_is_refused() =>
+    public void A_header_value_with_invalid_Unicode_is_rejected() =>
         AssertFault("authorization", TestSubscription.Active().Put(authorization: "Bearer \ud800"));
 
     [Fact]
@@ -77,7 +77,7 @@ public class SettingsRulesTests
     }
 
     [Fact]
-    public void Max_in_flight_removed_is_one_again()
+    public void Removing_max_in_flight_resets_it_to_1()
     {
         var subscription = TestSubscription.Active(maxInFlight: 8);
         subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { MaxInFlight = (int?)null }, Discard: null));
@@ -100,7 +100,7 @@ public class SettingsRulesTests
     [InlineData("WHSEC_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
     [InlineData("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaS")]
     [InlineData("whsec_!!!Q9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
-    public void Any_other_secret_is_refused_and_not_repeated(string secret)
+    public void A_malformed_secret_is_rejected_without_quoting_it(string secret)
     {
         var fault = AssertFault("secret", TestSubscription.Active().Put(secret: secret));
         Assert.DoesNotContain("r8GKYqrTwjUPD8", fault.ToString(), StringComparison.Ordinal);

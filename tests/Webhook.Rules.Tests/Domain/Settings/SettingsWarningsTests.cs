@@ -5,7 +5,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Values as people paste them. They are taken as they are written, and what is probably not meant is said.</summary>
+/// <summary>Suspicious pasted values are used as entered, but cause a warning.</summary>
 public sealed class SettingsWarningsTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 9, 0, 0, TimeSpan.Zero);
@@ -36,7 +36,7 @@ public sealed class SettingsWarningsTests
     [InlineData("https://example.com/hook)", "text around it")]
     [InlineData("https://example.com/web–hook", "dash")]
     [InlineData("https://example.com/hook.", "text around it")]
-    public void A_pasted_URL_that_can_hardly_work_is_warned_of(string url, string warning) => AssertWarns(SettingsChange.None with { CallbackUrl = url }, warning);
+    public void A_suspicious_URL_causes_a_warning(string url, string warning) => AssertWarns(SettingsChange.None with { CallbackUrl = url }, warning);
 
     [Theory]
     [InlineData("https://example.com")]
@@ -48,7 +48,7 @@ public sealed class SettingsWarningsTests
     [InlineData("https://www123.your-server.de/hook")]
     [InlineData("https://example.com/über?q=100%25")]
     [InlineData("https://example.com/hook(1)?view=3D&q=null-island")]
-    public void A_URL_that_is_meant_like_this_is_not(string url) => Assert.Null(SettingsWarnings.OfUrl(url));
+    public void A_plausible_URL_causes_no_warning(string url) => Assert.Null(SettingsWarnings.OfUrl(url));
 
     [Theory]
     [InlineData("Basic webhook:database", "base64 of name:password")]
@@ -67,7 +67,7 @@ public sealed class SettingsWarningsTests
     [InlineData("-H 'Authorization: Bearer abc'", "header's name")]
     [InlineData("{\"Authorization\": \"Bearer abc\"}", "header's name")]
     [InlineData("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw", "signing secret")]
-    public void A_pasted_header_value_that_can_hardly_work_is_warned_of_and_not_repeated(string value, string warning)
+    public void A_suspicious_header_value_causes_a_warning_that_does_not_quote_it(string value, string warning)
     {
         AssertWarns(SettingsChange.None with { Authorization = new Secret(value) }, warning);
         AssertWarns(SettingsChange.None with { Headers = HeaderCollection.None.With("X-Key", new Secret(value)) }, "The value of X-Key ");
@@ -80,13 +80,13 @@ public sealed class SettingsWarningsTests
     [InlineData("AWS4-HMAC-SHA256 Credential=a/b, SignedHeaders=host, Signature=c")]
     [InlineData("SharedAccessSignature sr=a%2Fb&sig=c%3D&se=1")]
     [InlineData("")]
-    public void A_header_value_that_is_meant_like_this_is_not(string value) => Assert.Null(SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret(value) }, Now));
+    public void A_plausible_header_value_causes_no_warning(string value) => Assert.Null(SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret(value) }, Now));
 
     [Theory]
     [InlineData(-1, "expired on 30 January 2026")]
     [InlineData(1, "expires on 1 February 2026")]
     [InlineData(100, null)]
-    public void A_token_that_ends_soon_is_warned_of(int days, string? warning)
+    public void A_token_that_expires_soon_causes_a_warning(int days, string? warning)
     {
         var claims = Base64Url.EncodeToString(Encoding.UTF8.GetBytes($$"""{"sub":"7","exp":{{Now.AddDays(days).ToUnixTimeSeconds()}}}"""));
         var said = SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret($"Bearer eyJhbGciOiJIUzI1NiJ9.{claims}.c2lnbmF0dXJl") }, Now);

@@ -6,7 +6,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Erasing a learner's events, whatever became of them.</summary>
+/// <summary>Erasing a learner's events in any state.</summary>
 public sealed class ErasureTests
 {
     private const string Payload = """{"user":{"id":"7","name":"ben@example.com","email":"Ann@example.com","custom_fields":{"id":"8"}},"lesson":{"id":"9","title":"T"}}""";
@@ -19,7 +19,7 @@ public sealed class ErasureTests
     [InlineData(null, "8", false)]
     [InlineData(null, "9", false)]
     [InlineData("", "", false)]
-    public void A_learner_is_known_by_the_whole_address_or_id_and_by_nothing_else(string? email, string? id, bool isFound) =>
+    public void A_learner_matches_only_by_complete_email_address_or_id(string? email, string? id, bool isFound) =>
         Assert.Equal(isFound, new LearnerKey(email, id).IsIn(Encoding.UTF8.GetBytes(Payload)));
 
     [Theory]
@@ -28,7 +28,7 @@ public sealed class ErasureTests
     [InlineData("ann@example.com", "\u200Bann@example.com\u00A0", true)]
     [InlineData("ann@example.com", "an n@example.com", false)]
     [InlineData(" ", "", false)]
-    public void A_blank_that_slipped_in_at_an_end_hides_no_learner(string wanted, string stored, bool isFound)
+    public void Stray_whitespace_does_not_prevent_a_learner_from_matching(string wanted, string stored, bool isFound)
     {
         var byEmail = JsonSerializer.SerializeToUtf8Bytes(new { user = new { id = "7", email = stored } });
         var byId = JsonSerializer.SerializeToUtf8Bytes(new { user = new { id = stored.ToLowerInvariant(), email = "" } });
@@ -44,11 +44,11 @@ public sealed class ErasureTests
     [InlineData("ann@example.com.au", false)]
     [InlineData("ann@example.community", false)]
     [InlineData(null, false)]
-    public void An_answer_mentions_a_learner_by_the_whole_address(string? answer, bool isMentioned) =>
+    public void A_response_mentions_a_learner_only_by_the_complete_email_address(string? answer, bool isMentioned) =>
         Assert.Equal(isMentioned, new LearnerKey("ann@example.com", null).IsMentioned(answer));
 
     [Fact]
-    public void What_is_no_lesson_is_nobodys()
+    public void A_payload_that_is_not_a_lesson_matches_no_learner()
     {
         foreach (var payload in new[] { "", "[", "{}", """{"user":"7"}""", """{"type":"event.parked"}""" })
         {
@@ -72,7 +72,7 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    public void What_an_endpoint_answers_to_an_erased_event_is_not_kept_whenever_it_comes()
+    public void Responses_to_an_erased_event_are_never_stored()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.AcceptAll("before", "after");
@@ -85,7 +85,7 @@ public sealed class ErasureTests
     }
 
     [Fact]
-    public void Nor_is_it_kept_where_the_answer_prolongs_a_wait()
+    public void A_response_to_an_erased_event_is_not_stored_even_if_it_extends_a_wait()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.AcceptAll("other", "erased");

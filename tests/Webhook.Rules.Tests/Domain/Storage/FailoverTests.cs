@@ -4,11 +4,11 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>The database fails over, and may have lost the last records.</summary>
+/// <summary>A database failover that may lose the latest records.</summary>
 public sealed class FailoverTests
 {
     [Fact]
-    public void Whatever_record_is_missing_in_the_middle_the_subscription_goes_on()
+    public void Recovery_tolerates_any_missing_record()
     {
         var records = Eventful().Journal.Count;
         for (var first = 1; first < records; first++)
@@ -33,7 +33,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public void After_a_failed_write_a_known_event_is_answered_behind_a_later_record()
+    public void After_a_failed_write_a_duplicate_receipt_waits_for_a_new_commit()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -46,7 +46,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public void After_a_failed_write_settings_that_are_there_already_are_confirmed_behind_a_later_record()
+    public void After_a_failed_write_an_unchanged_PUT_waits_for_a_new_commit()
     {
         var subscription = TestSubscription.Active();
         subscription.Restart(isUnconfirmed: true);
@@ -57,7 +57,7 @@ public sealed class FailoverTests
     }
 
     [Fact]
-    public void What_is_written_again_has_the_payloads_of_held_events_in_their_records_and_the_last_number()
+    public void Restored_records_contain_the_queued_payloads_and_the_last_sequence_number()
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Broken;
@@ -81,11 +81,11 @@ public sealed class FailoverTests
         Assert.Equal((0, 1), (state.Held.Count, state.LastNumber));
     }
 
-    /// <summary>A subscription with records of most kinds, 20 minutes after the epoch.</summary>
+    /// <summary>A subscription with most record types in its journal, 20 minutes after the epoch.</summary>
     private static TestSubscription Eventful()
     {
         var subscription = TestSubscription.Active();
-        // A snapshot would stand for what is missing.
+        // A snapshot would hide the missing record.
         subscription.RefusesSnapshots = true;
         subscription.Endpoint = post => post.EventId switch { "refused" => End.Refused, "broken" => End.Broken, _ => End.Ok };
         subscription.AcceptAll("a", "refused", "broken", "b");

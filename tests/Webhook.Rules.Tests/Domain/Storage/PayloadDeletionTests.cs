@@ -6,7 +6,7 @@ namespace Webhook.Tests.Domain;
 public sealed class PayloadDeletionTests
 {
     [Fact]
-    public void No_record_is_touched_that_a_recovery_still_needs_though_deletions_and_snapshots_fail_in_turn()
+    public void Failing_deletions_and_snapshots_never_touch_a_record_that_recovery_needs()
     {
         var subscription = TestSubscription.Active();
         subscription.KeepsPayloads = true;
@@ -38,7 +38,7 @@ public sealed class PayloadDeletionTests
     }
 
     [Fact]
-    public void A_second_try_that_comes_due_during_a_deletion_leads_to_no_further_snapshots()
+    public void A_deletion_retry_during_a_deletion_takes_no_extra_snapshot()
     {
         var subscription = TestSubscription.Active();
         subscription.KeepsPayloads = true;
@@ -53,7 +53,7 @@ public sealed class PayloadDeletionTests
     }
 
     [Fact]
-    public void What_a_life_left_undone_the_next_one_does()
+    public void An_interrupted_deletion_continues_after_a_restart()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
@@ -67,7 +67,7 @@ public sealed class PayloadDeletionTests
     }
 
     [Fact]
-    public void What_has_had_its_time_is_not_left_in_a_snapshot_though_one_could_not_be_stored()
+    public void Expired_data_is_removed_from_the_snapshot_even_after_a_failed_save()
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();

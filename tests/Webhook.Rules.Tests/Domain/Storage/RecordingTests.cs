@@ -70,7 +70,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void A_success_shares_a_record_with_the_event_that_follows_it_briskly()
+    public void A_delivery_shares_a_record_with_an_event_that_follows_quickly()
     {
         var subscription = TestSubscription.Brisk();
         subscription.Finish("a", End.Ok);
@@ -87,7 +87,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void A_success_that_nothing_follows_is_recorded_after_80_ms()
+    public void A_lone_delivery_is_recorded_after_80_ms()
     {
         var subscription = TestSubscription.Brisk();
         subscription.Finish("a", End.Ok);
@@ -102,7 +102,7 @@ public class RecordingTests
     [Theory]
     [InlineData(0.150, 0)]
     [InlineData(0.151, 1)]
-    public void A_success_is_recorded_at_once_where_events_come_slowly(double secondsBetween, int records)
+    public void A_delivery_is_recorded_immediately_when_traffic_is_slow(double secondsBetween, int records)
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
         subscription.Accept("a");
@@ -115,7 +115,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void A_success_waits_while_older_events_are_left_to_send()
+    public void A_delivery_is_buffered_while_more_events_are_queued()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
         subscription.Accept("a");
@@ -128,7 +128,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void A_success_is_recorded_at_once_where_the_last_event_came_long_ago()
+    public void A_delivery_is_recorded_immediately_if_the_last_event_is_old()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
         subscription.AcceptAll("a", "b");
@@ -139,7 +139,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void Events_that_step_aside_keep_no_success_waiting()
+    public void Deferred_events_do_not_delay_recording_a_delivery()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
         subscription.Accept("a");
@@ -161,7 +161,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void At_most_32_successes_wait()
+    public void At_most_32_deliveries_are_buffered()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
         subscription.AcceptAll([.. Enumerable.Range(0, 40).Select(i => $"e{i}")]);
@@ -176,7 +176,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void What_is_no_event_is_recorded_after_the_successes_that_wait()
+    public void Buffered_deliveries_are_written_before_a_command()
     {
         var subscription = TestSubscription.Brisk();
         subscription.Finish("a", End.Ok);
@@ -186,7 +186,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void An_event_that_is_not_accepted_leaves_the_successes_waiting()
+    public void A_rejected_event_does_not_flush_buffered_deliveries()
     {
         var subscription = TestSubscription.Brisk();
         subscription.Finish("a", End.Ok);
@@ -196,7 +196,7 @@ public class RecordingTests
     }
 
     [Fact]
-    public void An_event_finds_the_room_that_successes_made_that_wait()
+    public void Buffered_deliveries_free_queue_space_for_a_new_event()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing with { EventLimit = 2 });
         subscription.AcceptAll("a", "b");

@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Events that come in while another record is being written.</summary>
+/// <summary>Batching of events that arrive during a write.</summary>
 public class SharedRecordTests
 {
     [Fact]
@@ -26,7 +26,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void They_take_along_the_successes_that_wait()
+    public void A_batch_of_events_includes_the_buffered_deliveries()
     {
         var subscription = TestSubscription.Brisk();
         subscription.HoldsRecords = true;
@@ -63,7 +63,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void What_is_no_event_is_recorded_after_the_events_that_came_before_it()
+    public void Buffered_events_are_written_before_a_command()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -74,7 +74,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void An_event_that_finds_no_room_among_others_is_turned_away_alone()
+    public void A_full_queue_rejects_only_the_events_of_a_batch_that_do_not_fit()
     {
         var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 3 });
         subscription.Pause();
@@ -90,7 +90,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void A_crash_loses_events_that_are_not_decided_on_and_nothing_that_was_answered()
+    public void A_crash_loses_only_events_without_a_receipt()
     {
         var subscription = TestSubscription.Active();
         subscription.HoldsRecords = true;
@@ -105,7 +105,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void Successes_that_come_in_while_an_event_s_record_tells_of_others_share_the_next()
+    public void Deliveries_during_a_combined_write_share_the_next_record()
     {
         var subscription = TestSubscription.Active(maxInFlight: 8, TestSubscription.Coalescing);
         subscription.AcceptAll("a", "b", "c", "d");
@@ -121,7 +121,7 @@ public class SharedRecordTests
     }
 
     [Fact]
-    public void An_event_that_ends_a_suspension_though_it_finds_no_room_parts_those_before_it_from_those_after()
+    public void A_rejected_event_that_ends_a_suspension_splits_the_batch()
     {
         var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
         subscription.HoldsRecords = true;

@@ -2,7 +2,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>When a snapshot is due, and what it is good for.</summary>
+/// <summary>When snapshots are taken, and recovery from them.</summary>
 public class SnapshotRulesTests
 {
     [Theory]
@@ -11,7 +11,7 @@ public class SnapshotRulesTests
     [InlineData(100, 200, true)]
     [InlineData(150, 299, false)]
     [InlineData(150, 300, true)]
-    public void One_is_due_after_200_records_or_twice_the_events_held(int held, int since, bool due)
+    public void A_snapshot_is_due_after_200_records_or_twice_the_queue_length(int held, int since, bool due)
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();
@@ -28,7 +28,7 @@ public class SnapshotRulesTests
     [InlineData(1_000, 500, true)]
     [InlineData(300, 199, false)]
     [InlineData(300, 200, true)]
-    public void One_that_holds_many_remembered_ids_waits_for_half_as_many_records(int remembered, int since, bool due)
+    public void A_large_deduplication_window_delays_the_next_snapshot(int remembered, int since, bool due)
     {
         var ids = Enumerable.Range(0, remembered).Select(i => new RememberedId($"e{i}", default, TestSubscription.Epoch, i)).ToList();
         var state = TestSubscription.Active().Durable with { Sequence = 1_000 + since, Remembered = DeduplicationWindow.Restore(ids) };
@@ -38,21 +38,21 @@ public class SnapshotRulesTests
     [Theory]
     [InlineData(199, false)]
     [InlineData(200, true)]
-    public void Events_count_that_share_a_record_since_a_recovery_goes_through_them_all(int since, bool due)
+    public void Events_that_share_a_record_count_separately_toward_a_snapshot(int since, bool due)
     {
         var state = TestSubscription.Active().Durable with { Sequence = 1_003, LastPosition = 5_000 + since };
         Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, lastPosition: 5_000));
     }
 
     [Fact]
-    public void A_place_that_jumps_to_its_record_after_many_that_queued_nothing_counts_once()
+    public void A_jump_in_queue_position_is_not_counted_twice()
     {
         var state = TestSubscription.Active().Durable with { Sequence = 5_001, LastPosition = 5_001 };
         Assert.False(SnapshotRules.IsDue(state, sequence: 4_900, lastPosition: 1_000));
     }
 
     [Fact]
-    public void Recovery_from_a_snapshot_and_the_records_after_it_gives_the_state_lived()
+    public void Recovery_from_a_snapshot_and_later_records_gives_the_live_state()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.Endpoint = p => p.EventId is "b" or "d" ? End.Refused : subscription.Elapsed.Minutes < 6 ? End.Broken : End.Ok;

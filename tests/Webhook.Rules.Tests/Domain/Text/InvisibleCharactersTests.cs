@@ -13,5 +13,5 @@ public class InvisibleCharactersTests
     [InlineData("\ud800", "\ud800")]
     [InlineData(" \uFEFF\n", "")]
     [InlineData("", "")]
-    public void Ends_lose_what_nobody_sees_and_nothing_else(string text, string expected) => Assert.Equal(expected, InvisibleCharacters.Trim(text));
+    public void Trim_removes_only_invisible_characters(string text, string expected) => Assert.Equal(expected, InvisibleCharacters.Trim(text));
 }

@@ -18,7 +18,7 @@ public sealed class TimeSpanTextTests
     [InlineData("3 days", "3.00:00:00")]
     [InlineData("PT5M", "00:05:00")]
     [InlineData("P3D", "3.00:00:00")]
-    public void What_people_write_has_one_meaning(string text, string span)
+    public void Unambiguous_durations_are_parsed(string text, string span)
     {
         Assert.True(TimeSpanText.TryParse(text, out var read, out var reading));
         Assert.Equal((TimeSpan.Parse(span, CultureInfo.InvariantCulture), null), (read, reading));
@@ -29,7 +29,7 @@ public sealed class TimeSpanTextTests
     [InlineData("720:00:00", "30.00:00:00", "720 hours")]
     [InlineData("5:00", "05:00:00", "5 hours and 0 minutes")]
     [InlineData("3", "3.00:00:00", "3 days")]
-    public void What_could_mean_something_else_is_told_as_it_is_read(string text, string span, string reading)
+    public void Ambiguous_durations_report_their_interpretation(string text, string span, string reading)
     {
         Assert.True(TimeSpanText.TryParse(text, out var read, out var told));
         Assert.Equal((TimeSpan.Parse(span, CultureInfo.InvariantCulture), reading), (read, told));
@@ -45,5 +45,5 @@ public sealed class TimeSpanTextTests
     [InlineData("999999999d")]
     [InlineData("PT")]
     [InlineData("00:0٥:00")]
-    public void Anything_else_is_refused(string text) => Assert.False(TimeSpanText.TryParse(text, out _, out _));
+    public void Invalid_durations_are_rejected(string text) => Assert.False(TimeSpanText.TryParse(text, out _, out _));
 }

@@ -10,6 +10,6 @@ public sealed class TimeTextTests
     [InlineData(299.5, "5:00")]
     [InlineData(3600, "1:00:00")]
     [InlineData(90000, "25:00:00")]
-    public void A_countdown_never_shows_less_than_is_left_nor_less_than_nothing(double seconds, string shown) =>
+    public void A_countdown_rounds_up_and_stops_at_zero(double seconds, string shown) =>
         Assert.Equal(shown, TimeText.Countdown(TimeSpan.FromSeconds(seconds)));
 }

@@ -2,13 +2,16 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>An endpoint that worked shortly before may only be busy. Then it gets events at the pace that it can take.</summary>
-public class PaceTests
+/// <summary>Throttling of an endpoint that worked recently and may only be busy.</summary>
+public class ThrottlingTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan Minute = TimeSpan.FromMinutes(1);
 
-    /// <summary>What becomes of good events, and how many POSTs it takes. An event is good unless its number is named as bad.</summary>
+    /// <summary>
+    /// The expected deliveries and number of POSTs for each endpoint behavior. An event is good unless its number is marked as
+    /// bad.
+    /// </summary>
     private static readonly Dictionary<string, Scenario> Scenarios = new()
     {
         ["30 at once, busy for 0.3 s after each, then 409"] = new(AtOnce(30), Busy(409)) { Wait = 20, Posts = 34 },
@@ -37,12 +40,12 @@ public class PaceTests
 
     public static TheoryData<string> Names => new(Scenarios.Keys);
 
-    /// <summary>Answers to the number of an event, the time, and how long ago the endpoint took one.</summary>
+    /// <summary>Returns the status code for an event's number, the current time and the time since the last delivery.</summary>
     private delegate int Answer(int number, TimeSpan at, TimeSpan sinceDelivery);
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void A_busy_endpoint_gets_all_good_events_soon_and_few_POSTs_more(string name)
+    public void A_busy_endpoint_gets_all_good_events_quickly_with_few_extra_POSTs(string name)
     {
         var scenario = Scenarios[name];
         Timeline timeline = null!;
@@ -66,7 +69,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void The_first_answer_after_a_delivery_does_not_count_and_the_same_event_follows_after_two_seconds()
+    public void The_first_error_after_a_delivery_does_not_count_and_is_retried_after_two_seconds()
     {
         var subscription = Delivered("a");
         subscription.AcceptAll("b", "c");
@@ -78,7 +81,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void Where_the_second_attempt_is_refused_too_the_event_is_deferred_and_the_next_refusals_count_at_once()
+    public void A_refused_short_retry_defers_the_event_and_later_refusals_count_immediately()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => End.Refused;
@@ -88,7 +91,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void A_busy_endpoint_gets_one_POST_at_a_time_with_a_pause_before_each_that_shrinks()
+    public void A_throttled_endpoint_gets_one_POST_at_a_time_with_a_shrinking_pause()
     {
         var subscription = Delivered("a", maxInFlight: 4);
         subscription.Endpoint = _ => subscription.Elapsed < 2 * Second ? End.Busy(null, 503) : End.Ok;
@@ -98,7 +101,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void What_a_busy_endpoint_refused_meanwhile_is_due_when_it_delivers_again()
+    public void Events_that_a_busy_endpoint_refused_are_due_once_it_delivers_again()
     {
         var subscription = Delivered("a");
         subscription.AcceptAll("b", "c", "d");
@@ -114,7 +117,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void The_wait_after_short_ones_counts_from_the_first_failed_attempt()
+    public void After_short_retries_the_interval_is_measured_from_the_first_failure()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => End.Unreached;
@@ -125,7 +128,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void An_honest_429_teaches_the_pause_too()
+    public void A_429_also_enables_throttling()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => subscription.Elapsed < Second ? End.Busy(null) : End.Ok;
@@ -135,7 +138,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void Another_endpoint_gets_no_pause()
+    public void Changing_the_endpoint_resets_throttling()
     {
         var subscription = Delivered("a");
         subscription.Endpoint = _ => subscription.Elapsed < 2 * Second ? End.Busy(null, 503) : End.Ok;
@@ -149,7 +152,7 @@ public class PaceTests
     }
 
     [Fact]
-    public void The_event_that_tells_whether_the_endpoint_works_is_each_time_another_one()
+    public void Each_probe_uses_a_different_event()
     {
         var subscription = TestSubscription.Active();
         subscription.AcceptAll("a", "b", "c", "d");
@@ -185,7 +188,7 @@ public class PaceTests
     private static Answer Bad(int status, Func<int, bool> which, Answer? others = null) =>
         (number, at, sinceDelivery) => which(number) ? status : others?.Invoke(number, at, sinceDelivery) ?? 200;
 
-    /// <summary>Takes so many in each span of time.</summary>
+    /// <summary>An endpoint that accepts a fixed number of events in each time window.</summary>
     private static Answer Limit(int status, int most, TimeSpan span)
     {
         var taken = new Dictionary<long, int>();
@@ -214,10 +217,10 @@ public class PaceTests
 
         public int MaxInFlight { get; init; } = 1;
 
-        /// <summary>Good events that arrive; null for all.</summary>
+        /// <summary>The number of good events that are delivered; null for all.</summary>
         public int? Delivered { get; init; }
 
-        /// <summary>The longest that a good event waits, in seconds.</summary>
+        /// <summary>The maximum delay of a good event, in seconds.</summary>
         public double Wait { get; init; }
 
         public int Posts { get; init; }

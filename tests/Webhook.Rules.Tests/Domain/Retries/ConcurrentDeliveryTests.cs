@@ -3,8 +3,8 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;
 
-/// <summary>Order, and several attempts in flight.</summary>
-public class WidthTests
+/// <summary>Ordering and concurrent attempts.</summary>
+public class ConcurrentDeliveryTests
 {
     [Fact]
     public void Events_are_first_POSTed_oldest_first_one_at_a_time()
@@ -21,7 +21,7 @@ public class WidthTests
     }
 
     [Fact]
-    public void As_many_are_in_flight_as_the_subscription_allows()
+    public void Concurrency_is_limited_by_max_in_flight()
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);
         subscription.AcceptAll("a", "b", "c", "d", "e");
@@ -31,7 +31,7 @@ public class WidthTests
     }
 
     [Fact]
-    public void A_smaller_width_takes_effect_as_attempts_end()
+    public void Lower_concurrency_takes_effect_as_attempts_end()
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);
         subscription.AcceptAll("a", "b", "c", "d");
@@ -65,7 +65,7 @@ public class WidthTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public void The_retry_is_a_single_probe_and_delivered_or_refused_reopens_the_full_width(bool delivered)
+    public void A_retry_is_one_POST_and_a_delivery_or_refusal_restores_full_concurrency(bool delivered)
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);
         subscription.AcceptAll("a", "b", "c", "d", "e");
@@ -79,7 +79,7 @@ public class WidthTests
     }
 
     [Fact]
-    public void The_probe_starts_beside_an_earlier_attempt_that_still_hangs()
+    public void A_retry_starts_while_an_earlier_attempt_is_still_in_flight()
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);
         subscription.AcceptAll("a", "b", "c");
@@ -93,7 +93,7 @@ public class WidthTests
     }
 
     [Fact]
-    public void Attempts_that_wait_for_a_place_when_another_fails_are_withdrawn()
+    public void A_failure_withdraws_attempts_that_are_waiting_for_a_permit()
     {
         var subscription = TestSubscription.Active(maxInFlight: 3);
         subscription.Accept("a");
@@ -108,7 +108,7 @@ public class WidthTests
     }
 
     [Fact]
-    public void A_second_failed_probe_is_retry_two()
+    public void A_failed_retry_schedules_the_second_retry()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
         subscription.AcceptAll("a", "b");

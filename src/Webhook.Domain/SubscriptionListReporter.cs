@@ -153,7 +153,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             }
         }
 
-        return "Events were not delivered; their attempts say why.";
+        return "Some events were not delivered. See their attempts for details.";
     }
 
     private static RowFields GetFields(SubscriptionState durable, DateTimeOffset now)

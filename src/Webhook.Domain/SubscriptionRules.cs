@@ -11,7 +11,7 @@ namespace Webhook.Domain;
 public static class SubscriptionRules
 {
     /// <summary>The error message for an unknown subscription id.</summary>
-    public const string NoSubscription = "No subscription has this id; create it first.";
+    public const string NoSubscription = "No subscription has this id. Create it first.";
 
     /// <summary>Decides on a command. <paramref name="state"/> may include records that are not durable yet.</summary>
     public static Decision Decide(
@@ -35,7 +35,7 @@ public static class SubscriptionRules
             EraseEvents c => ReplayRules.Erase(state, c, now),
             RecordNotified c => new Decision([new OperatorsNotified(c.UpTo, now)], null),
             _ => throw new ArgumentOutOfRangeException(
-                nameof(command), command.GetType().Name, "No rule says what this command does."),
+                nameof(command), command.GetType().Name, "Unknown command type."),
         };
 
     public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent record) =>
@@ -86,7 +86,7 @@ public static class SubscriptionRules
             EventsErased e => Erased(next, e),
             EventsNumbered => Numbered(next),
             _ => throw new ArgumentOutOfRangeException(
-                nameof(record), record.GetType().Name, "No rule says what this record does."),
+                nameof(record), record.GetType().Name, "Unknown record type."),
         };
 
     private static SubscriptionState Accepted(SubscriptionState next, EventAccepted e)
@@ -94,7 +94,7 @@ public static class SubscriptionRules
         var held = CreateQueuedEvent(next, e.EventId, e.At, e.Payload) with { Number = e.Number, TraceParent = e.TraceParent };
         var accepted = next with
         {
-            Held = next.Held.Enqueue(held),
+            Held = next.Held.Queue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
             Remembered = next.Remembered.Add(new RememberedId(e.EventId, held.Hash, e.At, held.PayloadRecord)),
@@ -119,7 +119,7 @@ public static class SubscriptionRules
         };
         return next with
         {
-            Held = next.Held.Enqueue(held),
+            Held = next.Held.Queue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
         };

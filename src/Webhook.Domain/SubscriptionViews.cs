@@ -32,7 +32,7 @@ public static class SubscriptionViews
             GetEvent q => Find(durable, q, now),
             GetGenerationStart => new GenerationStart(durable.CreationRecord) { Latest = durable.Sequence },
             GetAttempts => new AttemptList(durable.Attempts.Reverse().ToList()),
-            _ => throw new ArgumentOutOfRangeException(nameof(query), query.GetType().Name, "Nothing answers this query."),
+            _ => throw new ArgumentOutOfRangeException(nameof(query), query.GetType().Name, "Unknown query type."),
         };
     }
 

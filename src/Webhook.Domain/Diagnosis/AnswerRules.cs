@@ -47,48 +47,45 @@ public static partial class AnswerRules
     [
         // n8n has two URLs for each workflow.
         (a => a.Contains("In test mode, the webhook only works"), ErrorKind.WrongUrl,
-            "This URL is for tests: it takes one request after a click in the editor. Activate the workflow, and enter its "
-                + "production URL."),
+            "This is a test URL, which accepts one request after a click in the editor. Activate the workflow and use its "
+            + "production URL."),
         // n8n, Make, Power Automate, ngrok, Azure.
         (a => a.Contains(
                 "workflow must be active", "no scenario listening", "WorkflowTriggerIsNotEnabled", "ERR_NGROK_3200",
                 "web app is stopped"),
             ErrorKind.EndpointSetup,
-            "What is behind this URL is switched off or deleted, such as a workflow or a tunnel. Switch it on, or enter the URL "
-                + "that it has now."),
+            "The workflow, tunnel or app at this URL is disabled or deleted. Enable it, or enter its current URL."),
         // Power Automate and Logic Apps, whose URLs are signed.
         (a => a.Scheme is not null && a.Contains("Shared Access scheme", "Only one scheme should be used"),
             ErrorKind.WrongAuthorization,
-            "The signature in the URL is all that this workflow takes. Remove the Authorization value."),
+            "This workflow authenticates only with the signature in its URL. Remove the Authorization value."),
         (a => a.Contains("Shared Access scheme"), ErrorKind.WrongUrl,
-            "The signature in the URL is missing or damaged. Copy the whole URL from the workflow again; it has a part “sig=”."),
+            "The URL's signature is missing or invalid. Copy the full URL from the workflow again, including “sig=”."),
         (a => a.Contains("OAuth authorization scheme", "MisMatchingOAuthClaims", "access control policy"), ErrorKind.WrongUrl,
-            "The workflow takes requests only from accounts of its own organization. Let anyone trigger it, and copy its URL "
-                + "again."),
+            "The workflow accepts requests only from its own organization. Allow anyone to trigger it, then copy its URL again."),
         // AWS API Gateway, Kong.
         (a => a.Contains(
                 "Missing Authentication Token", "not a valid key=value pair", "requires 'Credential' parameter",
                 "no Route matched with those values"),
             ErrorKind.WrongUrl,
-            "API gateways say this when they have no route for a POST to this URL. Check the URL letter by letter, also the "
-                + "stage in its path."),
+            "The API gateway has no route for a POST to this URL. Check the URL for typos, including the stage in its path."),
         (a => a.Contains("No API key found", "missing subscription key", "invalid subscription key"),
             ErrorKind.WrongAuthorization,
-            "The API gateway wants a key in a header of its own. Add that header in the settings."),
+            "The API gateway requires an API key. Add it as a custom header in the settings."),
         // nginx, Apache, Go.
         (a => a.Contains(
                 "plain HTTP request was sent to HTTPS port", "speaking plain HTTP to an SSL-enabled server port",
                 "HTTP request to an HTTPS server"),
-            ErrorKind.WrongUrl, "This port takes only HTTPS. Begin the URL with https://."),
+            ErrorKind.WrongUrl, "This port accepts only HTTPS. Start the URL with https://."),
         (a => a.Contains("No required SSL certificate was sent"), ErrorKind.EndpointSetup,
-            "It asks for a client certificate, and this service has none. Have its server take POSTs to this URL without one; "
-                + "signatures show who sent them."),
+            "The endpoint requires a client certificate, which is not supported. Exempt this URL, and verify webhook signatures "
+            + "instead."),
         // Django in debug mode.
-        (a => a.Contains("doesn't end in a slash"), ErrorKind.WrongUrl, "Write a slash at the end of the URL."),
+        (a => a.Contains("doesn't end in a slash"), ErrorKind.WrongUrl, "The URL needs a trailing slash."),
         // Django, Rails, Vite, webpack, IIS.
         (a => a.Contains("Invalid HTTP_HOST header", "Blocked host", "allowedHosts", "Invalid Host header", "Invalid Hostname"),
             ErrorKind.EndpointSetup,
-            "The program does not know itself by the host name in this URL. Add that name to the hosts that it allows."),
+            "The application does not recognize this host name. Add it to the application's allowed hosts."),
         // Laravel, Django, Rails, ASP.NET, Yii, SAP and others.
         (a => a.Status == 419
                 || (a.Status is 400 or 403 or 422
@@ -97,32 +94,32 @@ public static partial class AnswerRules
                             "CSRF", "XSRF", "antiforgery", "authenticity token", "InvalidAuthenticityToken",
                             "change you wanted was rejected", "verify your data submission"))),
             ErrorKind.EndpointSetup,
-            "The program protects its web forms (CSRF) and takes this request for a forged one. Exempt this URL from that "
-                + "protection."),
+            "The application's CSRF protection blocked the request. Exempt this URL from CSRF protection."),
         (a => a.Contains("not configured to allow the HTTP request method"), ErrorKind.EndpointSetup,
-            "The content network in front of the program lets no POST pass. Allow that method there."),
+            "The CDN in front of the endpoint blocks POST requests. Allow POST in the CDN's configuration."),
         (IsFirewall, ErrorKind.EndpointSetup,
-            "A firewall or bot check in front of the program stopped the request. Have it let POSTs to this URL pass."),
+            "A firewall or bot check blocked the request. Allow POST requests to this URL."),
         // Google Cloud Run and Functions.
         (a => a.Contains("Your client does not have permission to get URL"), ErrorKind.EndpointSetup,
-            "The service takes requests only from accounts of its own cloud. Allow unauthenticated requests; signatures show who "
-                + "sent them."),
+            "The service requires cloud IAM authentication. Allow unauthenticated requests, and verify webhook signatures "
+            + "instead."),
         // Slack, Teams, Discord, Google Chat.
         (a => a.Contains(
                 "no_text", "Summary or Text is required", "Cannot send an empty message", "Invalid JSON payload received"),
             ErrorKind.EndpointSetup,
-            "It takes messages in a form of its own. Enter a transformation in the settings, such as "
-                + "{text: join(' completed ', [user.name, lesson.title])}. Discord has “content” instead of “text”."),
+            "The endpoint expects its own message format. Add a payload transformation, such as "
+            + "{text: join(' completed ', [user.name, lesson.title])}. Discord uses “content” instead of “text”."),
         (a => a.Scheme is not null && a.Contains(
                 "token expired", "token has expired", "token is expired", "jwt expired", "TokenExpired", "ExpiredToken"),
-            ErrorKind.WrongAuthorization, "The token in the Authorization value has expired. Enter one that stays valid."),
+            ErrorKind.WrongAuthorization, "The token in the Authorization value has expired. Use a long-lived token."),
         (a => a.LacksScheme("Basic"), ErrorKind.WrongAuthorization,
-            "It wants a user name and password. Enter “Basic”, a space and the base64 of name:password as Authorization value."),
+            "The endpoint requires a user name and password. Set the Authorization value to “Basic”, a space and the base64 of "
+            + "name:password."),
         (a => a.LacksScheme("Bearer"), ErrorKind.WrongAuthorization,
-            "It wants a token. Enter “Bearer”, a space and the token as Authorization value."),
+            "The endpoint requires a token. Set the Authorization value to “Bearer”, a space and the token."),
         (a => a.LacksScheme("Negotiate") || a.LacksScheme("NTLM") || a.LacksScheme("Digest"), ErrorKind.EndpointSetup,
-            "It wants a kind of sign-in that this service does not have. Allow anonymous requests to this URL; signatures show "
-                + "who sent them."),
+            "The endpoint requires an unsupported authentication scheme. Allow anonymous requests to this URL, and verify "
+            + "webhook signatures instead."),
         // The Authorization value could also be wrong, so this gets no specific error kind.
         (a => a.Scheme is not null && (a.Status == 401 || (a.Status is 400 or 403 && a.Contains("authorization", "credentials")))
                 && a.Header("Server") is var server
@@ -130,25 +127,26 @@ public static partial class AnswerRules
                 && !server.StartsWith("Apache-Coyote", StringComparison.OrdinalIgnoreCase)
                 && !a.Contains("could not verify that you are authorized"),
             ErrorKind.Other,
-            "Apache keeps the Authorization header from PHP and Python programs, unless its configuration says “CGIPassAuth On” "
-                + "or “WSGIPassAuthorization On”."),
+            "Apache hides the Authorization header from PHP and Python applications unless “CGIPassAuth On” or "
+            + "“WSGIPassAuthorization On” is set."),
     ];
 
     /// <summary>Signs that the endpoint did not process a test although it returned 2xx.</summary>
     private static readonly (Func<EndpointAnswer, bool> Matches, string Warning)[] Warnings =
     [
-        (IsFirewall, "A firewall or bot check answered, and not the program. Have it let POSTs to this URL pass."),
+        (IsFirewall,
+            "The response came from a firewall or bot check, not from the application. Allow POST requests to this URL."),
         (a => a.Contains("<?php"),
-            "The answer is the text of a PHP program, so it did not run. Turn on PHP for this URL."),
+            "The response is PHP source code, so the script did not run. Enable PHP for this URL."),
         (a => a.Contains("Fatal error", "Parse error", "Traceback (most recent call last)", "function not found: doPost"),
-            "The answer tells of an error in the program. Only the status counts, so the event would be lost: have the program "
-                + "answer 500 then."),
+            "The response contains an application error. A 2xx status counts as delivered, so events would be lost. Return 500 "
+            + "on errors."),
         (a => !a.IsPage && Failure.IsMatch(a.Body),
-            "The answer says that something failed. Only the status counts, so the event would be lost: have the program answer "
-                + "4xx or 5xx then."),
+            "The response body reports a failure. A 2xx status counts as delivered, so events would be lost. Return 4xx or 5xx "
+            + "on errors."),
         (a => a.IsPage,
-            "The answer is a web page, so perhaps no program ran: home pages and sign-in pages answer like this to everything. "
-                + "Make sure that the test arrived."),
+            "The response is a web page, so your handler may not have run: home and sign-in pages return 200 to any request. "
+            + "Check that the test arrived."),
     ];
 
     /// <summary>Matches JSON that reports a failure, such as <c>"success": false</c>.</summary>

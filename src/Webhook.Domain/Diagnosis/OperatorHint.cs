@@ -9,9 +9,9 @@ public static class OperatorHint
     /// <summary>The hint for an error kind; null if there is none.</summary>
     public static string? For(ErrorKind kind) => kind switch
     {
-        ErrorKind.PlainHttp => "To allow it, turn on Webhook:Delivery:AllowHttp.",
+        ErrorKind.PlainHttp => "To allow it, enable Webhook:Delivery:AllowHttp.",
         ErrorKind.ReservedAddress => "To allow the address, add its network to Webhook:Delivery:AllowedNetworks.",
-        ErrorKind.UndecryptableSecret => "Or bring back the key that encrypted it.",
+        ErrorKind.UndecryptableSecret => "Alternatively, restore the key that encrypted it.",
         ErrorKind.UnreadableKeyRing => "The node cannot read its key ring.",
         _ => null,
     };

@@ -42,22 +42,22 @@ public static class RedirectRules
     private static readonly (Func<EndpointRedirect, bool> Matches, ErrorKind Kind, string Advice)[] Rules =
     [
         (r => r.IsLoop && r.SetsCookie, ErrorKind.EndpointSetup,
-            ", and this one leads back to the same URL: the endpoint wants a cookie, as bot checks do. Have it take POSTs to "
-                + "this URL without one."),
+            ", and this redirect loops back to the same URL: the endpoint requires a cookie, as bot checks do. Allow POST "
+            + "requests to this URL without a cookie."),
         (r => r.IsLoop, ErrorKind.EndpointSetup,
-            ", and this one leads back to the same URL. Probably the program takes the request for plain http: have the proxy in "
-                + "front of it send X-Forwarded-Proto, and the program trust that."),
+            ", and this redirect loops back to the same URL. The application probably sees the request as plain HTTP. Configure "
+            + "its proxy to send X-Forwarded-Proto, and the application to trust that header."),
         (r => r.To.Host == "script.googleusercontent.com", ErrorKind.EndpointSetup,
-            ". Google Apps Script ran, and shows its answer elsewhere. Have doPost return HtmlService.createHtmlOutput('OK'), "
-                + "which answers 200."),
+            ". Google Apps Script ran, but serves its response from another URL. Make doPost return "
+            + "HtmlService.createHtmlOutput('OK'), which responds with 200."),
         (r => r.IsSignIn, ErrorKind.EndpointSetup,
-            ", and this one leads to a sign-in page: the endpoint wants a sign-in. Have it take POSTs to this URL without one; "
-                + "signatures show who sent them. The page itself would answer 200 to every event and keep none."),
+            ", and the target is a sign-in page, which would return 200 and discard every event. Exempt the callback URL from "
+            + "sign-in, and verify webhook signatures instead."),
         (r => r.IsSamePath || (r.Status is 301 or 307 or 308 && r.To.AbsolutePath.Length > 1), ErrorKind.WrongUrl,
-            ": if that is where events belong, make it the callback URL."),
+            ". If the endpoint has moved there, make the target the callback URL."),
         (_ => true, ErrorKind.EndpointSetup,
-            ". Have the endpoint answer 2xx itself, or enter the URL of the program that keeps events. A web page would answer "
-                + "200 to every event and keep none."),
+            ". Make the endpoint return 2xx directly, or enter the URL of your webhook handler. A web page would return 200 and "
+            + "discard every event."),
     ];
 
     /// <summary>Returns the error kind, and advice that continues the sentence "Redirects are not followed".</summary>

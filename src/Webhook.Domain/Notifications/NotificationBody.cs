@@ -22,14 +22,14 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
     {
         EventId = "sample",
         Status = 500,
-        Reason = "The endpoint answered 500.",
+        Reason = "HTTP 500 Internal Server Error.",
         Attempts = 4,
     });
 
     /// <summary>
     /// Creates the event for the operators' subscription. The result is deterministic, so a resend is deduplicated.
     /// </summary>
-    public static AcceptEvent CreateEvent(string subscriptionId, OperatorNotification notification) =>
+    public static AcceptEvent EventOf(string subscriptionId, OperatorNotification notification) =>
         new(Ids.Operations, CreateEventId(subscriptionId, notification), Render(subscriptionId, notification))
         {
             HappenedAt = notification.At,
@@ -50,10 +50,12 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
         type switch
         {
             NotificationTypes.Suspended =>
-                "Everything is kept and nothing is sent until there is new data, other settings, a resume or a replay.",
-            NotificationTypes.Recovered => "The events held follow, oldest first.",
-            NotificationTypes.NearlyFull => "At the limit new events are turned away as OutboxFull; deliver or drop some before.",
-            NotificationTypes.Parked => "It is kept and not sent again by itself; replay or drop it.",
+                "Queued events are kept. Delivery restarts on a new event, a settings change, a resume or a replay.",
+            NotificationTypes.Recovered => "Queued events are being delivered, oldest first.",
+            NotificationTypes.NearlyFull =>
+                "When the queue is full, new events are rejected as OutboxFull and can be lost. Fix the endpoint, or drop some "
+                + "events.",
+            NotificationTypes.Parked => "The event is kept but not retried. Replay or drop it.",
             _ => null,
         };
 

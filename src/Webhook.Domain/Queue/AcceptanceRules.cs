@@ -15,7 +15,7 @@ internal static class AcceptanceRules
         if (!state.IsActive)
         {
             return Reject(command, RejectReason.NoSubscription, state.IsCancelled
-                ? "The subscription was cancelled; create it again to accept events."
+                ? "The subscription was cancelled. Create it again to accept events."
                 : SubscriptionRules.NoSubscription);
         }
 
@@ -23,7 +23,7 @@ internal static class AcceptanceRules
         {
             return Reject(command, RejectReason.Invalid, command.HappenedAt is null
                 ? Ids.CheckSubscriptionId(Ids.Operations)!
-                : "It happened before this subscription was created.");
+                : "The notification predates this subscription.");
         }
 
         if (KnownHash(state, command.EventId) is { } known)
@@ -32,14 +32,14 @@ internal static class AcceptanceRules
                 ? new Decision([], new CommandReply.Direct(new Duplicate(command.SubscriptionId, command.EventId)))
                 : Reject(
                     command, RejectReason.Conflict,
-                    "This event id was accepted before with another payload; give a new event a new id.");
+                    "This event id was already accepted with a different payload. Use a new id for each event.");
         }
 
         if (command.Payload.Length > Limits.PayloadBytes)
         {
             return Reject(
                 command, RejectReason.TooLarge,
-                $"The payload has {command.Payload.Length} bytes; at most {Limits.PayloadBytes} are taken.");
+                $"The payload is {command.Payload.Length} bytes; the limit is {Limits.PayloadBytes}.");
         }
 
         if (IsFull(policy, state.Held, command.Payload.Length))
@@ -49,7 +49,7 @@ internal static class AcceptanceRules
                 state.IsSuspended && !state.IsPaused
                     ? new[]
                     {
-                        new SubscriptionResumed("new data, turned away because the outbox is full", now) { IsNewData = true },
+                        new SubscriptionResumed("new event, rejected because the queue is full", now) { IsNewData = true },
                     }
                     : [];
             return new Decision(resumed, new CommandReply.Direct(QueueFull(policy, state, command, now)));
@@ -81,10 +81,11 @@ internal static class AcceptanceRules
     /// </summary>
     private static Rejected QueueFull(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
     {
-        var holds = $"The subscription holds {state.Held.Count} events of {state.Held.Bytes} bytes, as many as it may";
+        var full = $"The queue is full ({state.Held.Count} events, {state.Held.Bytes} bytes).";
         if (state.IsPaused)
         {
-            return Rejection(command, RejectReason.OutboxFull, $"{holds}, and it is paused. Resume it, or drop some events.");
+            return Rejection(
+                command, RejectReason.OutboxFull, $"{full} The subscription is paused: resume it, or drop some events.");
         }
 
         var sinceDelivery = now - state.DeliveredAt <= policy.Interval ? now - state.DeliveredAt : null;
@@ -93,12 +94,12 @@ internal static class AcceptanceRules
             ? Rejection(
                 command,
                 RejectReason.OutboxFull,
-                $"{holds}; its endpoint takes events, so hand this one over again."
+                $"{full} The endpoint is accepting events, so retry shortly."
             ) with
             {
                 RetryAfter = sinceDelivery > MinRetryAfter ? sinceDelivery : MinRetryAfter,
             }
-            : Rejection(command, RejectReason.OutboxFull, $"{holds}; deliver or drop some first.");
+            : Rejection(command, RejectReason.OutboxFull, $"{full} Fix the endpoint, or drop some events.");
     }
 
     private static PayloadHash? KnownHash(SubscriptionState state, string eventId) =>

@@ -63,7 +63,7 @@ public sealed record EventQueue(
     /// Adds an event at its position. A known id is ignored: two nodes can both accept an event if one was frozen and has not yet
     /// noticed that the other took over.
     /// </summary>
-    public EventQueue Enqueue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
+    public EventQueue Queue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
     {
         Outbox = Outbox.Add(held.Position, held),
         Pending = held.IsReplayed ? Pending ?? PendingNumbers(Outbox) : Pending?.Add(held.Number),
@@ -189,7 +189,7 @@ public sealed record EventQueue(
         return held is null
             ? this
             : Remove(eventId)
-                .Enqueue(
+                .Queue(
                     held with
                     {
                         Position = position,

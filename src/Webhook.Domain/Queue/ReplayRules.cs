@@ -47,8 +47,7 @@ internal static class ReplayRules
         {
             return Decision.Rejected(
                 CommandFault.Conflict, null,
-                "Since the replay began, a learner was erased, or the subscription was cancelled and created again; repeat the "
-                    + "call.");
+                "A learner was erased or the subscription was recreated during the replay. Retry the request.");
         }
 
         if (state.Held.IsParked(command.EventId))
@@ -77,7 +76,7 @@ internal static class ReplayRules
                 ResumeIfNeeded(state, now),
                 new CommandReply.Direct(new CommandRejected(
                     CommandFault.Full, "events",
-                    $"The subscription holds {state.Held.Count} events, as many as it may; deliver or drop some first.")))
+                    $"The queue is full ({state.Held.Count} events). Wait for deliveries, or drop some events.")))
             : new Decision(
                 [
                     new DeliveredEventReplayed(command.EventId, now, command.Payload)
@@ -103,7 +102,7 @@ internal static class ReplayRules
                 new CommandReply.Direct(SubscriptionViews.Event(held, state.Held.IsParked(held.EventId))))
             : Decision.Rejected(
                 CommandFault.NotFound, "event",
-                "No event with this id is held; only undelivered and parked events can be dropped.");
+                "No queued or parked event has this id. Delivered events cannot be dropped.");
     }
 
     /// <summary>Erases events even if they are no longer queued or parked, since the journal may still contain them.</summary>

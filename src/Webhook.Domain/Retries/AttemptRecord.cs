@@ -37,8 +37,13 @@ public sealed record AttemptRecord(
     public DateTimeOffset EndedAt => StartedAt.AddMilliseconds(DurationMs);
 
     /// <summary>The error message to display; null if the event was delivered.</summary>
+    /// <remarks>
+    /// Snapshots store this text as <see cref="SubscriptionState.LastError"/>, and erasure finds the attempt by comparing the
+    /// two. <see cref="Error"/> must therefore be returned unchanged. The status-only text is safe to reword, because it has
+    /// neither response data nor an error kind.
+    /// </remarks>
     [JsonIgnore]
-    public string? Problem => Outcome == Outcome.Delivered ? null : Error ?? $"The endpoint answered {Status}.";
+    public string? Problem => Outcome == Outcome.Delivered ? null : Error ?? $"{HttpStatusText.Describe(Status ?? 0)}.";
 
     /// <summary>
     /// Removes everything taken from the response, including a redirect's target, since it can echo the payload.

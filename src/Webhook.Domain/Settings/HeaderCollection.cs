@@ -80,7 +80,7 @@ internal sealed class HeaderCollectionConverter : JsonConverter<HeaderCollection
     {
         if (reader.TokenType != JsonTokenType.StartObject)
         {
-            throw new JsonException("Headers are not an object.");
+            throw new JsonException("Expected a JSON object for headers.");
         }
 
         var headers = HeaderCollection.None;

@@ -33,14 +33,14 @@ internal sealed class SecretConverter : JsonConverter<Secret>
             && json.RootElement.TryGetProperty(Sealed, out var text)
             && text.ValueKind == JsonValueKind.String
             ? new Secret(text.GetString()!) { IsSealed = true }
-            : throw new JsonException("A secret is not sealed.");
+            : throw new JsonException("Expected an encrypted secret.");
     }
 
     public override void Write(Utf8JsonWriter writer, Secret value, JsonSerializerOptions options)
     {
         if (!value.IsSealed)
         {
-            throw new InvalidOperationException("A secret in clear is never written; seal it first.");
+            throw new InvalidOperationException("A secret must be encrypted before it is serialized.");
         }
 
         writer.WriteStartObject();

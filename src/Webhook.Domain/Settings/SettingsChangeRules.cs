@@ -22,15 +22,15 @@ internal static class SettingsChangeRules
         {
             return Decision.Rejected(
                 CommandFault.Invalid, "headers",
-                $"There would be {settings.Headers.Count} further headers; at most {SettingsRules.HeadersAtMost} are sent. "
-                    + "Remove one by giving null for its value.");
+                $"Too many custom headers: {settings.Headers.Count}, but the limit is {SettingsRules.HeadersAtMost}. To remove a "
+                + "header, set its value to null.");
         }
 
         if (command.Change.OAuth.Value?.FirstMissingField(old.OAuth) is { } missing)
         {
             return Decision.Rejected(
                 CommandFault.Invalid, $"oauth.{missing}",
-                "It is missing; OAuth needs token_url, client_id and client_secret. To remove it, give null for oauth.");
+                "A value is missing. OAuth requires token_url, client_id and client_secret. To remove OAuth, set oauth to null.");
         }
 
         if (!state.IsActive)
@@ -42,8 +42,7 @@ internal static class SettingsChangeRules
         {
             return Decision.Rejected(
                 CommandFault.Exists, "If-None-Match",
-                "The subscription is in use and was left as it is; send the call without If-None-Match to change it, or choose "
-                    + "another id.");
+                "The subscription already exists and was not changed. Choose another id, or omit If-None-Match to update it.");
         }
 
         return new Decision(
@@ -61,9 +60,9 @@ internal static class SettingsChangeRules
         {
             return Decision.Rejected(
                 CommandFault.Conflict, "discard",
-                $"The cancelled subscription still holds {state.Held.Outbox.Count} undelivered and {state.Held.Parked.Count} "
-                    + "parked events, which were meant for another URL; say discard=false to have them sent to the new one, or "
-                    + "discard=true to lose them.");
+                $"The cancelled subscription still has {state.Held.Outbox.Count} queued and {state.Held.Parked.Count} parked "
+                + "events that were meant for a different URL. Use discard=false to deliver them to the new URL, or discard=true "
+                + "to delete them.");
         }
 
         // A different URL may have a different owner, who must not get the old events unless the request says so.

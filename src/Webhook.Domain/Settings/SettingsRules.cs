@@ -98,14 +98,14 @@ public static partial class SettingsRules
     {
         if (!given.IsGiven)
         {
-            return isNew ? Invalid("callback_url", "It is missing; a new subscription needs an absolute https URL.") : null;
+            return isNew ? Invalid("callback_url", "The URL is missing. A new subscription needs an absolute https URL.") : null;
         }
 
         var text = given.Value;
         if (string.IsNullOrWhiteSpace(text))
         {
             return Invalid(
-                "callback_url", "It is blank and cannot be removed; give an absolute https URL, or cancel the subscription.");
+                "callback_url", "The URL cannot be blank. Enter an absolute https URL, or cancel the subscription.");
         }
 
         return CheckUrl("callback_url", text, allowHttp, "authorization");
@@ -119,24 +119,24 @@ public static partial class SettingsRules
     {
         if (text.Length > MaxUrlLength)
         {
-            return Invalid(field, $"It has {text.Length} characters; at most {MaxUrlLength} are taken.");
+            return Invalid(field, $"The URL has {text.Length} characters; the limit is {MaxUrlLength}.");
         }
 
         if (TextBeforeUrl.IsMatch(text))
         {
-            return Invalid(field, "It is not one URL alone; enter one, without words before it, such as POST.");
+            return Invalid(field, "Expected a single URL. Remove any other text, such as a leading POST.");
         }
 
         if (InvisibleCharacters.Find(text) is var (character, phrase))
         {
             return Invalid(
                 field,
-                $"{phrase}; remove it, or write {Uri.EscapeDataString(character.ToString())} for it if it belongs to the URL.");
+                $"{phrase}. Remove it, or write it as {Uri.EscapeDataString(character.ToString())} if it belongs in the URL.");
         }
 
         if (RepeatedScheme.IsMatch(text))
         {
-            return Invalid(field, "It begins with a scheme twice, such as https://https://; write it once.");
+            return Invalid(field, "The URL repeats its scheme, as in https://https://. Remove the duplicate.");
         }
 
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
@@ -145,33 +145,33 @@ public static partial class SettingsRules
         {
             return Invalid(
                 field,
-                "It is not an absolute URL; write it like https://example.com/hook, without quotes or other signs around it.");
+                "The URL must be absolute, such as https://example.com/hook, without quotes or other surrounding characters.");
         }
 
         if (HostName.InAscii(url) is null)
         {
             return Invalid(
                 field,
-                "Its host is no name by the rules for international names (IDNA); write it as its owner registered it.");
+                "The host is not a valid international domain name (IDNA). Enter it exactly as it is registered.");
         }
 
         if (url.Scheme == Uri.UriSchemeHttp && !allowHttp)
         {
-            return Invalid(field, "Plain http:// is not allowed; use https://.") with { ErrorKind = ErrorKind.PlainHttp };
+            return Invalid(field, "Plain http:// is not allowed. Use https://.") with { ErrorKind = ErrorKind.PlainHttp };
         }
 
         if (url.Scheme != Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttp)
         {
-            return Invalid(field, $"The scheme {url.Scheme} is not taken; use https.");
+            return Invalid(field, $"The {url.Scheme} scheme is not supported. Use https.");
         }
 
         if (url.UserInfo.Length > 0)
         {
-            return Invalid(field, $"It holds a user name or password; put credentials into {credentials} instead.");
+            return Invalid(field, $"The URL contains a user name or password. Put credentials in {credentials} instead.");
         }
 
         return text.Contains('#', StringComparison.Ordinal)
-            ? Invalid(field, "It holds a fragment (#…), which is never sent; remove it.")
+            ? Invalid(field, "The URL contains a fragment (#…), which is never sent. Remove it.")
             : null;
     }
 
@@ -187,18 +187,18 @@ public static partial class SettingsRules
 
         if (value.Value.Length > MaxValueLength)
         {
-            return Invalid(field, $"{header}It has {value.Value.Length} characters; at most {MaxValueLength} are taken.");
+            return Invalid(field, $"{header}The value has {value.Value.Length} characters; the limit is {MaxValueLength}.");
         }
 
         if (InvisibleCharacters.Find(value.Value, new Rune(' ')) is var (_, phrase))
         {
-            return Invalid(field, $"{header}{phrase}; remove it.");
+            return Invalid(field, $"{header}{phrase}. Remove it.");
         }
 
         return value.Value.EnumerateRunes().Any(r => r == Rune.ReplacementChar)
             ? Invalid(
                 field,
-                $"{header}It holds a broken character (half a surrogate pair or U+FFFD); write it as whole Unicode characters.")
+                $"{header}The value contains invalid Unicode (an unpaired surrogate or U+FFFD). Enter it again.")
             : null;
     }
 
@@ -224,27 +224,28 @@ public static partial class SettingsRules
     {
         if (name.Length is 0 or > MaxHeaderNameLength || name.AsSpan().ContainsAnyExcept(HeaderNameCharacters))
         {
-            return $"A header's name has 1 to {MaxHeaderNameLength} letters, digits and hyphens, as in X-Api-Key; write it "
-                + "without a colon, and the value separately.";
+            return $"A header name must be 1 to {MaxHeaderNameLength} letters, digits and hyphens, as in X-Api-Key. Omit the "
+                + "colon, and enter the value separately.";
         }
 
         if (name.Equals("Authorization", StringComparison.OrdinalIgnoreCase))
         {
-            return "Authorization has a field of its own; set authorization instead.";
+            return "Authorization cannot be a custom header. Use the authorization field instead.";
         }
 
         return
             ReservedHeaders.Contains(name)
             || name.StartsWith("Content-", StringComparison.OrdinalIgnoreCase)
             || name.StartsWith("webhook-", StringComparison.OrdinalIgnoreCase)
-            ? $"{name}: This header belongs to the POST itself and cannot be set; leave it out, or choose another name."
+            ? $"{name}: This header is reserved. Remove it, or choose another name."
             : null;
     }
 
     /// <summary>Rejects an expression that is too long to parse; otherwise returns null.</summary>
     public static CommandRejected? CheckTransformation(string? expression) =>
         expression?.Length > TransformationLength
-            ? Invalid("transformation", $"It has {expression.Length} characters; at most {TransformationLength} are taken.")
+            ? Invalid(
+                "transformation", $"The expression has {expression.Length} characters; the limit is {TransformationLength}.")
             : null;
 
     private static CommandRejected? CheckEmail(string? email) =>
@@ -252,15 +253,14 @@ public static partial class SettingsRules
             ? null
             : Invalid(
                 "contact_email",
-                "It is not one e-mail address; write it like webhooks@example.com, without a name or other signs around it.");
+                "Expected a single email address, such as webhooks@example.com, without a name or surrounding characters.");
 
     private static CommandRejected? CheckOAuth(SettingsChange change, bool allowHttp) =>
         change.OAuth.Value is not { } client ? null
         : !string.IsNullOrWhiteSpace(change.Authorization.Value?.Value)
             ? Invalid(
                 "oauth",
-                "It cannot stand beside authorization, since a POST has one Authorization header; give one of them, and leave "
-                    + "the other out.")
+                "OAuth cannot be combined with authorization, because both set the Authorization header. Use only one of them.")
         : (string.IsNullOrWhiteSpace(client.TokenUrl.Value)
                 ? null
                 : CheckUrl("oauth.token_url", client.TokenUrl.Value, allowHttp, "client_id and client_secret"))
@@ -268,7 +268,7 @@ public static partial class SettingsRules
             ?? CheckValue("oauth.scope", "", Plaintext(client.Scope));
 
     private static CommandRejected? CheckMaxInFlight(int? value) =>
-        value is < 1 or > 32 ? Invalid("max_in_flight", $"{value} is out of range; give 1 (keeps order) to 32.") : null;
+        value is < 1 or > 32 ? Invalid("max_in_flight", $"{value} is out of range. Use 1 (in order) to 32.") : null;
 
     private static CommandRejected? CheckSecret(Secret? value)
     {
@@ -283,7 +283,7 @@ public static partial class SettingsRules
             && length is >= 24 and <= 64
                 ? null
                 : Invalid(
-                    "secret", "It is not a Standard Webhooks secret; write whsec_ and the base64 of 24 to 64 random bytes.");
+                    "secret", "Expected a Standard Webhooks secret: whsec_ followed by 24 to 64 random bytes in base64.");
     }
 
     private static Secret? Plaintext(Optional<Secret> given) => given.Value is { IsSealed: false } secret ? secret : null;

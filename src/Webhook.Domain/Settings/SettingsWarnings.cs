@@ -12,65 +12,68 @@ namespace Webhook.Domain;
 /// </summary>
 public static class SettingsWarnings
 {
-    private const string PlaceholderWarning = "holds a placeholder, such as <token>. Put the real value there.";
+    private const string PlaceholderWarning = "contains a placeholder, such as <token>. Replace it with the real value.";
     private const string UndefinedWarning =
-        "holds “undefined” or the like, which a program wrote where it had no value. Put the real value there.";
+        "contains “undefined” or similar, which indicates a missing variable. Replace it with the real value.";
 
-    private const string TruncatedWarning = "was copied where it is cut short or hidden. Copy the whole value.";
-    private const string DashWarning = "holds a dash, which word processors write for a hyphen. Write “-”.";
+    private const string TruncatedWarning = "appears to be truncated or masked. Copy the full value.";
+    private const string DashWarning =
+        "contains a typographic dash, which word processors substitute for a hyphen. Replace it with “-”.";
 
     /// <summary>A token that expires sooner than this causes a warning.</summary>
     private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(30);
 
     private static readonly (Regex Pattern, string Warning)[] UrlRules =
     [
-        (Pattern("[,;|]https?://"), "holds two URLs. Enter one; another subscription can have the other."),
+        (Pattern("[,;|]https?://"), "contains two URLs. Enter one, and create a second subscription for the other."),
         (Pattern("&(amp|lt|gt|quot|#[0-9]+|#x[0-9a-f]+);"),
-            "holds characters as they stand in the source of a web page. Write & instead of &amp;."),
+            "contains HTML entities. Replace &amp; with &."),
         (Pattern(@"\\"),
-            "holds a backslash, as in JSON and source code. Write & instead of \\u0026, and / instead of \\/."),
-        (Pattern("_x[0-9a-f]{4}_"), "holds a line break as PowerShell and Excel write it. Remove _x000D_ and the like."),
+            "contains a backslash, probably from JSON or source code. Replace \\u0026 with &, and \\/ with /."),
+        (Pattern("_x[0-9a-f]{4}_"),
+            "contains a line break escaped by PowerShell or Excel. Remove _x000D_ and similar sequences."),
         (Pattern("(%0d|%0a|%09|%20|%c2%a0)$|%e2%80%8b|%ef%bb%bf"),
-            "holds a space, a line break or an invisible character, which was copied too. Remove %20, %0A or the like."),
-        (Pattern("=3D.*=3D"), "holds “=3D”, as in the source of a mail. Write = instead."),
+            "contains an encoded space, line break or invisible character. Remove the stray %20, %0A or similar."),
+        (Pattern("=3D.*=3D"), "contains “=3D”, probably from the raw source of an email. Replace it with =."),
         (Pattern(@"[/=](undefined|null|\[object Object\])([/&]|$)"), UndefinedWarning),
         (Pattern(@"…|\.{3}$|\*{3}|•"), TruncatedWarning),
         (Pattern(Placeholder), PlaceholderWarning),
         (Pattern("/webhook-test/"),
-            "is n8n's address for tests, which takes one request after a click in the editor. Enter the production URL; it has "
-                + "/webhook/ there."),
+            "is an n8n test URL, which accepts one request after a click in the editor. Use the production URL, which contains "
+            + "/webhook/."),
         (Pattern(@"^https://script\.google\.com/.*/dev$"),
-            "is Google's address for tests, which only editors of the script can open. Enter the URL of a deployment; it ends "
-                + "with /exec."),
+            "is a Google Apps Script test URL, which only the script's editors can open. Use the deployment URL, which ends in "
+            + "/exec."),
         (Pattern(
                 @"^https://([^/]*\.safelinks\.protection\.outlook\.com"
                 + @"|urldefense(\.proofpoint)?\.com|www\.google\.[a-z.]+/url)\b"),
-            "is a link that a mail program put around the real one. Copy the real one."),
+            "is a redirect link added by an email client or filter. Copy the original URL."),
         (Pattern(@"^https://(zapier\.com|make\.powerautomate\.com|(eu|us)[0-9]\.make\.com|docs\.google\.com)/"),
-            "is the address of a page for people. Copy the webhook's URL that this page shows."),
+            "points to a web page, not a webhook. Copy the webhook URL shown on that page."),
         (Pattern(@"^https://[^/]*(\.logic\.azure\.com|\.powerplatform\.com)[:/].*/invoke(?!.*[?&]sig=)"),
-            "lacks its end with “sig=”. Copy it whole; in a terminal, put it in quotes."),
-        (Pattern("%25[0-9a-f]{2}"), "is encoded twice. Write %2F instead of %252F."),
+            "is missing its “sig=” parameter. Copy the full URL, and quote it in a terminal."),
+        (Pattern("%25[0-9a-f]{2}"), "is encoded twice. Replace %252F with %2F, for example."),
         (Pattern("[–—]"), DashWarning),
-        (Pattern("""[.,;"'”’»]$|^[^(]*\)$"""), "ends with a sign that belongs to the text around it. Remove that sign."),
+        (Pattern("""[.,;"'”’»]$|^[^(]*\)$"""),
+            "ends with punctuation, probably from the surrounding text. Remove the last character."),
     ];
 
     private static readonly (Regex Pattern, string Warning)[] HeaderRules =
     [
         (Pattern("""^(["'`]).*\1$|^“.*”$|^‘.*’$"""),
-            "stands in quotes, which are sent as part of it. Remove them unless the endpoint expects them."),
+            "is enclosed in quotes, which are sent as part of the value. Remove them unless the endpoint expects them."),
         (Pattern(@"^(-H\W+)?\W*Authorization\W*[:=]"),
-            "begins with the header's name, which is sent as part of it. Remove \"Authorization:\" unless the endpoint expects "
-                + "it."),
-        (Pattern("whsec_"), "holds a signing secret, which is never sent. Enter it as signing secret instead."),
-        (Pattern("^(Basic|Bearer|Token) *:"), "has a colon after its first word. Write a space instead."),
-        (Pattern("^(Basic|Bearer|Token)$"), "is incomplete. Write the token behind it."),
-        (Pattern("^[a-z]+  "), "has two spaces after its first word, and many programs take one. Remove the other."),
+            "starts with the header's name, which is sent as part of the value. Remove “Authorization:” unless the endpoint "
+            + "expects it."),
+        (Pattern("whsec_"), "contains a signing secret, which should never be sent. Enter it as the signing secret instead."),
+        (Pattern("^(Basic|Bearer|Token) *:"), "has a colon after the scheme. Replace it with a space."),
+        (Pattern("^(Basic|Bearer|Token)$"), "is incomplete. Add the token after the scheme."),
+        (Pattern("^[a-z]+  "), "has two spaces after the scheme, which many servers reject. Remove one."),
         (Pattern(@"(^| )(undefined|null|\[object Object\])$"), UndefinedWarning),
-        (Pattern(@"^([a-z]+) +\1 "), "begins with the same word twice. Write it once."),
+        (Pattern(@"^([a-z]+) +\1 "), "starts with the same word twice. Remove the duplicate."),
         (Pattern(Placeholder), PlaceholderWarning),
         (Pattern(@"…|\.{3}$|\*{3}|•"), TruncatedWarning),
-        (Pattern("""^[a-z]+ +(["']).*\1$"""), "has quotes around its second part, which are sent too. Remove them."),
+        (Pattern("""^[a-z]+ +(["']).*\1$"""), "has quotes around the token, which are sent with it. Remove them."),
         (Pattern("[–—]"), DashWarning),
     ];
 
@@ -100,11 +103,11 @@ public static class SettingsWarnings
         secret is not { IsSealed: false, Value: var value } ? null
         : First(HeaderRules, value) is { } warning ? $"{subject} {warning}"
         : !IsValidIfBasic(value)
-            ? $"{subject} is not what Basic needs. After “Basic” stands the base64 of name:password."
+            ? $"{subject} is not valid for Basic authentication. “Basic” must be followed by the base64 of name:password."
         : ReadJwtExpiry(value) is not { } end || end > now + ExpiryWarningPeriod ? null
-        : end <= now ? $"{subject} holds a token that expired on {FormatDate(end)}. Enter a new one."
-        : $"{subject} holds a token that expires on {FormatDate(end)}. "
-            + "Enter one that lives longer, or deliveries will fail then.";
+        : end <= now ? $"{subject} contains a token that expired on {FormatDate(end)}. Enter a new token."
+        : $"{subject} contains a token that expires on {FormatDate(end)}, when deliveries will start to fail. Use a long-lived "
+            + "token.";
 
     private static string? First((Regex Pattern, string Warning)[] rules, string value) =>
         Array.Find(rules, rule => rule.Pattern.IsMatch(value)).Warning;

@@ -26,10 +26,10 @@ public static partial class PastedKey
             key = InvisibleCharacters.Trim(rest);
         }
 
-        var hidden = InvisibleCharacters.Find(key) is var (_, phrase) ? $"{phrase}; remove it." : null;
+        var hidden = InvisibleCharacters.Find(key) is var (_, phrase) ? $"{phrase}. Remove it." : null;
         return problems.Count > 0
-            ? $"What you entered {string.Join(" and ", problems)}; enter the key "
-                + $"alone.{(hidden is null ? "" : $" In the key, {char.ToLowerInvariant(hidden[0])}{hidden[1..]}")}"
+            ? $"What you entered {string.Join(" and ", problems)}. Enter only the "
+                + $"key.{(hidden is null ? "" : $" In the key, {char.ToLowerInvariant(hidden[0])}{hidden[1..]}")}"
             : hidden;
     }
 
@@ -45,8 +45,8 @@ public static partial class PastedKey
     };
 
     private static (string Problem, string Key)? Next(string key) =>
-        IsQuoted(key) ? ("stands in quotes", key[1..^1])
-        : HeaderName.Match(key) is { Success: true } name ? ("begins with “Authorization:”", key[name.Length..])
-        : Scheme.Match(key) is { Success: true } scheme ? ("begins with “Bearer”", key[scheme.Length..])
+        IsQuoted(key) ? ("is enclosed in quotes", key[1..^1])
+        : HeaderName.Match(key) is { Success: true } name ? ("starts with “Authorization:”", key[name.Length..])
+        : Scheme.Match(key) is { Success: true } scheme ? ("starts with “Bearer”", key[scheme.Length..])
         : null;
 }

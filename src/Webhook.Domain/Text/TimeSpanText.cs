@@ -8,7 +8,7 @@ namespace Webhook.Domain;
 internal static partial class TimeSpanText
 {
     /// <summary>The accepted formats, for error messages.</summary>
-    public const string Form = "[days.]hours:minutes:seconds, such as 00:05:00, or with a unit, such as 5m";
+    public const string Form = "[days.]hours:minutes:seconds, such as 00:05:00, or a number with a unit, such as 5m";
 
     /// <summary>
     /// Parses a duration. If the text is ambiguous, <paramref name="reading"/> describes how it was interpreted; otherwise it is

@@ -151,7 +151,7 @@ public class ListRowTests
         subscription.AcceptAll("a", "b");
         subscription.Finish("a", End.Refused);
         subscription.Finish("b", End.Ok);
-        Assert.Equal(("Idle", "The endpoint answered 422."), (subscription.ListRows[^1].Phase, subscription.ListRows[^1].LastError));
+        Assert.Equal(("Idle", "HTTP 422 Unprocessable Entity."), (subscription.ListRows[^1].Phase, subscription.ListRows[^1].LastError));
         subscription.Minutes(5);
         subscription.Finish("a", End.Ok);
         Assert.Null(subscription.ListRows[^1].LastError);

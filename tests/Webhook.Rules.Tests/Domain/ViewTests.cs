@@ -40,14 +40,14 @@ public class ViewTests
         {
             subscription.Finish("a", number == 2 ? End.Timeout : End.Broken);
             Assert.Equal(
-                new RetryView(number, 3, TestSubscription.Epoch.AddMinutes(5 * number), number == 2 ? "No answer within 15 s." : "The endpoint answered 500."),
+                new RetryView(number, 3, TestSubscription.Epoch.AddMinutes(5 * number), number == 2 ? "No answer within 15 s." : "HTTP 500 Internal Server Error."),
                 subscription.View.Retry);
             Assert.Equal(TestSubscription.Epoch.AddMinutes(5 * number), subscription.View.NextDueAt);
             subscription.Minutes(5);
         }
 
         subscription.Finish("a", End.Broken);
-        Assert.Equal(new RetryView(3, 3, null, "The endpoint answered 500."), subscription.View.Retry);
+        Assert.Equal(new RetryView(3, 3, null, "HTTP 500 Internal Server Error."), subscription.View.Retry);
         Assert.Null(subscription.View.NextDueAt);
     }
 
@@ -84,7 +84,7 @@ public class ViewTests
     {
         var subscription = TestSubscription.Suspended();
         subscription.Resume();
-        Assert.Equal(new RetryView(0, 3, null, "The endpoint answered 500."), subscription.View.Retry);
+        Assert.Equal(new RetryView(0, 3, null, "HTTP 500 Internal Server Error."), subscription.View.Retry);
         subscription.Finish("a", End.Ok);
         Assert.Null(subscription.View.Retry);
     }

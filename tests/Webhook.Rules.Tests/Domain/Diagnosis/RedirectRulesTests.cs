@@ -6,20 +6,20 @@ namespace Webhook.Tests.Domain;
 public sealed class RedirectRulesTests
 {
     private const string Hook = "https://example.com/hook";
-    private const string Proposal = "make it the callback URL";
+    private const string Proposal = "make the target the callback URL";
 
     [Theory]
-    [InlineData(302, "https://example.com/login?next=/hook", "wants a sign-in")]
-    [InlineData(302, "https://example.com/Account/Login?ReturnUrl=%2Fhook", "wants a sign-in")]
-    [InlineData(302, "https://example.com/wp-login.php?redirect_to=https%3A%2F%2Fexample.com%2Fhook", "wants a sign-in")]
-    [InlineData(302, "https://acme.cloudflareaccess.com/cdn-cgi/access/login/example.com?redirect_url=%2Fhook", "wants a sign-in")]
-    [InlineData(302, "https://login.microsoftonline.com/common/oauth2/v2.0/authorize?client_id=a", "wants a sign-in")]
-    [InlineData(302, "https://accounts.google.com/ServiceLogin?continue=a", "wants a sign-in")]
-    [InlineData(308, "https://vercel.com/sso-api?url=https%3A%2F%2Fexample.com%2Fhook", "wants a sign-in")]
-    [InlineData(302, "https://example.com/anmelden?zurueck=/hook", "wants a sign-in")]
+    [InlineData(302, "https://example.com/login?next=/hook", "sign-in page")]
+    [InlineData(302, "https://example.com/Account/Login?ReturnUrl=%2Fhook", "sign-in page")]
+    [InlineData(302, "https://example.com/wp-login.php?redirect_to=https%3A%2F%2Fexample.com%2Fhook", "sign-in page")]
+    [InlineData(302, "https://acme.cloudflareaccess.com/cdn-cgi/access/login/example.com?redirect_url=%2Fhook", "sign-in page")]
+    [InlineData(302, "https://login.microsoftonline.com/common/oauth2/v2.0/authorize?client_id=a", "sign-in page")]
+    [InlineData(302, "https://accounts.google.com/ServiceLogin?continue=a", "sign-in page")]
+    [InlineData(308, "https://vercel.com/sso-api?url=https%3A%2F%2Fexample.com%2Fhook", "sign-in page")]
+    [InlineData(302, "https://example.com/anmelden?zurueck=/hook", "sign-in page")]
     [InlineData(302, "https://script.googleusercontent.com/macros/echo?user_content_key=a", "HtmlService")]
-    [InlineData(302, "https://example.com/", "answer 2xx itself")]
-    [InlineData(303, "https://example.com/thanks", "answer 2xx itself")]
+    [InlineData(302, "https://example.com/", "return 2xx")]
+    [InlineData(303, "https://example.com/thanks", "return 2xx")]
     [InlineData(302, "http://example.com/hook", "X-Forwarded-Proto")]
     [InlineData(301, Hook, "X-Forwarded-Proto")]
     public void A_web_page_is_never_suggested_as_the_callback_URL(int status, string to, string advice)
@@ -34,7 +34,7 @@ public sealed class RedirectRulesTests
     [InlineData(Hook)]
     [InlineData("https://example.com/hook?AspxAutoDetectCookieSupport=1")]
     public void A_redirect_loop_with_a_cookie_is_diagnosed(string to) =>
-        Assert.Contains("wants a cookie", RedirectRules.Explain(new EndpointRedirect(302, new Uri(Hook), new Uri(to), SetsCookie: true)).Advice, StringComparison.Ordinal);
+        Assert.Contains("requires a cookie", RedirectRules.Explain(new EndpointRedirect(302, new Uri(Hook), new Uri(to), SetsCookie: true)).Advice, StringComparison.Ordinal);
 
     [Theory]
     [InlineData(302, Hook, "https://example.com/hook/")]

@@ -31,7 +31,7 @@ public class NotificationRulesTests
         Suspend(subscription, "a", "b");
         Assert.Equal(
             """
-            {"type":"subscription.suspended","timestamp":"2026-03-01T12:15:00Z","data":{"subscription":"acme","host":"example.com","event":"a","status":500,"reason":"The endpoint answered 500.","attempts":4,"suspended_since":"2026-03-01T12:15:00Z","suspensions":1,"undelivered":2,"parked":0,"next":"Everything is kept and nothing is sent until there is new data, other settings, a resume or a replay."}}
+            {"type":"subscription.suspended","timestamp":"2026-03-01T12:15:00Z","data":{"subscription":"acme","host":"example.com","event":"a","status":500,"reason":"HTTP 500 Internal Server Error.","attempts":4,"suspended_since":"2026-03-01T12:15:00Z","suspensions":1,"undelivered":2,"parked":0,"next":"Queued events are kept. Delivery restarts on a new event, a settings change, a resume or a replay."}}
             """,
             Encoding.UTF8.GetString(subscription.HandedOver.Single().Payload.Span));
     }

@@ -17,7 +17,8 @@ public class OperatorsSubscriptionTests
     {
         Assert.IsType<Accepted>(Receipt(OperatorsNotified(Created)));
         var old = Assert.IsType<Rejected>(Receipt(OperatorsNotified(Created.AddSeconds(-1))));
-        Assert.Equal((RejectReason.Invalid, "It happened before this subscription was created."), (old.Reason, old.Detail));
+        Assert.Equal(RejectReason.Invalid, old.Reason);
+        Assert.Contains("predates", old.Detail, StringComparison.Ordinal);
         var recreated = After(After(_operators, new CancelSubscription(Ids.Operations), Created), Put(), Created.AddHours(1));
         Assert.Equal(Created.AddHours(1), recreated.Notifications.OperatorsSince);
     }

@@ -128,7 +128,7 @@ public class SuspensionTests
         var subscription = TestSubscription.Suspended();
         subscription.Restart();
         AssertStillSuspended(subscription);
-        Assert.Equal(new RetryView(3, 3, null, "The endpoint answered 500."), subscription.View.Retry);
+        Assert.Equal(new RetryView(3, 3, null, "HTTP 500 Internal Server Error."), subscription.View.Retry);
     }
 
     [Fact]

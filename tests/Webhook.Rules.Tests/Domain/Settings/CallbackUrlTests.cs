@@ -61,14 +61,14 @@ public class CallbackUrlTests
     [InlineData("https://https//example.com/hook")]
     [InlineData("https:https://example.com/hook")]
     public void A_URL_with_two_schemes_is_rejected_with_the_reason(string url) =>
-        Assert.Contains("scheme twice", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
+        Assert.Contains("repeats its scheme", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("POST https://example.com/hook")]
     [InlineData("curl -X POST 'https://example.com/hook'")]
     [InlineData("https://example.com/a https://example.com/b")]
     public void A_URL_next_to_other_text_is_rejected_with_the_reason(string url) =>
-        Assert.Contains("not one URL alone", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
+        Assert.Contains("single URL", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("https://example.com/https://example.org/")]
@@ -88,8 +88,9 @@ public class CallbackUrlTests
     public void Plain_http_is_rejected_and_only_operators_see_the_setting_that_allows_it()
     {
         var fault = SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: "http://example.com/hook"));
-        Assert.Equal("Plain http:// is not allowed; use https://.", fault.Detail);
-        Assert.Equal("Plain http:// is not allowed; use https://. To allow it, turn on Webhook:Delivery:AllowHttp.", OperatorHint.AddTo(fault.Detail, fault.ErrorKind));
+        Assert.Contains("https://", fault.Detail, StringComparison.Ordinal);
+        Assert.DoesNotContain("AllowHttp", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains("Webhook:Delivery:AllowHttp", OperatorHint.AddTo(fault.Detail, fault.ErrorKind), StringComparison.Ordinal);
         var allowing = TestSubscription.Missing(TestSubscription.Standard with { AllowHttp = true });
         Assert.IsType<SubscriptionStored>(allowing.Put(url: "http://example.com/hook"));
     }

@@ -38,7 +38,7 @@ public class OAuthSettingsTests
         var change = SettingsChange.None with { OAuth = Whole, Authorization = new Secret("Bearer x") };
         var fault = Assert.IsType<CommandRejected>(TestSubscription.Active().Do(new PutSubscription(TestSubscription.Id, change, null)));
         Assert.Equal("oauth", fault.Field);
-        Assert.Contains("cannot stand beside authorization", fault.Detail, StringComparison.Ordinal);
+        Assert.Contains("combined with authorization", fault.Detail, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -58,7 +58,7 @@ public class OAuthSettingsTests
         { OAuthChange.None with { Scope = "a" }, "oauth.token_url", "is missing" },
         { Whole with { ClientId = default }, "oauth.client_id", "is missing" },
         { Whole with { ClientSecret = new Secret(" ") }, "oauth.client_secret", "is missing" },
-        { Whole with { TokenUrl = "login.example.com" }, "oauth.token_url", "absolute URL" },
+        { Whole with { TokenUrl = "login.example.com" }, "oauth.token_url", "absolute" },
         { Whole with { TokenUrl = "http://login.example.com/token" }, "oauth.token_url", "https://" },
         { Whole with { TokenUrl = "https://a:hush@login.example.com/token" }, "oauth.token_url", "client_id and client_secret" },
         { Whole with { ClientId = "a\tb" }, "oauth.client_id", "U+0009" },

@@ -157,9 +157,9 @@ public class SettingsChangeTests
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
         var waiting = subscription.Durable;
-        var anew = waiting.Settings! with { Authorization = new Secret("the same, sealed anew"), MaxInFlight = 8 };
-        Assert.NotNull(SubscriptionRules.Apply(waiting, new SettingsChanged(anew, subscription.Now, IsOtherEndpoint: false)).Retry);
-        Assert.Null(SubscriptionRules.Apply(waiting, new SettingsChanged(anew, subscription.Now, IsOtherEndpoint: true)).Retry);
+        var reencrypted = waiting.Settings! with { Authorization = new Secret("same value, new ciphertext"), MaxInFlight = 8 };
+        Assert.NotNull(SubscriptionRules.Apply(waiting, new SettingsChanged(reencrypted, subscription.Now, IsOtherEndpoint: false)).Retry);
+        Assert.Null(SubscriptionRules.Apply(waiting, new SettingsChanged(reencrypted, subscription.Now, IsOtherEndpoint: true)).Retry);
         subscription.Put(maxInFlight: 8);
         Assert.False(Assert.IsType<SettingsChanged>(subscription.Journal[^1]).IsOtherEndpoint);
         subscription.Put(authorization: "Bearer b");

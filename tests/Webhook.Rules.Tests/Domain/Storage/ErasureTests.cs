@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -69,6 +70,23 @@ public sealed class ErasureTests
         subscription.Endpoint = _ => End.Ok;
         subscription.Resume();
         Assert.Equal("b", Assert.Single(subscription.Posts).EventId);
+    }
+
+    // compat: 0.5
+    [Theory]
+    [InlineData("The endpoint answered 302 and redirects to https://example.com/ann@example.com.", ErrorKind.WrongUrl, "HTTP 302 Found.")]
+    [InlineData(null, ErrorKind.Other, "The endpoint answered 302.")]
+    public void A_last_error_in_the_wording_of_an_older_snapshot_is_classified_and_erased(string? error, ErrorKind kind, string afterErasure)
+    {
+        var suspended = TestSubscription.Suspended().Durable;
+        var attempt = suspended.Attempts[^1] with { Status = 302, Error = error, ErrorKind = kind, Excerpt = "Ann is unknown" };
+        var snapshot = suspended with { Attempts = [attempt], LastError = error ?? "The endpoint answered 302." };
+        Assert.Equal(kind, SubscriptionViews.LastErrorKind(snapshot));
+
+        var erased = SubscriptionRules.Apply(snapshot, new EventsErased([attempt.EventId], TestSubscription.Epoch.AddHours(1)));
+
+        Assert.Equal(afterErasure, erased.LastError);
+        Assert.Equal(attempt with { Error = null, ErrorKind = ErrorKind.Other, Excerpt = null }, Assert.Single(erased.Attempts));
     }
 
     [Fact]

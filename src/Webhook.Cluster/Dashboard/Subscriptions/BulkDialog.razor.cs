@@ -52,7 +52,7 @@ public sealed partial class BulkDialog
             (true, false) => "Finished. ",
         } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(_total ?? 0)} updated.";
 
-    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Rejected) / total) : 100;
+    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Refused) / total) : 100;
 
     /// <inheritdoc />
     public void Dispose()

@@ -1,37 +1,37 @@
 namespace Webhook.Persistence;
 
 /// <summary>
-/// Works on items in batches. An item that comes alone is worked on at once, and what comes in meanwhile shares the next batch.
-/// After a large batch the next one waits a moment for more items, because a batch costs as much as many of them.
+/// Processes items in batches. A lone item is processed immediately, and items that arrive in the meantime form the next batch.
+/// After a large batch, the next batch waits briefly to fill up, because the fixed cost of a batch equals that of many items.
 /// </summary>
-/// <param name="work">Works on a batch. It must not throw.</param>
-/// <param name="batchSize">The most items in a batch.</param>
-/// <param name="busyFrom">The size of a batch from which on the next one waits.</param>
-/// <param name="delay">How long it then waits.</param>
+/// <param name="process">Processes a batch. Must not throw.</param>
+/// <param name="batchSize">The maximum number of items in a batch.</param>
+/// <param name="busyThreshold">A batch of at least this size delays the next batch.</param>
+/// <param name="delay">How long the next batch is delayed.</param>
 /// <param name="clock">Measures the delay.</param>
-/// <param name="concurrency">How many batches may be worked on at the same time.</param>
-/// <param name="capacity">How many items may wait.</param>
+/// <param name="concurrency">The maximum number of concurrent batches.</param>
+/// <param name="capacity">The maximum number of pending items.</param>
 public sealed class AdaptiveBatcher<T>(
-    Func<IReadOnlyList<T>, Task> work, int batchSize, int busyFrom, TimeSpan delay, TimeProvider clock, int concurrency = 1,
-    int capacity = int.MaxValue)
+    Func<IReadOnlyList<T>, Task> process, int batchSize, int busyThreshold, TimeSpan delay, TimeProvider clock,
+    int concurrency = 1, int capacity = int.MaxValue)
 {
     private readonly Lock _lock = new();
-    private readonly Queue<T> _waiting = new();
+    private readonly Queue<T> _pending = new();
     private int _workers;
 
-    /// <summary>Adds all of <paramref name="items"/>, or none when too many wait.</summary>
+    /// <summary>Adds all <paramref name="items"/>, or none if they would exceed the capacity.</summary>
     public bool TryAdd(params ReadOnlySpan<T> items)
     {
         lock (_lock)
         {
-            if (items.Length > capacity - _waiting.Count)
+            if (items.Length > capacity - _pending.Count)
             {
                 return false;
             }
 
             foreach (var item in items)
             {
-                _waiting.Enqueue(item);
+                _pending.Enqueue(item);
             }
 
             if (_workers == concurrency)
@@ -50,8 +50,8 @@ public sealed class AdaptiveBatcher<T>(
     {
         while (Take() is { Count: > 0 } batch)
         {
-            await work(batch);
-            if (batch.Count >= busyFrom)
+            await process(batch);
+            if (batch.Count >= busyThreshold)
             {
                 await Task.Delay(delay, clock);
             }
@@ -62,8 +62,8 @@ public sealed class AdaptiveBatcher<T>(
     {
         lock (_lock)
         {
-            var batch = new List<T>(Math.Min(batchSize, _waiting.Count));
-            while (batch.Count < batchSize && _waiting.TryDequeue(out var item))
+            var batch = new List<T>(Math.Min(batchSize, _pending.Count));
+            while (batch.Count < batchSize && _pending.TryDequeue(out var item))
             {
                 batch.Add(item);
             }

@@ -14,20 +14,18 @@ using Webhook.Persistence.Sqlite;
 
 namespace Webhook.Persistence;
 
-/// <summary>Gives connections to the configured database, to the journal and to our own tables alike.</summary>
+/// <summary>Provides database connections for the journal and for the application's own tables.</summary>
 public sealed class Database
 {
-    /// <summary>
-    /// How long a statement waits for a lock before it fails, in seconds; below the journal's <c>call-timeout</c>.
-    /// </summary>
+    /// <summary>How long a statement waits for a lock, in seconds. Must be below the journal's <c>call-timeout</c>.</summary>
     private const int LockTimeout = 10;
 
-    /// <summary>How long SQLite's writer keeps its connection while it has nothing to write.</summary>
-    private static readonly TimeSpan WriterIdle = TimeSpan.FromSeconds(5);
+    /// <summary>How long the SQLite writer keeps its thread and connection open without a write.</summary>
+    private static readonly TimeSpan WriterIdleTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, bool> _tables = new(StringComparer.Ordinal);
-    private readonly TimeSpan _limit;
-    private readonly WriteTurns? _turns;
+    private readonly TimeSpan _timeout;
+    private readonly WriteThrottle? _writeThrottle;
     private readonly IsolationLevel _isolation;
     private readonly Action _guard;
     private readonly SqliteWriteQueue? _sqliteWrites;
@@ -39,71 +37,70 @@ public sealed class Database
     {
         _guard = guard;
         _sqliteFile = sqliteFile;
-        // MySQL's default shows a transaction what was there when it began, however often it looks. The other defaults are as
-        // wanted.
+        // MySQL defaults to REPEATABLE READ, which hides later commits from a transaction. The other defaults are fine.
         _isolation = provider == DatabaseProvider.MySql ? IsolationLevel.ReadCommitted : IsolationLevel.Unspecified;
-        _turns = provider == DatabaseProvider.Sqlite ? new WriteTurns() : null;
-        _sqliteWrites = provider == DatabaseProvider.Sqlite ? new SqliteWriteQueue(this, WriterIdle) : null;
+        _writeThrottle = provider == DatabaseProvider.Sqlite ? new WriteThrottle() : null;
+        _sqliteWrites = provider == DatabaseProvider.Sqlite ? new SqliteWriteQueue(this, WriterIdleTimeout) : null;
         _sqliteWipe = _sqliteWrites is null ? null : new SqliteWipe(_sqliteWrites);
         Provider = provider;
         Options = options;
-        _limit = provider switch
+        _timeout = provider switch
         {
-            DatabaseProvider.PostgreSql => PostgreSqlConnections.LimitOf(options.ConnectionOptions.ConnectionString!),
-            DatabaseProvider.MySql => MySqlConnections.LimitOf(options.ConnectionOptions.ConnectionString!),
+            DatabaseProvider.PostgreSql => PostgreSqlConnections.GetTimeout(options.ConnectionOptions.ConnectionString!),
+            DatabaseProvider.MySql => MySqlConnections.GetTimeout(options.ConnectionOptions.ConnectionString!),
             _ => TimeSpan.FromSeconds(PostgreSqlConnections.CommandTimeout),
         };
         _postgreSql =
             provider == DatabaseProvider.PostgreSql
                 ? new PostgreSqlStatements(
-                    OpenPostgreSqlAsync, _limit, PostgreSqlConnections.PlacesOf(options.ConnectionOptions.ConnectionString!))
+                    OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(options.ConnectionOptions.ConnectionString!))
                 : null;
     }
 
-    /// <summary>The provider's name, one of <see cref="DatabaseProvider.All"/>.</summary>
+    /// <summary>One of <see cref="DatabaseProvider.All"/>.</summary>
     public string Provider { get; }
 
-    /// <summary>What linq2db opens connections with.</summary>
+    /// <summary>The linq2db connection options.</summary>
     public DataOptions Options { get; }
 
-    /// <summary>What the journal and the snapshot store write to an SQLite file by.</summary>
+    /// <summary>The queue for all SQLite writes of the journal and the snapshot store.</summary>
     internal SqliteWriteQueue SqliteWrites => _sqliteWrites ?? throw new InvalidOperationException($"{Provider} is no SQLite.");
 
-    /// <summary>Checks that the SQLite file is still there.</summary>
+    /// <summary>Detects a deleted or replaced SQLite file.</summary>
     internal SqliteConnections SqliteFile => _sqliteFile ?? throw new InvalidOperationException($"{Provider} is no SQLite.");
 
-    /// <summary>What runs often on PostgreSQL.</summary>
+    /// <summary>Runs the hot-path statements on PostgreSQL.</summary>
     public PostgreSqlStatements PostgreSql => _postgreSql ?? throw new InvalidOperationException($"{Provider} is no PostgreSQL.");
 
     /// <summary>
-    /// Whether <paramref name="failure"/> says that the database cannot be used just now: the drivers' own, and what they let
-    /// through of a host that is not found or does not answer.
+    /// Whether <paramref name="failure"/> means that the database is unavailable: a driver exception, or a DNS, socket or
+    /// timeout error that the driver did not wrap.
     /// </summary>
     public static bool IsFault(Exception failure) => failure is DbException or SocketException or TimeoutException;
 
     /// <summary>
-    /// Whether <paramref name="failure"/> is the fault of a value in a single row, so that other rows can be written without it.
+    /// Whether a value in a single row caused <paramref name="failure"/>, so that the other rows can still be written.
     /// </summary>
     public static bool IsCausedByRow(Exception failure) =>
         failure switch
         {
-            // Data exceptions, violated constraints, and what is too large for an index.
-            PostgresException refused => refused.SqlState.StartsWith("22", StringComparison.Ordinal)
-                || refused.SqlState.StartsWith("23", StringComparison.Ordinal)
-                || refused.SqlState == PostgresErrorCodes.ProgramLimitExceeded,
-            MySqlException refused => refused.SqlState is { } state
+            // Data exceptions, constraint violations, and values too large for an index.
+            PostgresException error => error.SqlState.StartsWith("22", StringComparison.Ordinal)
+                || error.SqlState.StartsWith("23", StringComparison.Ordinal)
+                || error.SqlState == PostgresErrorCodes.ProgramLimitExceeded,
+            MySqlException error => error.SqlState is { } state
                 && (state.StartsWith("22", StringComparison.Ordinal) || state.StartsWith("23", StringComparison.Ordinal)),
-            // Too large, a violated constraint, or the wrong type.
-            SqliteException refused => refused.SqliteErrorCode is 18 or 19 or 20,
+            // SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH.
+            SqliteException error => error.SqliteErrorCode is 18 or 19 or 20,
             _ => false,
         };
 
-    /// <summary>Prepares the database: for SQLite it creates the folder and the file, in WAL mode.</summary>
+    /// <summary>Sets up access to the database. For SQLite, creates the directory and the file, in WAL mode.</summary>
     /// <param name="provider">One of <see cref="DatabaseProvider.All"/>.</param>
-    /// <param name="connectionString">How to reach it.</param>
-    /// <param name="guard">Called before each statement; throws where this process may not touch the database any more.</param>
+    /// <param name="connectionString">The configured connection string.</param>
+    /// <param name="guard">Called before each statement. Throws if this process may no longer use the database.</param>
     /// <exception cref="DbException">The database cannot be opened.</exception>
-    /// <exception cref="IOException">The folder cannot be created.</exception>
+    /// <exception cref="IOException">The directory cannot be created.</exception>
     public static Database Open(string provider, string connectionString, Action? guard = null)
     {
         var sqliteFile = provider == DatabaseProvider.Sqlite ? new SqliteConnections() : null;
@@ -112,11 +109,11 @@ public sealed class Database
             DatabaseProvider.Sqlite => new DataOptions().UseConnectionString(provider, PrepareSqlite(connectionString))
                 .UseInterceptor(sqliteFile!),
             DatabaseProvider.PostgreSql => new DataOptions()
-                .UseConnectionString(provider, PostgreSqlConnections.Complete(connectionString))
+                .UseConnectionString(provider, PostgreSqlConnections.ApplyDefaults(connectionString))
                 .UseInterceptor(new PostgreSqlConnections()),
-            // In words that both know: MariaDB lacks some of MySQL 8.
+            // Use the MySQL 5.7 dialect, because MariaDB lacks some MySQL 8 syntax.
             DatabaseProvider.MySql => new DataOptions().UseConnectionString(
-                    ProviderName.MySql57MySqlConnector, MySqlConnections.Complete(connectionString))
+                    ProviderName.MySql57MySqlConnector, MySqlConnections.ApplyDefaults(connectionString))
                 .UseInterceptor(new MySqlConnections()),
             _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "No node runs on this database."),
         };
@@ -125,21 +122,22 @@ public sealed class Database
             guard ?? (static () => { }));
     }
 
-    /// <summary>Creates <paramref name="table"/> unless it exists. Asks the database only until it does.</summary>
-    /// <exception cref="DbException">The database does not answer or does not permit it.</exception>
+    /// <summary>Creates <paramref name="table"/> if it is missing. Once the table is known to exist, no query is made.</summary>
+    /// <exception cref="DbException">The database is unavailable or denied permission.</exception>
     public Task EnsureAsync(TableDefinition table, CancellationToken cancellationToken = default) =>
         _tables.ContainsKey(table.Name) ? Task.CompletedTask : DatabaseSchema.CreateAsync(this, table, cancellationToken);
 
-    /// <summary>Notes that <paramref name="table"/> exists and is complete.</summary>
-    internal void NoteExists(TableDefinition table) => _tables[table.Name] = true;
+    /// <summary>Records that <paramref name="table"/> exists and has been migrated.</summary>
+    internal void MarkCreated(TableDefinition table) => _tables[table.Name] = true;
 
-    /// <summary>A connection of its own for one piece of work; it opens with the first statement.</summary>
+    /// <summary>Creates a connection for one unit of work. The first statement opens it.</summary>
     public DataConnection Connect() => new(Options);
 
     /// <summary>
-    /// An open connection of PostgreSQL's own driver, out of the same pool, for one statement that follows at once.
+    /// Opens a pooled Npgsql connection, bypassing linq2db. Use it immediately and for one statement, because the guard runs
+    /// only here.
     /// </summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     internal async Task<NpgsqlConnection> OpenPostgreSqlAsync(CancellationToken cancellationToken = default)
     {
         var connection = new NpgsqlConnection(Options.ConnectionOptions.ConnectionString);
@@ -156,22 +154,22 @@ public sealed class Database
         }
     }
 
-    /// <summary>Asked before each statement that no interceptor sees.</summary>
+    /// <summary>Runs the guard. Call this before any statement that bypasses linq2db's interceptors.</summary>
     internal void CheckGuard() => _guard();
 
-    /// <summary>An open connection of SQLite's own driver, for long use: it comes out of no pool.</summary>
+    /// <summary>Opens a long-lived, unpooled SQLite connection, bypassing linq2db.</summary>
     /// <exception cref="DbException">The file cannot be opened.</exception>
     internal SqliteConnection OpenSqlite()
     {
-        // One of the pool still has the file that the node began with, and so tells whether that was replaced since.
+        // A pooled connection still has the original file open, so it can detect that the file was replaced.
         using (var pooled = new SqliteConnection(Options.ConnectionOptions.ConnectionString))
         {
             pooled.Open();
             SqliteFile.CheckFile(pooled, wasWritten: false);
         }
 
-        var text = new SqliteConnectionStringBuilder(Options.ConnectionOptions.ConnectionString) { Pooling = false };
-        var connection = new SqliteConnection(text.ToString());
+        var settings = new SqliteConnectionStringBuilder(Options.ConnectionOptions.ConnectionString) { Pooling = false };
+        var connection = new SqliteConnection(settings.ToString());
         try
         {
             connection.Open();
@@ -186,16 +184,16 @@ public sealed class Database
         }
     }
 
-    /// <summary>Returns what <paramref name="read"/> reads; it is run again when it failed for a passing reason.</summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <summary>Runs a query, retrying on transient errors.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public Task<T> ReadAsync<T>(Func<DataConnection, Task<T>> read, CancellationToken cancellationToken = default) =>
-        ReadAsync(read, _limit, cancellationToken);
+        ReadAsync(read, _timeout, cancellationToken);
 
-    /// <summary>The same, where all tries may take no longer than <paramref name="limit"/>.</summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <summary>Runs a query, retrying on transient errors until <paramref name="timeout"/> has passed.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     internal Task<T> ReadAsync<T>(
         Func<DataConnection, Task<T>> read,
-        TimeSpan limit,
+        TimeSpan timeout,
         CancellationToken cancellationToken = default
     ) =>
         DatabaseRetry.RunAsync(
@@ -203,61 +201,58 @@ public sealed class Database
             {
                 await using var connection = Connect();
                 await connection.OpenDbConnectionAsync(cancellationToken);
-                // Poolers for MySQL send reads to a replica, which lags, unless they are part of a transaction.
+                // MySQL proxies route reads outside a transaction to a replica, which may lag.
                 await using var transaction =
                     Provider == DatabaseProvider.MySql
                         ? await connection.BeginTransactionAsync(_isolation, cancellationToken)
                         : null;
                 return await read(connection);
             },
-            limit,
+            timeout,
             cancellationToken);
 
     /// <summary>
-    /// Runs <paramref name="work"/> in one transaction, and again when that failed for a passing reason: it may have been
-    /// committed all the same, so twice must do no more than once. Whoever writes beside the journal goes through here, so that
-    /// on SQLite it leaves the journal its share of the one write lock.
+    /// Runs <paramref name="work"/> in a transaction, retrying on transient errors. The work must be idempotent, because a
+    /// failed try may have committed. All writes other than the journal's must use this method, so that they cannot starve the
+    /// journal of SQLite's single write lock.
     /// </summary>
-    /// <exception cref="DbException">The transaction failed as a whole.</exception>
+    /// <exception cref="DbException">The transaction failed.</exception>
     public Task WriteAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken = default) =>
-        WriteAsync(work, _limit, cancellationToken);
+        WriteAsync(work, _timeout, cancellationToken);
 
-    /// <summary>The same, where all tries may take no longer than <paramref name="limit"/>.</summary>
-    /// <exception cref="DbException">The transaction failed as a whole.</exception>
-    internal Task WriteAsync(Func<DataConnection, Task> work, TimeSpan limit, CancellationToken cancellationToken = default) =>
-        _turns is null
-            ? DatabaseRetry.RunAsync(_ => TransactAsync(work, cancellationToken), limit, cancellationToken)
-            : _turns.RunAsync(() => TransactAsync(work, cancellationToken));
+    /// <summary>Runs <paramref name="work"/> in a transaction, retrying until <paramref name="timeout"/> has passed.</summary>
+    /// <exception cref="DbException">The transaction failed.</exception>
+    internal Task WriteAsync(Func<DataConnection, Task> work, TimeSpan timeout, CancellationToken cancellationToken = default) =>
+        _writeThrottle is null
+            ? DatabaseRetry.RunAsync(_ => TransactAsync(work, cancellationToken), timeout, cancellationToken)
+            : _writeThrottle.RunAsync(() => TransactAsync(work, cancellationToken));
 
-    /// <summary>
-    /// Runs one statement, which is its own transaction, and again when it failed for a passing reason: twice must do no more
-    /// than once.
-    /// </summary>
-    /// <exception cref="DbException">The database refused or does not answer.</exception>
+    /// <summary>Runs one idempotent statement in autocommit mode, retrying on transient errors.</summary>
+    /// <exception cref="DbException">The database returned an error or is unavailable.</exception>
     public Task ExecuteAsync(string statement, DataParameter[] values, CancellationToken cancellationToken = default) =>
         DatabaseRetry.RunAsync(
-            async left =>
+            async remaining =>
             {
                 try
                 {
                     await using var connection = Connect();
-                    connection.CommandTimeout = (int)Math.Ceiling(left.TotalSeconds);
+                    connection.CommandTimeout = (int)Math.Ceiling(remaining.TotalSeconds);
                     return await connection.ExecuteAsync(statement, cancellationToken, values);
                 }
-                catch (DbException e) when (IsOfStandby(e))
+                catch (DbException e) when (IsReadOnlyError(e))
                 {
-                    ForgetStandby();
+                    ClearPool();
                     throw;
                 }
             },
-            _limit,
+            _timeout,
             cancellationToken);
 
     /// <summary>
-    /// Overwrites what the files still hold of rows that were deleted. On SQLite that is the log and, where the file is not
-    /// large, whatever moving rows about left in its pages. Other databases see to it themselves.
+    /// Overwrites the remains of deleted rows in SQLite's WAL and, unless the file is large, in its pages. Other databases
+    /// handle this themselves.
     /// </summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public Task WipeDeletedAsync() => _sqliteWipe?.RunAsync() ?? Task.CompletedTask;
 
     private async Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken)
@@ -270,46 +265,46 @@ public sealed class Database
             await transaction.CommitAsync(cancellationToken);
             return true;
         }
-        catch (DbException e) when (IsOfStandby(e))
+        catch (DbException e) when (IsReadOnlyError(e))
         {
-            ForgetStandby();
+            ClearPool();
             throw;
         }
     }
 
-    /// <summary>Whether the server can only be read, since another one took over.</summary>
-    private static bool IsOfStandby(DbException failure) =>
+    /// <summary>Whether the server is read-only, as a former primary is after a failover.</summary>
+    private static bool IsReadOnlyError(DbException failure) =>
         failure
             is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
                 or MySqlException { ErrorCode: MySqlErrorCode.OptionPreventsStatement }
                 or MySqlException { ErrorCode: MySqlErrorCode.CannotExecuteInReadOnlyTransaction };
 
-    private void ForgetStandby()
+    private void ClearPool()
     {
-        var text = Options.ConnectionOptions.ConnectionString!;
+        var settings = Options.ConnectionOptions.ConnectionString!;
         if (Provider == DatabaseProvider.MySql)
         {
-            MySqlConnections.Forget(text);
+            MySqlConnections.ClearPool(settings);
         }
         else
         {
-            PostgreSqlConnections.Forget(text);
+            PostgreSqlConnections.ClearPool(settings);
         }
     }
 
-    /// <summary>Creates the folder and the file; gives the completed connection string.</summary>
+    /// <summary>Creates the directory and the file, and returns the final connection string.</summary>
     private static string PrepareSqlite(string connectionString)
     {
-        var text = new SqliteConnectionStringBuilder(connectionString) { DefaultTimeout = LockTimeout, Pooling = true };
-        if (Path.GetDirectoryName(Path.GetFullPath(text.DataSource)) is { } folder)
+        var settings = new SqliteConnectionStringBuilder(connectionString) { DefaultTimeout = LockTimeout, Pooling = true };
+        if (Path.GetDirectoryName(Path.GetFullPath(settings.DataSource)) is { } directory)
         {
-            Directory.CreateDirectory(folder);
+            Directory.CreateDirectory(directory);
         }
 
-        UseWriteAheadLog(text.ToString());
-        // If the file is deleted from now on, an empty one in its place would only hide it.
-        text.Mode = SqliteOpenMode.ReadWrite;
-        return text.ToString();
+        UseWriteAheadLog(settings.ToString());
+        // Never recreate the file from here on: an empty database would hide that the original was deleted.
+        settings.Mode = SqliteOpenMode.ReadWrite;
+        return settings.ToString();
     }
 
     private static void UseWriteAheadLog(string connectionString)
@@ -317,7 +312,7 @@ public sealed class Database
         using var connection = new SqliteConnection(connectionString);
         connection.Open();
         using var command = connection.CreateCommand();
-        // Kept in the file: readers and the one writer no longer wait for each other.
+        // WAL mode is stored in the file. It keeps readers and the writer from blocking each other.
         command.CommandText = "PRAGMA journal_mode=WAL";
         command.ExecuteNonQuery();
     }

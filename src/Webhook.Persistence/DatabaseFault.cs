@@ -8,20 +8,20 @@ using Webhook.Persistence.Sqlite;
 namespace Webhook.Persistence;
 
 /// <summary>
-/// Why the database cannot be used, and what to do. Drivers put host names, users and paths into their messages; these sentences
-/// have none.
+/// Describes database errors and how to fix them. Unlike the drivers' messages, these descriptions contain no host names, user
+/// names or paths.
 /// </summary>
 public static class DatabaseFault
 {
-    /// <summary>MySQL's code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
-    private const MySqlErrorCode StatementsCannotBeLogged = (MySqlErrorCode)1665;
+    /// <summary>MySQL's error code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
+    private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
-    /// <summary>One sentence without a full stop, for the place behind a colon.</summary>
+    /// <summary>Returns a lower-case description without a final period, for use after a colon.</summary>
     public static string TextOf(Exception failure)
     {
         for (var e = failure; e is not null; e = InnerOf(e))
         {
-            if (Find(e) is { } text)
+            if (TryDescribe(e) is { } text)
             {
                 return text;
             }
@@ -30,28 +30,28 @@ public static class DatabaseFault
         return failure.GetType().Name;
     }
 
-    /// <summary>The exception that caused <paramref name="e"/>; null for none.</summary>
+    /// <summary>Returns the inner exception, or the first inner exception of an <see cref="AggregateException"/>.</summary>
     public static Exception? InnerOf(Exception e) =>
-        e is AggregateException several ? several.InnerExceptions.FirstOrDefault() : e.InnerException;
+        e is AggregateException aggregate ? aggregate.InnerExceptions.FirstOrDefault() : e.InnerException;
 
-    private static string? Find(Exception e) =>
+    private static string? TryDescribe(Exception e) =>
         e switch
         {
-            PostgresException refused => $"{OfPostgreSql(refused)} (SQLSTATE {refused.SqlState})",
-            SqliteException refused => $"{OfSqlite(refused)} (SQLite's error {refused.SqliteErrorCode})",
-            MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => OfMySqlConnection(
+            PostgresException error => $"{DescribePostgreSql(error)} (SQLSTATE {error.SqlState})",
+            SqliteException error => $"{DescribeSqlite(error)} (SQLite's error {error.SqliteErrorCode})",
+            MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),
-            MySqlException { ErrorCode: MySqlErrorCode.UnknownError } refused
-                when refused.Message.Contains("GET_LOCK", StringComparison.Ordinal) =>
+            MySqlException { ErrorCode: MySqlErrorCode.UnknownError } error
+                when error.Message.Contains("GET_LOCK", StringComparison.Ordinal) =>
                 "the cluster refuses GET_LOCK, by which one node at a time creates tables; set its pxc_strict_mode to PERMISSIVE "
-                    + $"(MySQL's error {refused.Number})",
-            MySqlException { ErrorCode: > MySqlErrorCode.None } refused =>
-                $"{OfMySql(refused.ErrorCode)} (MySQL's error {refused.Number})",
+                    + $"(MySQL's error {error.Number})",
+            MySqlException { ErrorCode: > MySqlErrorCode.None } error =>
+                $"{DescribeMySql(error.ErrorCode)} (MySQL's error {error.Number})",
             MySqlException broken => DatabaseRetry.IsTooLarge(broken)
-                ? OfMySql(MySqlErrorCode.PacketTooLarge)
+                ? DescribeMySql(MySqlErrorCode.PacketTooLarge)
                 : "the server did not answer, or its connection broke",
-            NpgsqlException { InnerException: null } silent => OfDriver(silent.Message),
-            NpgsqlException { InnerException: TimeoutException } late => OfDriver(late.Message)
+            NpgsqlException { InnerException: null } clientError => DescribeNpgsql(clientError.Message),
+            NpgsqlException { InnerException: TimeoutException } timeout => DescribeNpgsql(timeout.Message)
                 ?? "the server did not answer in time",
             SocketException unreachable =>
                 $"the server cannot be reached ({unreachable.SocketErrorCode}); look at Host and Port, and at what lies between",
@@ -61,8 +61,8 @@ public static class DatabaseFault
             _ => null,
         };
 
-    private static string OfPostgreSql(PostgresException refused) =>
-        refused.SqlState switch
+    private static string DescribePostgreSql(PostgresException error) =>
+        error.SqlState switch
         {
             PostgresErrorCodes.InvalidPassword =>
                 "the server does not accept this user with this password; correct Username and Password",
@@ -72,7 +72,7 @@ public static class DatabaseFault
             PostgresErrorCodes.InvalidSchemaName =>
                 "there is no schema for the tables; create the one that the user's search_path names",
             PostgresErrorCodes.InsufficientPrivilege =>
-                $"the user lacks a right, \"{refused.MessageText}\"; run the command \"database migrate\" as the role that owns "
+                $"the user lacks a right, \"{error.MessageText}\"; run the command \"database migrate\" as the role that owns "
                     + "the tables, or grant the right",
             PostgresErrorCodes.ReadOnlySqlTransaction =>
                 "the server can only be read, as a standby can; name the primary, or all servers as Host=first,second; if it is "
@@ -90,14 +90,14 @@ public static class DatabaseFault
                 "the server is starting or stopping",
             PostgresErrorCodes.UndefinedTable => "a table is missing; restart the node, or run the command \"database migrate\"",
             PostgresErrorCodes.ProtocolViolation
-                when refused.MessageText.Contains("startup parameter", StringComparison.Ordinal) =>
-                $"the pooler says \"{refused.MessageText}\"; leave Options and Search Path out of "
+                when error.MessageText.Contains("startup parameter", StringComparison.Ordinal) =>
+                $"the pooler says \"{error.MessageText}\"; leave Options and Search Path out of "
                     + "Webhook:Persistence:ConnectionString, and set them with ALTER ROLE",
             PostgresErrorCodes.ProtocolViolation => "the pooler has no connection to the server",
             _ => "the server refused; its log says more",
         };
 
-    private static string OfMySql(MySqlErrorCode code) =>
+    private static string DescribeMySql(MySqlErrorCode code) =>
         code switch
         {
             MySqlErrorCode.AccessDenied =>
@@ -117,17 +117,17 @@ public static class DatabaseFault
             MySqlErrorCode.UnknownCommand => "the server takes no statements yet, as a member that joins its cluster",
             MySqlErrorCode.QueryTimeout or DatabaseRetry.StatementTimeout =>
                 "a statement took longer than the server allows; raise its max_execution_time (MariaDB: max_statement_time)",
-            StatementsCannotBeLogged => "the server's binlog_format is STATEMENT; set it to ROW or MIXED, and restart the node",
+            BinlogStatementUnsupported => "the server's binlog_format is STATEMENT; set it to ROW or MIXED, and restart the node",
             MySqlErrorCode.PacketTooLarge => "the server takes no statement of this size; raise its max_allowed_packet",
             MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull => "the server's disk is full",
             MySqlErrorCode.ServerShutdown or MySqlErrorCode.NormalShutdown => "the server is stopping",
             MySqlErrorCode.NoSuchTable => "a table is missing; restart the node, or run the command \"database migrate\"",
-            // It logs no refusals.
+            // MySQL does not log these errors, so the server log would not help.
             _ => "the server refused; its manual explains the error's number",
         };
 
-    /// <summary>The driver has one code for all that keeps a connection from being made.</summary>
-    private static string OfMySqlConnection(string message) =>
+    /// <summary>MySqlConnector uses one error code for all connection failures, so this matches on the message.</summary>
+    private static string DescribeMySqlConnection(string message) =>
         message.Contains("in use", StringComparison.Ordinal)
             ? "no connection of the pool became free in time; raise Maximum Pool Size, if the server has more to give"
         : message.Contains("SSL", StringComparison.Ordinal)
@@ -136,9 +136,9 @@ public static class DatabaseFault
             ? "the server takes the password over TLS only; look at SSL Mode, and at the server's certificate"
         : "the server cannot be reached; look at Server and Port, and at what lies between";
 
-    private static string OfSqlite(SqliteException refused) => refused.SqliteErrorCode switch
+    private static string DescribeSqlite(SqliteException error) => error.SqliteErrorCode switch
     {
-        _ when refused.SqliteExtendedErrorCode == SqliteConnections.Moved =>
+        _ when error.SqliteExtendedErrorCode == SqliteConnections.Moved =>
             "the file was deleted or replaced while the node ran; put the right one in its place, and restart the node",
         5 or 6 => "another program holds a lock on the file",
         8 => "the file can only be read; give the user that runs the node the right to write it and its folder",
@@ -150,8 +150,8 @@ public static class DatabaseFault
         _ => "the file cannot be used",
     };
 
-    /// <summary>The driver has no codes for what it notices by itself.</summary>
-    private static string? OfDriver(string message) =>
+    /// <summary>Npgsql has no codes for client-side errors, so this matches on the message.</summary>
+    private static string? DescribeNpgsql(string message) =>
         message.Contains("password", StringComparison.OrdinalIgnoreCase)
             ? "the server asks for a password, and the connection string has none; add Password"
         : message.Contains("exhausted", StringComparison.Ordinal)

@@ -1,17 +1,15 @@
 namespace Webhook.Persistence;
 
-/// <summary>The kinds of database, as Akka.Persistence.Sql spells them.</summary>
+/// <summary>The supported databases, by their Akka.Persistence.Sql provider names.</summary>
 public static class DatabaseProvider
 {
-    /// <summary>SQLite, embedded.</summary>
     public const string Sqlite = "SQLite.MS";
 
-    /// <summary>PostgreSQL 15 and every newer one.</summary>
+    /// <summary>PostgreSQL 15 or later.</summary>
     public const string PostgreSql = "PostgreSQL.15";
 
-    /// <summary>MySQL 8 and every newer one, and MariaDB.</summary>
+    /// <summary>MySQL 8 or later, or MariaDB.</summary>
     public const string MySql = "MySql.8.0";
 
-    /// <summary>All of them.</summary>
     public static readonly IReadOnlyList<string> All = [Sqlite, PostgreSql, MySql];
 }

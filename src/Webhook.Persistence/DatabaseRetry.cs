@@ -6,57 +6,58 @@ using Npgsql;
 
 namespace Webhook.Persistence;
 
-/// <summary>Repeats work on the database that failed for a passing reason.</summary>
+/// <summary>Retries database operations after transient errors, so that a brief outage does not restart actors.</summary>
 internal static class DatabaseRetry
 {
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan ShortestTry = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinTryTimeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>MariaDB's code for a connection that was ended; MySQL only closes it.</summary>
+    /// <summary>MariaDB's error code for a killed connection. MySQL just closes the connection.</summary>
     private const MySqlErrorCode ConnectionKilled = (MySqlErrorCode)1927;
 
-    /// <summary>MariaDB's code for a statement that took too long; MySQL has <c>QueryTimeout</c>.</summary>
+    /// <summary>MariaDB's error code for a statement timeout. MySQL uses <c>QueryTimeout</c>.</summary>
     public const MySqlErrorCode StatementTimeout = (MySqlErrorCode)1969;
 
-    /// <summary>Another member of the server's group committed first.</summary>
+    /// <summary>A Group Replication conflict: another member committed first.</summary>
     private const MySqlErrorCode RolledBackByGroup = (MySqlErrorCode)3101;
 
-    /// <summary>PostgreSQL's code for a transaction that it ended for its length.</summary>
+    /// <summary>PostgreSQL's SQLSTATE for <c>transaction_timeout</c>.</summary>
     public const string TransactionTimeout = "25P04";
 
-    /// <summary>PostgreSQL's code for a session that it ended because its transaction stood still.</summary>
+    /// <summary>PostgreSQL's SQLSTATE for <c>idle_in_transaction_session_timeout</c>.</summary>
     private const string IdleInTransaction = "25P03";
 
     /// <summary>
-    /// Whether the same work may succeed soon: its connection was closed, the server restarts or fails over, a deadlock, no
-    /// connection is left.
+    /// Whether a retry may succeed: the connection was closed, the server is restarting or failing over, there was a deadlock,
+    /// or the server is out of connections.
     /// </summary>
-    public static bool IsPassing(Exception failure) =>
+    public static bool IsTransient(Exception failure) =>
         failure switch
         {
-            PostgresException refused => refused.SqlState switch
+            PostgresException error => error.SqlState switch
             {
-                // A page that cannot be read stays so.
+                // An unreadable page stays unreadable.
                 PostgresErrorCodes.IoError => false,
-                // The last is what PgBouncer answers when it has lost the server.
+                // PgBouncer returns ProtocolViolation when it has lost its server connection.
                 PostgresErrorCodes.QueryCanceled
                 or PostgresErrorCodes.ReadOnlySqlTransaction
                 or PostgresErrorCodes.IdleSessionTimeout
                 or IdleInTransaction
                 or TransactionTimeout
                 or PostgresErrorCodes.ProtocolViolation => true,
-                _ => refused.IsTransient,
+                _ => error.IsTransient,
             },
-            // Of several servers none is the primary just now, or each has a reason of its own.
-            NpgsqlException { InnerException: null } none when none.Message.Contains("suitable host", StringComparison.Ordinal) =>
+            // With multiple hosts, either none is currently the primary, or each failed with its own error.
+            NpgsqlException { InnerException: null } noHost
+                when noHost.Message.Contains("suitable host", StringComparison.Ordinal) =>
                 true,
-            NpgsqlException { InnerException: AggregateException each } => each.InnerExceptions.Any(IsPassing),
-            MySqlException refused => refused.IsTransient
-                || refused.ErrorCode switch
+            NpgsqlException { InnerException: AggregateException perHost } => perHost.InnerExceptions.Any(IsTransient),
+            MySqlException error => error.IsTransient
+                || error.ErrorCode switch
                 {
-                    // The driver has no code for a connection that broke.
-                    MySqlErrorCode.None => refused.InnerException is not null && !IsTooLarge(refused),
+                    // MySqlConnector has no error code for a broken connection.
+                    MySqlErrorCode.None => error.InnerException is not null && !IsTooLarge(error),
                     MySqlErrorCode.ServerShutdown
                     or MySqlErrorCode.NormalShutdown
                     or MySqlErrorCode.QueryInterrupted
@@ -68,50 +69,51 @@ internal static class DatabaseRetry
                     or MySqlErrorCode.UserLimitReached
                     or MySqlErrorCode.OptionPreventsStatement
                     or MySqlErrorCode.CannotExecuteInReadOnlyTransaction => true,
-                    // The last is what a member of a Galera cluster answers while it joins.
+                    // A Galera node returns UnknownCommand while it is joining its cluster.
                     MySqlErrorCode.CheckRead or RolledBackByGroup or MySqlErrorCode.UnknownCommand => true,
                     _ => false,
                 },
             DbException other => other.IsTransient,
-            // MySQL's driver lets some through as they come from the connection.
+            // MySqlConnector lets some network errors through unwrapped.
             _ => failure is SocketException or IOException or TimeoutException,
         };
 
     /// <summary>
-    /// Whether the server takes no statement of this size. Most often it ends the connection, and only the driver's words tell
-    /// why.
+    /// Whether a statement exceeded <c>max_allowed_packet</c>. The server usually just closes the connection, and only the
+    /// driver's message gives the reason.
     /// </summary>
-    public static bool IsTooLarge(MySqlException refused) =>
-        refused.ErrorCode == MySqlErrorCode.PacketTooLarge
-        || (refused.ErrorCode == MySqlErrorCode.None && refused.Message.Contains("max_allowed_packet", StringComparison.Ordinal));
+    public static bool IsTooLarge(MySqlException error) =>
+        error.ErrorCode == MySqlErrorCode.PacketTooLarge
+        || (error.ErrorCode == MySqlErrorCode.None && error.Message.Contains("max_allowed_packet", StringComparison.Ordinal));
 
-    /// <summary>Runs <paramref name="work"/> until it succeeds, fails for a reason that stays, or has used up its time.</summary>
-    /// <param name="work">Does the same when it is run again; gets the time that is left.</param>
-    /// <param name="limit">How long all tries may take.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public static async Task<T> RunAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan limit, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs <paramref name="work"/> with exponential backoff until it succeeds, fails permanently or times out.
+    /// </summary>
+    /// <param name="work">An idempotent operation. Receives the remaining time.</param>
+    /// <param name="timeout">The total time for all tries.</param>
+    /// <param name="cancellationToken">Cancels the retries.</param>
+    public static async Task<T> RunAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        var begun = Stopwatch.GetTimestamp();
-        // The second try follows at once: most often an idle connection was closed, and the driver has dropped the others with
-        // it.
-        for (var pause = TimeSpan.Zero; ; pause = Longer(pause))
+        var startedAt = Stopwatch.GetTimestamp();
+        // The first retry is immediate: usually an idle connection was closed, and the driver has now cleared its pool.
+        for (var delay = TimeSpan.Zero; ; delay = NextDelay(delay))
         {
             try
             {
-                var left = limit - Stopwatch.GetElapsedTime(begun);
-                return await work(left > ShortestTry ? left : ShortestTry);
+                var remaining = timeout - Stopwatch.GetElapsedTime(startedAt);
+                return await work(remaining > MinTryTimeout ? remaining : MinTryTimeout);
             }
             catch (Exception e)
-                when (IsPassing(e) && !cancellationToken.IsCancellationRequested
-                    && Stopwatch.GetElapsedTime(begun) + pause < limit)
+                when (IsTransient(e) && !cancellationToken.IsCancellationRequested
+                    && Stopwatch.GetElapsedTime(startedAt) + delay < timeout)
             {
-                await Task.Delay(pause, cancellationToken);
+                await Task.Delay(delay, cancellationToken);
             }
         }
     }
 
-    private static TimeSpan Longer(TimeSpan pause) =>
-        pause < ShortestPause ? ShortestPause
-        : pause * 2 < LongestPause ? pause * 2
-        : LongestPause;
+    private static TimeSpan NextDelay(TimeSpan delay) =>
+        delay < MinDelay ? MinDelay
+        : delay * 2 < MaxDelay ? delay * 2
+        : MaxDelay;
 }

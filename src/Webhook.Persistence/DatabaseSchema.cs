@@ -11,39 +11,42 @@ using Webhook.Persistence.MySql;
 namespace Webhook.Persistence;
 
 /// <summary>
-/// Creates all tables: those of journal and snapshot store by the library's own definitions, and those of features.
+/// Creates the Akka.Persistence.Sql tables and the application's own tables. This runs before the actors start, on one node at
+/// a time.
 /// </summary>
 public static class DatabaseSchema
 {
-    /// <summary>Any number that nobody else locks in this database.</summary>
-    private const long Lock = 0x776562686f6f6b;
+    /// <summary>The advisory lock key. The value is arbitrary, but must be unique in this database.</summary>
+    private const long AdvisoryLockKey = 0x776562686f6f6b;
 
-    /// <summary>In seconds. At a first start, each node waits for the others.</summary>
+    /// <summary>In seconds. On a cluster's first start, each node waits for the others to finish.</summary>
     private const int LockTimeout = 120;
 
     /// <summary>
-    /// Keeps a second writer out. Repeated at each start, since a start may have been killed between the table and it.
+    /// The unique key rejects a second writer of the same actor. It is checked on every start, because the process may have
+    /// been killed between creating the table and the key.
     /// </summary>
-    private const string SqliteKey = "CREATE UNIQUE INDEX IF NOT EXISTS journal_uq ON journal (persistence_id, sequence_number)";
+    private const string CreateSqliteKey =
+        "CREATE UNIQUE INDEX IF NOT EXISTS journal_uq ON journal (persistence_id, sequence_number)";
 
     /// <summary>
-    /// Whether the tables may be tuned. Tuning locks out writers while it rewrites them, so only empty tables are tuned here, and
-    /// others are left to an operator. It needs the role that owns them.
+    /// Whether the tables can be tuned. Tuning rewrites them and blocks writers, so only empty tables are tuned automatically;
+    /// the rest is left to the operator. The role must own the tables.
     /// </summary>
     private const string IsNewAndUntuned = """
         SELECT to_regclass('journal_uq') IS NOT NULL AND NOT EXISTS (SELECT FROM journal)
             AND (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = 'journal'::regclass)
         """;
 
-    /// <summary>The library creates these. No query uses them, and each costs every record an entry.</summary>
+    /// <summary>Indexes that Akka.Persistence.Sql creates. No query uses them, and they slow down every insert.</summary>
     private static readonly string[] UnusedIndexes =
         ["journal_created_idx", "journal_sequence_number_idx", "snapshot_created_idx", "snapshot_sequence_number_idx"];
 
     /// <summary>
-    /// Makes records cheaper for the server: one key instead of two; ids compared byte by byte, since a language's rules cost
-    /// half as much again; <c>ordering</c>, which nothing reads, numbered by the hundred; and a quick compression, since the
-    /// default took a tenth of the server's time. A server that was built without lz4 keeps the default. Statistics of payloads
-    /// would serve no query, and keep samples of them for whoever may read the tables.
+    /// Reduces the server's cost per record: one key instead of two; the "C" collation, since locale-aware comparison costs 50%
+    /// more; a sequence cache for <c>ordering</c>, which is never read; and lz4 where available, since the default compression
+    /// took 10% of the server's time. Payload statistics are disabled, because no query needs them and they would expose sample
+    /// payloads to anyone who can read the tables.
     /// </summary>
     private static readonly string PostgreSqlTuning = $"""
         DROP INDEX IF EXISTS {string.Join(", ", UnusedIndexes)};
@@ -61,30 +64,28 @@ public static class DatabaseSchema
         END $$
         """;
 
-    /// <summary>
-    /// Creates the tables that are missing: those of journal and snapshot store, and <paramref name="tables"/>.
-    /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer or does not permit it.</exception>
+    /// <summary>Creates any missing journal and snapshot tables, and any missing <paramref name="tables"/>.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable or denied permission.</exception>
     public static Task CreateAsync(
         Database database,
         IReadOnlyCollection<TableDefinition> tables,
         CancellationToken cancellationToken = default
     ) => CreateAsync(database, withJournal: true, tables, cancellationToken);
 
-    /// <summary>Creates one table unless it exists.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer or does not permit it.</exception>
+    /// <summary>Creates one table if it is missing.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable or denied permission.</exception>
     internal static Task CreateAsync(Database database, TableDefinition table, CancellationToken cancellationToken) =>
         CreateAsync(database, withJournal: false, [table], cancellationToken);
 
-    /// <summary>Creates the tables of journal and snapshot store as the library does, unless they exist.</summary>
-    /// <param name="within">A connection in a transaction that all this becomes part of.</param>
-    /// <param name="provider">The database's provider.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>
+    /// Creates any missing journal and snapshot tables from the Akka.Persistence.Sql definitions, in the open transaction of
+    /// <paramref name="within"/>.
+    /// </summary>
     internal static async Task CreateLibraryTablesAsync(
         DataConnection within, string provider, CancellationToken cancellationToken)
     {
         var options = new DataOptions().UseProvider(provider).UseTransaction(within.DataProvider, within.Transaction!);
-        // Without the provider's name the library leaves out keys and indexes.
+        // Without a provider name, Akka.Persistence.Sql omits keys and indexes.
         var config = ConfigurationFactory.ParseString($"provider-name = \"{provider}\", use-clone-connection = off");
         var journal = new JournalConfig(config.WithFallback(SqlPersistence.DefaultJournalConfiguration)).WithDataOptions(options);
         var snapshots = new SnapshotConfig(config.WithFallback(SqlPersistence.DefaultSnapshotConfiguration)).WithDataOptions(
@@ -125,7 +126,7 @@ public static class DatabaseSchema
         if (provider == DatabaseProvider.Sqlite)
         {
             var drops = UnusedIndexes.Select(index => $"DROP INDEX IF EXISTS {index}");
-            await connection.ExecuteAsync(string.Join("; ", drops.Prepend(SqliteKey)), cancellationToken);
+            await connection.ExecuteAsync(string.Join("; ", drops.Prepend(CreateSqliteKey)), cancellationToken);
         }
         else if (await connection.ExecuteAsync<bool>(IsNewAndUntuned, cancellationToken))
         {
@@ -151,7 +152,7 @@ public static class DatabaseSchema
             cancellationToken);
         foreach (var table in tables)
         {
-            database.NoteExists(table);
+            database.MarkCreated(table);
         }
     }
 
@@ -163,14 +164,13 @@ public static class DatabaseSchema
         {
             if (!await ExistsAsync(connection, provider, table.Name, cancellationToken))
             {
-                await connection.ExecuteAsync(table.StatementFor(provider), cancellationToken);
+                await connection.ExecuteAsync(table.GetCreateStatement(provider), cancellationToken);
             }
 
-            await table.CompleteAsync(connection, provider, cancellationToken);
+            await table.MigrateAsync(connection, provider, cancellationToken);
         }
     }
 
-    /// <summary>Whether a table exists.</summary>
     private static async Task<bool> ExistsAsync(
         DataConnection connection,
         string provider,
@@ -192,9 +192,7 @@ public static class DatabaseSchema
                  > 0,
         };
 
-    /// <summary>
-    /// Lets one node at a time create tables: <c>CREATE TABLE IF NOT EXISTS</c> fails when two sessions run it at once.
-    /// </summary>
+    /// <summary>Creates tables under a lock, because concurrent <c>CREATE TABLE IF NOT EXISTS</c> statements can fail.</summary>
     private static async Task RunAsync(Database database, Func<DataConnection, Task> create, CancellationToken cancellationToken)
     {
         if (database.Provider == DatabaseProvider.Sqlite)
@@ -203,7 +201,7 @@ public static class DatabaseSchema
             return;
         }
 
-        // All on one connection: a pooler may have no second one to give.
+        // Use a single connection, because a pooler may not have a second one available.
         await using var connection = database.Connect();
         if (database.Provider == DatabaseProvider.MySql)
         {
@@ -213,10 +211,10 @@ public static class DatabaseSchema
 
         connection.CommandTimeout = LockTimeout;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
-        // The user's own limits are for statements that nobody waits for.
+        // Disable the role's timeouts, which are meant for ordinary statements, while waiting for the lock.
         await connection
             .ExecuteAsync(
-                $"SET LOCAL lock_timeout = 0; SET LOCAL statement_timeout = 0; SELECT pg_advisory_xact_lock({Lock})",
+                $"SET LOCAL lock_timeout = 0; SET LOCAL statement_timeout = 0; SELECT pg_advisory_xact_lock({AdvisoryLockKey})",
                 cancellationToken);
         await create(connection);
         await transaction.CommitAsync(cancellationToken);

@@ -2,14 +2,14 @@ using LinqToDB.Data;
 
 namespace Webhook.Persistence;
 
-/// <summary>Finds the setting of a server by which a crash can lose what it confirmed. No session can change it.</summary>
+/// <summary>Detects server settings that let a crash lose committed data and that a session cannot override.</summary>
 public static class DurabilityCheck
 {
-    /// <summary>The setting as <c>name=value</c>; null when there is none.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Returns the unsafe setting as <c>name=value</c>, or null if there is none.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public static async Task<string?> FindRiskAsync(Database database, CancellationToken cancellationToken)
     {
-        var question = database.Provider switch
+        var query = database.Provider switch
         {
             DatabaseProvider.PostgreSql => "SELECT 'fsync=off' WHERE current_setting('fsync') = 'off'",
             DatabaseProvider.MySql => """
@@ -18,9 +18,9 @@ public static class DurabilityCheck
                 """,
             _ => null,
         };
-        return question is null
+        return query is null
             ? null
             : await database
-                .ReadAsync(connection => connection.ExecuteAsync<string?>(question, cancellationToken), cancellationToken);
+                .ReadAsync(connection => connection.ExecuteAsync<string?>(query, cancellationToken), cancellationToken);
     }
 }

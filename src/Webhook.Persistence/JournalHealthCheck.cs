@@ -10,50 +10,48 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Persistence;
 
 /// <summary>
-/// Tells whether the journal works. It asks the database itself too, with a read and a write: a full disk, or a primary that
-/// became a standby, does not show in the circuit breaker before a record is lost to it.
+/// Checks the journal's health. It also probes the database with a write and a read, because the circuit breaker notices a full
+/// disk or a demoted primary only after a record has failed.
 /// </summary>
-/// <param name="database">The journal's database.</param>
 public sealed class JournalHealthCheck(Database database)
 {
-    /// <summary>How long an answer may take.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(3);
 
-    /// <summary>The table that is written to. Each node has a row of its own.</summary>
+    /// <summary>The table that the probe writes to, with one row per node.</summary>
     public static readonly TableDefinition Table = new(ProbeTable, _ =>
         "node varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL");
 
     private const string ProbeTable = "webhook_probe";
 
-    /// <summary>How long an answer is kept, so that callers without a key cannot make the database work.</summary>
+    /// <summary>How long a probe result is cached, so that unauthenticated callers cannot put load on the database.</summary>
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>Enough for a connection that was closed while it was idle. A failure that lasts longer is reported.</summary>
-    private static readonly TimeSpan RetryLimit = TimeSpan.FromSeconds(1);
+    /// <summary>Long enough to replace a closed idle connection. Longer outages are reported.</summary>
+    private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();
     private Task<string?>? _latest;
     private long _startedAt;
 
-    /// <summary>Healthy when records can be written. The description of a failure has no details of the connection.</summary>
+    /// <summary>Reports healthy if records can be written. Failure descriptions contain no connection details.</summary>
     public async Task<HealthCheckResult> CheckAsync(ActorSystem system, CancellationToken cancellationToken)
     {
         var plugin = await Akka.Persistence.Persistence.Instance.Apply(system)
             .CheckJournalHealthAsync(SqlPersistence.JournalConfigPath, cancellationToken)
             .WaitAsync(Timeout, cancellationToken);
-        var fault =
+        var error =
             plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker is not closed."
-            : InFlightWrites.Of(system).Refusal is { } refusal
-                ? $"The database takes no records: {DatabaseFault.TextOf(refusal)}."
-            : await ProbeFaultAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
-        return fault is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(fault);
+            : InFlightWrites.Get(system).PersistentFailure is { } failure
+                ? $"The database takes no records: {DatabaseFault.TextOf(failure)}."
+            : await GetProbeErrorAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
+        return error is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(error);
     }
 
-    private async Task<string?> ProbeFaultAsync(Address node, CancellationToken cancellationToken)
+    private async Task<string?> GetProbeErrorAsync(Address node, CancellationToken cancellationToken)
     {
         try
         {
-            return await LatestProbe($"{node.Host}:{node.Port}").WaitAsync(Timeout, cancellationToken);
+            return await GetOrStartProbe($"{node.Host}:{node.Port}").WaitAsync(Timeout, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -61,8 +59,8 @@ public sealed class JournalHealthCheck(Database database)
         }
     }
 
-    /// <summary>The current probe, or a recent one, or a new one. A database that hangs never gets a second.</summary>
-    private Task<string?> LatestProbe(string node)
+    /// <summary>Returns the running or cached probe, or starts a new one. Probes never pile up on a hung database.</summary>
+    private Task<string?> GetOrStartProbe(string node)
     {
         lock (_lock)
         {
@@ -80,7 +78,7 @@ public sealed class JournalHealthCheck(Database database)
     {
         try
         {
-            return await ReadsWhatItWroteAsync(node)
+            return await CanReadOwnWriteAsync(node)
                 ? null
                 : "Reads give what was true before the last write, so something sends them to a replica. Have it send all "
                     + "statements of this user to the primary (Pgpool-II: load_balance_mode = off; MaxScale: readconnroute).";
@@ -91,23 +89,23 @@ public sealed class JournalHealthCheck(Database database)
         }
     }
 
-    private async Task<bool> ReadsWhatItWroteAsync(string node)
+    private async Task<bool> CanReadOwnWriteAsync(string node)
     {
         await database.EnsureAsync(Table);
         var now = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
         await database
-            .WriteAsync(connection => connection.InsertOrReplaceAsync(new ProbeRow { Node = node, SeenAt = now }), RetryLimit);
+            .WriteAsync(connection => connection.InsertOrReplaceAsync(new ProbeRow { Node = node, SeenAt = now }), RetryTimeout);
         var seen = await database
             .ReadAsync(
                 async connection =>
                 {
-                    // By the key, so that the first record is found quickly however long the journal is.
+                    // Order by the key, so that the query is fast regardless of the journal's size.
                     _ = await connection.GetTable<JournalRecord>().OrderBy(r => r.PersistenceId).ThenBy(r => r.SequenceNumber)
                         .Select(r => r.SequenceNumber).FirstOrDefaultAsync();
                     return await connection.GetTable<ProbeRow>().Where(r => r.Node == node).Select(r => r.SeenAt)
                         .FirstOrDefaultAsync();
                 },
-                RetryLimit);
+                RetryTimeout);
         return seen >= now;
     }
 

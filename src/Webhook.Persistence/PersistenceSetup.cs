@@ -10,44 +10,46 @@ using Webhook.Persistence.Sqlite;
 
 namespace Webhook.Persistence;
 
-/// <summary>Configures journal and snapshot store.</summary>
+/// <summary>Configures the journal and the snapshot store.</summary>
 public static class PersistenceSetup
 {
-    /// <summary>Concurrent recoveries where each reads on a connection of its own, and writers need the others.</summary>
+    /// <summary>
+    /// The maximum number of concurrent recoveries when each needs its own connection. The rest are left for writes.
+    /// </summary>
     private const int UnsharedRecoveryLimit = 16;
 
-    /// <summary>Adds journal and snapshot store on <paramref name="database"/>.</summary>
     public static AkkaConfigurationBuilder WithPersistence(this AkkaConfigurationBuilder builder, Database database) =>
         builder
-            // Not in HOCON, which may be printed as a whole: the options hold the connection string.
+            // Passed as a Setup because the options contain the connection string, and HOCON may be logged.
             .AddSetup(new DataOptionsSetup(database.Options))
             .AddSetup(new DatabaseSetup(database))
-            .AddHocon(For(database), HoconAddMode.Prepend)
+            .AddHocon(BuildConfig(database), HoconAddMode.Prepend)
             .AddHocon(SqlPersistence.DefaultConfiguration, HoconAddMode.Append);
 
-    private static Config For(Database database)
+    private static Config BuildConfig(Database database)
     {
         var plugin = $"provider-name = \"{database.Provider}\"";
         if (database.Provider == DatabaseProvider.Sqlite)
         {
-            // A file takes one writer at a time. "read-uncommitted" begins a deferred transaction here, which reads a snapshot
-            // of the WAL. Any other level would take the write lock for every read.
+            // SQLite allows one writer at a time. Here "read-uncommitted" starts a deferred transaction, which reads a WAL
+            // snapshot. Any other level would take the write lock for every read.
             plugin += "\nparallelism = 1\nread-isolation-level = read-uncommitted";
         }
 
         if (database.Provider == DatabaseProvider.MySql)
         {
-            // Its default locks the gaps between an actor's rows, where others insert theirs.
+            // The default isolation level takes gap locks, which block other actors' inserts.
             plugin += "\nread-isolation-level = read-committed\nwrite-isolation-level = read-committed";
         }
 
-        // The tables are there: the library would create its indexes again at every start, and lock PostgreSQL's whole table.
+        // DatabaseSchema creates the tables. Akka.Persistence.Sql would recreate its indexes on every start, which locks the
+        // whole table on PostgreSQL.
         plugin += "\nauto-initialize = off";
         var (journal, snapshots) = database.Provider switch
         {
-            DatabaseProvider.PostgreSql => (ClassOf<PostgreSqlJournal>(), ClassOf<PostgreSqlSnapshotStore>()),
-            DatabaseProvider.Sqlite => (ClassOf<SqliteJournal>(), ClassOf<SqliteSnapshotStore>()),
-            _ => (ClassOf<MySqlJournal>(), ClassOf<MySqlSnapshotStore>()),
+            DatabaseProvider.PostgreSql => (ClassSetting<PostgreSqlJournal>(), ClassSetting<PostgreSqlSnapshotStore>()),
+            DatabaseProvider.Sqlite => (ClassSetting<SqliteJournal>(), ClassSetting<SqliteSnapshotStore>()),
+            _ => (ClassSetting<MySqlJournal>(), ClassSetting<MySqlSnapshotStore>()),
         };
         var recoveries =
             database.Provider == DatabaseProvider.PostgreSql ? RecoveryPrefetcher.ConcurrencyLimit : UnsharedRecoveryLimit;
@@ -60,14 +62,13 @@ public static class PersistenceSetup
             """);
     }
 
-    private static string ClassOf<T>() => $"\nclass = \"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}\"";
+    private static string ClassSetting<T>() => $"\nclass = \"{typeof(T).FullName}, {typeof(T).Assembly.GetName().Name}\"";
 }
 
-/// <summary>Hands the database to journal and snapshot store, which Akka creates by their configuration.</summary>
+/// <summary>Passes the database to the journal and the snapshot store, which Akka instantiates from configuration.</summary>
 internal sealed class DatabaseSetup(Database database) : Setup
 {
     private Database Database => database;
 
-    /// <summary>The database that <paramref name="system"/> was set up with.</summary>
-    public static Database Of(ActorSystem system) => system.Settings.Setup.Get<DatabaseSetup>().Value.Database;
+    public static Database GetDatabase(ActorSystem system) => system.Settings.Setup.Get<DatabaseSetup>().Value.Database;
 }

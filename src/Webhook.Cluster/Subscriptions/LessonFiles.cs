@@ -1,13 +1,12 @@
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>What <c>docs/</c> says to customers' engineers and their programs, as this node was built with it.</summary>
+/// <summary>The receiver guide, sample payload and JSON schema, embedded from <c>docs/</c> at build time.</summary>
 internal static class LessonFiles
 {
     public const string Guide = "receiving.md";
     public const string Sample = "lesson.json";
     public const string Schema = "lesson.schema.json";
 
-    /// <summary>The text of one of these files.</summary>
     public static string Read(string name)
     {
         using var reader = new StreamReader(typeof(LessonFiles).Assembly.GetManifestResourceStream(name)

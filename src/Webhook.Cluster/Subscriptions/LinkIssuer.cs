@@ -5,65 +5,64 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Makes the links that open a subscription to its customer, and revokes them.</summary>
-/// <param name="client">Knows the subscriptions.</param>
-/// <param name="links">Makes the tokens.</param>
-/// <param name="revocations">Which links no longer open anything.</param>
-/// <param name="clock">Says when a link ends.</param>
-/// <param name="publicUrl">Scheme, host and port by which customers reach a node; null if it is not configured.</param>
+/// <summary>Issues and revokes customer portal links.</summary>
+/// <param name="client">Queries subscriptions.</param>
+/// <param name="links">Creates link tokens.</param>
+/// <param name="revocations">Stores revocations.</param>
+/// <param name="clock">Used to compute expiry times.</param>
+/// <param name="publicUrl">The scheme, host and port that customers use, or null if not configured.</param>
 public sealed class LinkIssuer(
     SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, TimeProvider clock, string? publicUrl)
 {
-    private static readonly CommandRejected NoDatabase = new(
+    private static readonly CommandRejected DatabaseUnavailable = new(
         CommandFault.Unavailable, null, "The database does not answer; try again.");
 
-    /// <summary>Makes a link.</summary>
-    /// <param name="id">The subscription.</param>
-    /// <param name="validFor">How long it opens the subscription, within <see cref="CustomerLinks.Range"/>.</param>
-    /// <param name="issuedBy">Name of the key that answers for it.</param>
-    /// <param name="calledAt">Scheme, host and port of this call, which count where no public URL is configured.</param>
-    /// <param name="cancellation">Ends the wait.</param>
-    /// <returns><see cref="IssuedLink"/>, or a <see cref="CommandRejected"/>.</returns>
+    /// <summary>Issues a portal link.</summary>
+    /// <param name="id">The subscription id.</param>
+    /// <param name="validFor">The link's lifetime, within <see cref="CustomerLinks.Range"/>.</param>
+    /// <param name="issuedBy">The name of the API key that is accountable for the link.</param>
+    /// <param name="requestOrigin">The request's scheme, host and port, used if no public URL is configured.</param>
+    /// <param name="cancellation">Cancels the request.</param>
+    /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
     public async Task<object> IssueAsync(
-        string id, TimeSpan validFor, string issuedBy, string calledAt, CancellationToken cancellation)
+        string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new GetSubscription(id), cancellation);
-        return answer is SubscriptionView view ? await SealAsync(view, null, validFor, issuedBy, calledAt) : answer;
+        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
+        return reply is SubscriptionView view ? await CreateLinkAsync(view, null, validFor, issuedBy, requestOrigin) : reply;
     }
 
     /// <summary>
-    /// Makes a link to be mailed to the contact of <paramref name="view"/>. It opens the state only, until the owner of the
-    /// address has confirmed it.
+    /// Issues a link to email to the subscription's contact. The link shows only the delivery status until the email address is
+    /// verified.
     /// </summary>
-    /// <returns><see cref="IssuedLink"/>, or a <see cref="CommandRejected"/>.</returns>
+    /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
     public Task<object> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
-        SealAsync(view, CustomerLinks.ContactOf(view), validFor, "mail", "");
+        CreateLinkAsync(view, CustomerLinks.ContactOf(view), validFor, "mail", "");
 
     /// <summary>
-    /// Revokes all links that were made until now, and ends the sessions that were opened with them: here at once, on other nodes
-    /// within seconds.
+    /// Revokes all existing links and their sessions: immediately on this node, and within seconds on other nodes.
     /// </summary>
-    /// <returns>The <see cref="SubscriptionView"/>, or a <see cref="CommandRejected"/>.</returns>
+    /// <returns>The <see cref="SubscriptionView"/> or a <see cref="CommandRejected"/>.</returns>
     public async Task<object> RevokeAsync(string id, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new GetSubscription(id), cancellation);
+        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
         try
         {
-            if (answer is SubscriptionView)
+            if (reply is SubscriptionView)
             {
                 await revocations.RevokeAsync(id, cancellation);
             }
 
-            return answer;
+            return reply;
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return NoDatabase;
+            return DatabaseUnavailable;
         }
     }
 
-    private async Task<object> SealAsync(
-        SubscriptionView view, string? contact, TimeSpan validFor, string issuedBy, string calledAt)
+    private async Task<object> CreateLinkAsync(
+        SubscriptionView view, string? contact, TimeSpan validFor, string issuedBy, string requestOrigin)
     {
         var until = clock.GetUtcNow() + validFor;
         try
@@ -74,7 +73,8 @@ public sealed class LinkIssuer(
             };
             var token = links.Seal(link, until);
             return new IssuedLink(
-                $"{(string.IsNullOrEmpty(publicUrl) ? calledAt : publicUrl).TrimEnd('/')}{CustomerLinks.Page}#{token}", until);
+                $"{(string.IsNullOrEmpty(publicUrl) ? requestOrigin : publicUrl).TrimEnd('/')}{CustomerLinks.Page}#{token}",
+                until);
         }
         catch (CryptographicException)
         {
@@ -83,12 +83,12 @@ public sealed class LinkIssuer(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return NoDatabase;
+            return DatabaseUnavailable;
         }
     }
 }
 
-/// <summary>A link for a customer.</summary>
-/// <param name="Link">For the customer and nobody else: anyone who has it has the customer's rights.</param>
-/// <param name="ValidUntil">When it ends, UTC.</param>
+/// <summary>A customer portal link.</summary>
+/// <param name="Link">Share only with the customer: anyone who has the link has the customer's access.</param>
+/// <param name="ValidUntil">When the link expires (UTC).</param>
 public sealed record IssuedLink(string Link, DateTimeOffset ValidUntil);

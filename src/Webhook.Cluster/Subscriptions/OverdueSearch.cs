@@ -8,7 +8,9 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Finds subscriptions that should be running, judging by their rows in the list.</summary>
+/// <summary>
+/// Scans the subscription list for subscriptions that should be running: those with overdue work or a stale row.
+/// </summary>
 internal sealed class OverdueSearch(SubscriptionListTable table, Database database, ClusterOptions cluster)
 {
     private static readonly TimeSpan GracePeriod = TimeSpan.FromMinutes(1);

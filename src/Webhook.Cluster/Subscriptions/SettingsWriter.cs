@@ -8,41 +8,43 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Creates subscriptions and changes their settings, for HTTP and the dashboard alike.</summary>
-/// <param name="client">Knows the subscriptions.</param>
+/// <summary>Creates subscriptions and updates their settings. Used by the API and the dashboard.</summary>
+/// <param name="client">Sends commands to subscriptions.</param>
 /// <param name="secrets">Encrypts secrets.</param>
-/// <param name="guard">Foresees which URLs are not reached.</param>
-/// <param name="clock">Says whether a secret has ended.</param>
-/// <param name="contactGiven">Is called after a change that names a contact.</param>
+/// <param name="guard">Predicts which URLs will be blocked.</param>
+/// <param name="clock">Used to detect expired credentials.</param>
+/// <param name="onContactSet">Called after a change that includes a contact email address.</param>
 public sealed class SettingsWriter(
     SubscriptionClient client, SecretVault secrets, EgressPolicy guard, TimeProvider clock,
-    Func<SubscriptionView, CancellationToken, Task> contactGiven)
+    Func<SubscriptionView, CancellationToken, Task> onContactSet)
 {
     private const int SecretBytes = 32;
 
     /// <summary>
-    /// Makes the change that <paramref name="given"/> asks for; with <paramref name="onlyNew"/> it creates a subscription and
-    /// changes none.
+    /// Applies a settings change. With <paramref name="onlyNew"/>, creates a subscription but never updates an existing one.
     /// </summary>
-    /// <returns>A <see cref="SubscriptionStored"/>, whose view warns of what was taken and will hardly work, or a
-    /// <see cref="CommandRejected"/>.</returns>
+    /// <returns>
+    /// A <see cref="SubscriptionStored"/>, with warnings about settings that are unlikely to work, or a
+    /// <see cref="CommandRejected"/>.
+    /// </returns>
     public async Task<object> PutAsync(
-        string id, SettingsChange given, bool? discard, bool onlyNew, CancellationToken cancellation)
+        string id, SettingsChange requested, bool? discard, bool onlyNew, CancellationToken cancellation)
     {
-        var change = SettingsRules.Trim(given);
-        var (hidden, fault) = secrets.Seal(change);
-        fault ??= CheckTransformation(change.Transformation.Value);
-        var answer = fault
+        var change = SettingsRules.Trim(requested);
+        var (encrypted, rejection) = secrets.Seal(change);
+        rejection ??= CheckTransformation(change.Transformation.Value);
+        var reply = rejection
             ?? await client.AskAsync(
-                onlyNew ? new CreateSubscription(id, hidden, discard) : new PutSubscription(id, hidden, discard), cancellation);
-        if (answer is not SubscriptionStored stored)
+                onlyNew ? new CreateSubscription(id, encrypted, discard) : new PutSubscription(id, encrypted, discard),
+                cancellation);
+        if (reply is not SubscriptionStored stored)
         {
-            return answer;
+            return reply;
         }
 
         if (change.ContactEmail.IsGiven)
         {
-            await contactGiven(stored.View, cancellation);
+            await onContactSet(stored.View, cancellation);
         }
 
         string?[] warnings =
@@ -52,7 +54,7 @@ public sealed class SettingsWriter(
                 ? $"No token can be fetched. {reason}"
                 : null,
             SettingsWarnings.Of(change, clock.GetUtcNow()),
-            WarningOf(change.Transformation.Value),
+            GetTransformationWarning(change.Transformation.Value),
         ];
         return stored with
         {
@@ -64,22 +66,23 @@ public sealed class SettingsWriter(
         };
     }
 
-    /// <summary>Makes a signing secret; the one before it signs too for a while.</summary>
-    /// <returns>A <see cref="SigningSecretCreated"/>, the only place where it can be read, or a
-    /// <see cref="CommandRejected"/>.</returns>
+    /// <summary>Generates or rotates the signing secret. The previous secret keeps signing for a grace period.</summary>
+    /// <returns>
+    /// A <see cref="SigningSecretCreated"/>, which is the only chance to read the secret, or a <see cref="CommandRejected"/>.
+    /// </returns>
     public async Task<object> CreateSecretAsync(string id, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new GetSubscription(id), cancellation);
-        if (answer is not SubscriptionView { Phase: not Phase.Cancelled })
+        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (reply is not SubscriptionView { Phase: not Phase.Cancelled })
         {
-            return answer is CommandRejected
-                ? answer
+            return reply is CommandRejected
+                ? reply
                 : new CommandRejected(
                     CommandFault.Conflict, null, "The subscription is cancelled, so nothing is signed; create it again first.");
         }
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
-        answer = await PutAsync(
+        reply = await PutAsync(
             id,
             SettingsChange.None with
             {
@@ -88,11 +91,14 @@ public sealed class SettingsWriter(
             discard: null,
             onlyNew: false,
             cancellation);
-        return answer is SubscriptionStored stored ? new SigningSecretCreated(secret, stored.View.PreviousSecretUntil) : answer;
+        return reply is SubscriptionStored stored ? new SigningSecretCreated(secret, stored.View.PreviousSecretUntil) : reply;
     }
 
-    /// <summary>What becomes of an event that lacks what the sample has, as most do; null when all is well.</summary>
-    private static string? WarningOf(string? expression)
+    /// <summary>
+    /// Returns a warning if the transformation fails or yields nulls for an event with only the required fields. Most real
+    /// events lack some of the sample's fields.
+    /// </summary>
+    private static string? GetTransformationWarning(string? expression)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {
@@ -106,27 +112,27 @@ public sealed class SettingsWriter(
         }
 
         using var body = JsonDocument.Parse(transformed.Body);
-        return NullsIn(body.RootElement).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
+        return FindNulls(body.RootElement).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
             ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. Give "
                 + "another value if the endpoint does not take that, as in score_percent || `0`."
             : null;
     }
 
-    /// <summary>Names of the properties that are null, or have such an item.</summary>
-    private static IEnumerable<string> NullsIn(JsonElement value, string name = "") => value.ValueKind switch
+    /// <summary>Returns the names of properties that are null or contain a null array item.</summary>
+    private static IEnumerable<string> FindNulls(JsonElement value, string name = "") => value.ValueKind switch
     {
         JsonValueKind.Null => [name],
-        JsonValueKind.Object => value.EnumerateObject().SelectMany(property => NullsIn(property.Value, property.Name)),
-        JsonValueKind.Array => value.EnumerateArray().SelectMany(item => NullsIn(item, name.Length == 0 ? "an item" : name)),
+        JsonValueKind.Object => value.EnumerateObject().SelectMany(property => FindNulls(property.Value, property.Name)),
+        JsonValueKind.Array => value.EnumerateArray().SelectMany(item => FindNulls(item, name.Length == 0 ? "an item" : name)),
         _ => [],
     };
 
-    /// <summary>One that fails on the sample would most likely fail on every event, and park them all.</summary>
+    /// <summary>Rejects a transformation that fails on the sample, since it would probably park every event.</summary>
     private static CommandRejected? CheckTransformation(string? expression)
     {
         if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckTransformation(expression) is not null)
         {
-            // What is too long is refused with the other settings.
+            // Settings validation rejects an expression that is too long.
             return null;
         }
 
@@ -138,11 +144,11 @@ public sealed class SettingsWriter(
     }
 }
 
-/// <summary>A signing secret that was just made.</summary>
-/// <param name="Secret">The secret, to be handed to the endpoint; it is never shown again.</param>
-/// <param name="PreviousSecretUntil">Until when the secret before it signs too, UTC; null when there was none.</param>
+/// <summary>A newly generated signing secret.</summary>
+/// <param name="Secret">The secret to configure on the endpoint. It is shown only once.</param>
+/// <param name="PreviousSecretUntil">When the previous secret stops signing (UTC), or null if there was none.</param>
 public sealed record SigningSecretCreated(string Secret, DateTimeOffset? PreviousSecretUntil)
 {
-    /// <summary>Keeps it out of what is printed.</summary>
+    /// <summary>Keeps the secret out of logs.</summary>
     public override string ToString() => nameof(SigningSecretCreated);
 }

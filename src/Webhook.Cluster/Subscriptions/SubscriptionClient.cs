@@ -11,92 +11,94 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>
-/// Sends events, commands and queries to subscriptions, wherever in the cluster they are, without waking those that never
-/// existed.
+/// Sends events, commands and queries to subscriptions anywhere in the cluster. Messages for unknown subscriptions are rejected
+/// without starting an actor.
 /// </summary>
 public sealed class SubscriptionClient(
     IRequiredActor<SubscriptionActor> region, SubscriptionDirectory directory, NodeShutdown shutdown, WebhookMeter meter)
 {
-    private const string NoAnswer = "No answer in time: the subscription is moving, or the database does not answer; try again.";
+    private const string TimeoutDetail =
+        "No answer in time: the subscription is moving, or the database does not answer; try again.";
 
-    private static readonly CommandRejected Leaving = new(CommandFault.Unavailable, null, NodeShutdown.TryAnotherNode);
+    private static readonly CommandRejected ShuttingDown = new(CommandFault.Unavailable, null, NodeShutdown.TryAnotherNode);
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>The receipt for an event that passed <see cref="EventCheck"/>, or for a notification to operators.</summary>
-    /// <param name="accept">The event.</param>
-    /// <param name="cancellation">Ends the wait. The event may be accepted all the same.</param>
+    /// <summary>
+    /// Sends an event that passed <see cref="EventCheck"/>, or an operator notification, and returns the receipt. The event may
+    /// still be accepted after <paramref name="cancellation"/> is cancelled.
+    /// </summary>
     public async Task<Receipt> HandOverAsync(AcceptEvent accept, CancellationToken cancellation)
     {
-        var answer = await AskAsync(accept, cancellation);
-        if (answer is not CommandRejected refused)
+        var reply = await AskAsync(accept, cancellation);
+        if (reply is not CommandRejected rejection)
         {
-            return (Receipt)answer;
+            return (Receipt)reply;
         }
 
-        var reason = refused.Reason == CommandFault.NotFound ? RejectReason.NoSubscription : RejectReason.Overloaded;
-        var rejected = new Rejected(accept.SubscriptionId, accept.EventId, reason, null, refused.Detail);
+        var reason = rejection.Reason == CommandFault.NotFound ? RejectReason.NoSubscription : RejectReason.Overloaded;
+        var rejected = new Rejected(accept.SubscriptionId, accept.EventId, reason, null, rejection.Detail);
         if (accept.HappenedAt is null)
         {
-            // Subscriptions count their own receipts. That operators have no subscription is not worth counting.
+            // Subscriptions count their own receipts. Operator notifications that have no subscription are not counted.
             meter.Answered(rejected);
         }
 
         return rejected;
     }
 
-    /// <summary>The answer to <paramref name="message"/>: a reply, or a <see cref="CommandRejected"/>.</summary>
+    /// <summary>Returns the subscription's reply or a <see cref="CommandRejected"/>.</summary>
     /// <param name="message">A command or query.</param>
-    /// <param name="cancellation">Ends the wait, not the command.</param>
-    /// <param name="timeout">How long to wait; ten seconds if not given.</param>
+    /// <param name="cancellation">Stops waiting, but does not cancel the command.</param>
+    /// <param name="timeout">Defaults to 10 seconds.</param>
     public async Task<object> AskAsync(ISubscriptionMessage message, CancellationToken cancellation, TimeSpan? timeout = null)
     {
         if (shutdown.Begun.IsCancellationRequested)
         {
-            return Leaving;
+            return ShuttingDown;
         }
 
-        // The region never answers messages that wait in it when it stops.
-        using var ends = CancellationTokenSource.CreateLinkedTokenSource(cancellation, shutdown.HandedOff);
+        // A stopping shard region drops its buffered messages without replying.
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, shutdown.HandedOff);
         try
         {
-            if (message is not PutSubscription && !await directory.ExistsAsync(message.SubscriptionId, ends.Token))
+            if (message is not PutSubscription && !await directory.ExistsAsync(message.SubscriptionId, linked.Token))
             {
                 return new CommandRejected(CommandFault.NotFound, "id", SubscriptionRules.NoSubscription);
             }
 
-            var answer = await region.ActorRef.Ask<object>(message, timeout ?? DefaultTimeout, ends.Token);
-            if (answer is SubscriptionStored)
+            var reply = await region.ActorRef.Ask<object>(message, timeout ?? DefaultTimeout, linked.Token);
+            if (reply is SubscriptionStored)
             {
                 directory.Remember(message.SubscriptionId);
             }
 
-            return answer;
+            return reply;
         }
         catch (Exception e) when (e is AskTimeoutException || Database.IsFault(e))
         {
-            return new CommandRejected(CommandFault.Unavailable, null, NoAnswer);
+            return new CommandRejected(CommandFault.Unavailable, null, TimeoutDetail);
         }
         catch (OperationCanceledException)
             when (shutdown.HandedOff.IsCancellationRequested && !cancellation.IsCancellationRequested)
         {
-            return Leaving;
+            return ShuttingDown;
         }
     }
 
     /// <summary>
-    /// The held events that <paramref name="query"/> finds, up to its limit, however many pages that takes: an
-    /// <see cref="EventList"/>, or a <see cref="CommandRejected"/>.
+    /// Pages through queued or parked events up to the query's limit. Returns an <see cref="EventList"/> or a
+    /// <see cref="CommandRejected"/>.
     /// </summary>
-    public async Task<object> AskForHeldAsync(GetHeldEvents query, CancellationToken cancellation)
+    public async Task<object> GetHeldEventsAsync(GetHeldEvents query, CancellationToken cancellation)
     {
         var (events, limit) = (new List<EventView>(), query.Limit);
         while (true)
         {
-            var answer = await AskAsync(query with { Limit = limit - events.Count }, cancellation);
-            if (answer is not EventList page)
+            var reply = await AskAsync(query with { Limit = limit - events.Count }, cancellation);
+            if (reply is not EventList page)
             {
-                return answer;
+                return reply;
             }
 
             events.AddRange(page.Events);

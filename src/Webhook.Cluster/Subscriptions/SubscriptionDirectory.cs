@@ -7,25 +7,26 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>
-/// Tells whether a subscription was ever created, so that events for unknown ones wake no actor and write nothing. The answer
-/// comes from the journal, which keeps at least one record of each subscription for ever.
+/// Checks whether a subscription was ever created, so that events for unknown ids start no actor. Sharding remembers each actor
+/// that it starts, which costs two writes, so a sender with wrong ids could otherwise fill the database.
 /// </summary>
 /// <remarks>
-/// "Yes" stays true and is remembered. "No" is never remembered: once the creation of a subscription is answered, no event for it
-/// is rejected.
+/// Lookups are batched and use the journal, which always keeps a subscription's newest record; the subscription list could be
+/// several seconds stale. Only positive results are cached, so no event is rejected as <c>NoSubscription</c> once the creation
+/// has been acknowledged.
 /// </remarks>
 public sealed class SubscriptionDirectory : IDisposable
 {
-    /// <summary>The most ids in one query.</summary>
+    /// <summary>The maximum number of ids per query.</summary>
     private const int QuerySize = 1_000;
 
-    /// <summary>From this size on, the next query waits for more ids: it costs as much as dozens of them.</summary>
+    /// <summary>A query of at least this size delays the next query, because a query's fixed cost equals dozens of ids.</summary>
     private const int BusyQuerySize = 50;
 
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(4);
 
     private readonly Func<string[], CancellationToken, Task<HashSet<string>>> _findRecorded;
-    private readonly AdaptiveBatcher<Question> _questions;
+    private readonly AdaptiveBatcher<PendingId> _batcher;
     private readonly int _maxRemembered;
     private readonly ConcurrentDictionary<string, byte> _known = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<string> _knownByAge = new();
@@ -47,9 +48,9 @@ public sealed class SubscriptionDirectory : IDisposable
     {
     }
 
-    /// <param name="findRecorded">Returns those of some persistence ids that have a record.</param>
-    /// <param name="maxWaiting">How many ids may wait for a query.</param>
-    /// <param name="maxRemembered">How many subscriptions are remembered to exist.</param>
+    /// <param name="findRecorded">Returns the given persistence ids that have journal records.</param>
+    /// <param name="maxWaiting">The maximum number of pending ids.</param>
+    /// <param name="maxRemembered">The maximum number of cached ids.</param>
     internal SubscriptionDirectory(
         Func<string[], CancellationToken, Task<HashSet<string>>> findRecorded, int maxWaiting = 10_000,
         int maxRemembered = 100_000)
@@ -57,14 +58,14 @@ public sealed class SubscriptionDirectory : IDisposable
         _findRecorded = findRecorded;
         _maxRemembered = maxRemembered;
         _stopping = _stop.Token;
-        _questions = new AdaptiveBatcher<Question>(
-            AnswerAsync, QuerySize, BusyQuerySize, BusyDelay, TimeProvider.System, capacity: maxWaiting);
+        _batcher = new AdaptiveBatcher<PendingId>(
+            QueryAsync, QuerySize, BusyQuerySize, BusyDelay, TimeProvider.System, capacity: maxWaiting);
     }
 
-    /// <summary>Whether <paramref name="id"/> is remembered to exist. If not, <see cref="FindAsync"/> tells.</summary>
+    /// <summary>Whether <paramref name="id"/> is cached as existing. If not, use <see cref="FindAsync"/>.</summary>
     public bool IsKnown(string id) => _known.ContainsKey(id);
 
-    /// <summary>Remembers that <paramref name="id"/> exists: its creation is durable.</summary>
+    /// <summary>Caches that <paramref name="id"/> exists. Call only after its creation is durable.</summary>
     public void Remember(string id)
     {
         if (!_known.TryAdd(id, 0))
@@ -79,39 +80,37 @@ public sealed class SubscriptionDirectory : IDisposable
         }
     }
 
-    /// <summary>Whether <paramref name="id"/> was ever created, cancelled or not.</summary>
-    /// <inheritdoc cref="FindAsync"/>
+    /// <summary>Whether <paramref name="id"/> was ever created, even if it is now cancelled.</summary>
     public async ValueTask<bool> ExistsAsync(string id, CancellationToken cancellation) =>
         IsKnown(id) || (await FindAsync([id], cancellation)).Contains(id);
 
     /// <summary>
-    /// Those of <paramref name="ids"/> that were ever created, cancelled or not. The database is asked after this call, never
-    /// before it.
+    /// Returns the <paramref name="ids"/> that were ever created, including cancelled subscriptions. Results always come from a
+    /// query that started after this call.
     /// </summary>
-    /// <exception cref="TimeoutException">Too many ids wait for the database, or the node has not joined a cluster.</exception>
-    /// <exception cref="System.Data.Common.DbException">The database did not answer.</exception>
+    /// <exception cref="TimeoutException">Too many lookups are pending, or the node has not joined a cluster.</exception>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task<HashSet<string>> FindAsync(IReadOnlyCollection<string> ids, CancellationToken cancellation = default)
     {
         var lookup = new Lookup(ids.Count, cancellation);
-        return _questions.TryAdd([.. ids.Select(id => new Question(id, SubscriptionActor.PersistenceIdOf(id), lookup))])
+        return _batcher.TryAdd([.. ids.Select(id => new PendingId(id, SubscriptionActor.PersistenceIdOf(id), lookup))])
             ? lookup.Task.WaitAsync(cancellation)
             : throw new TimeoutException("Too many subscriptions wait to be looked up; try again.");
     }
 
-    /// <summary>Ends all that wait with <see cref="OperationCanceledException"/>.</summary>
+    /// <summary>Fails all pending lookups with <see cref="OperationCanceledException"/>.</summary>
     public void Dispose()
     {
         _stop.Cancel();
         _stop.Dispose();
     }
 
-    /// <summary>Answers <paramref name="questions"/> with one query.</summary>
-    private async Task AnswerAsync(IReadOnlyList<Question> questions)
+    private async Task QueryAsync(IReadOnlyList<PendingId> batch)
     {
         // SQLite's driver blocks its caller.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        questions = [.. questions.Where(q => !q.Lookup.IsCancelled)];
-        if (questions.Count == 0)
+        batch = [.. batch.Where(q => !q.Lookup.IsCancelled)];
+        if (batch.Count == 0)
         {
             return;
         }
@@ -120,46 +119,46 @@ public sealed class SubscriptionDirectory : IDisposable
         {
             _stopping.ThrowIfCancellationRequested();
             var recorded = await _findRecorded(
-                    [.. questions.Select(q => q.PersistenceId).Distinct(StringComparer.Ordinal)], _stopping);
-            foreach (var question in questions)
+                    [.. batch.Select(q => q.PersistenceId).Distinct(StringComparer.Ordinal)], _stopping);
+            foreach (var pending in batch)
             {
-                var exists = recorded.Contains(question.PersistenceId);
+                var exists = recorded.Contains(pending.PersistenceId);
                 if (exists)
                 {
-                    Remember(question.Id);
+                    Remember(pending.Id);
                 }
 
-                question.Lookup.Answer(question.Id, exists);
+                pending.Lookup.Resolve(pending.Id, exists);
             }
         }
         catch (Exception e)
         {
-            foreach (var question in questions)
+            foreach (var pending in batch)
             {
-                question.Lookup.TrySetException(e);
+                pending.Lookup.TrySetException(e);
             }
         }
     }
 
-    private readonly record struct Question(string Id, string PersistenceId, Lookup Lookup);
+    private readonly record struct PendingId(string Id, string PersistenceId, Lookup Lookup);
 
-    /// <summary>The answer to one call, whose ids may be spread over several queries.</summary>
+    /// <summary>Collects the result of one call, whose ids may be spread over several queries.</summary>
     private sealed class Lookup(int ids, CancellationToken cancellation)
         : TaskCompletionSource<HashSet<string>>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         private readonly HashSet<string> _existing = new(StringComparer.Ordinal);
-        private int _unanswered = ids;
+        private int _unresolved = ids;
 
         public bool IsCancelled => cancellation.IsCancellationRequested;
 
-        public void Answer(string id, bool exists)
+        public void Resolve(string id, bool exists)
         {
             if (exists)
             {
                 _existing.Add(id);
             }
 
-            if (--_unanswered == 0)
+            if (--_unresolved == 0)
             {
                 TrySetResult(_existing);
             }

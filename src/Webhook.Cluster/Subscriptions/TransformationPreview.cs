@@ -7,15 +7,13 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Shows what a transformation makes of an event before it is saved, for HTTP and the dashboard alike.</summary>
+/// <summary>Previews a payload transformation before it is saved. Used by the API and the dashboard.</summary>
 public sealed class TransformationPreview(SubscriptionClient client, EventSearch events)
 {
     /// <summary>
-    /// What <paramref name="expression"/> makes of an event of a subscription, or of the sample where <paramref name="eventId"/>
-    /// is null.
+    /// Applies <paramref name="expression"/> to a stored event, or to the sample if <paramref name="eventId"/> is null.
     /// </summary>
-    /// <returns>A <see cref="Preview"/>, or a <see cref="CommandRejected"/> when there is no such subscription or
-    /// event.</returns>
+    /// <returns>A <see cref="Preview"/>, or a <see cref="CommandRejected"/> if the subscription or event is not found.</returns>
     public async Task<object> ShowAsync(string id, string? expression, string? eventId, CancellationToken cancellation)
     {
         if (SettingsRules.CheckTransformation(expression) is { } tooLong)
@@ -23,44 +21,44 @@ public sealed class TransformationPreview(SubscriptionClient client, EventSearch
             return tooLong;
         }
 
-        var answer = eventId is null
+        var reply = eventId is null
             ? await client.AskAsync(new GetSubscription(id), cancellation)
             : await events.GetAsync(id, eventId, cancellation);
-        return answer is CommandRejected
-            ? answer
+        return reply is CommandRejected
+            ? reply
             : Of(
                 id,
                 expression,
-                answer is EventDetail detail ? Encoding.UTF8.GetBytes(detail.Payload.GetRawText()) : SampleLesson.Payload,
+                reply is EventDetail detail ? Encoding.UTF8.GetBytes(detail.Payload.GetRawText()) : SampleLesson.Payload,
                 eventId);
     }
 
     /// <summary>
-    /// What <paramref name="expression"/> makes of <paramref name="payload"/>; without an expression, the payload itself.
-    /// The event's id is null for the sample. <paramref name="id"/> is that of the subscription.
+    /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
+    /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
     internal static Preview Of(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {
-            return new Preview(ValueOf(payload), null, null);
+            return new Preview(ParseJson(payload), null, null);
         }
 
         var transformed = PayloadTransformer.Transform(
             InvisibleCharacters.Trim(expression), payload, eventId, subscriptionId: id);
-        return new Preview(transformed.Error is null ? ValueOf(transformed.Body) : null, transformed.Error, transformed.Position);
+        return new Preview(
+            transformed.Error is null ? ParseJson(transformed.Body) : null, transformed.Error, transformed.Position);
     }
 
-    private static JsonElement ValueOf(ReadOnlyMemory<byte> json)
+    private static JsonElement ParseJson(ReadOnlyMemory<byte> json)
     {
         using var document = JsonDocument.Parse(json);
         return document.RootElement.Clone();
     }
 }
 
-/// <summary>What a transformation makes of an event.</summary>
-/// <param name="Result">The body that would be sent; null when the transformation failed.</param>
-/// <param name="Error">Why it failed, in sentences; null when it worked.</param>
-/// <param name="Position">Where in the expression the error is, counted in characters from 1; null when that is not
-/// known.</param>
+/// <summary>The result of applying a transformation to an event.</summary>
+/// <param name="Result">The body that would be sent, or null if the transformation failed.</param>
+/// <param name="Error">Why the transformation failed, or null on success.</param>
+/// <param name="Position">The 1-based character position of the error in the expression, or null if unknown.</param>
 public sealed record Preview(JsonElement? Result, string? Error, int? Position);

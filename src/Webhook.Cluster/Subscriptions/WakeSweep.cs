@@ -23,7 +23,7 @@ internal sealed partial class WakeSweep(
     ILogger<WakeSweep> log
 ) : SweepService(Interval, clock)
 {
-    /// <summary>How often a node tries to take a turn. Each turn checks one page of the list.</summary>
+    /// <summary>How often a node tries to claim the sweep. Each run checks one page of the list.</summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -31,7 +31,6 @@ internal sealed partial class WakeSweep(
     private const int PageSize = 10_000;
     private const int MaxConcurrency = 8;
 
-    /// <inheritdoc />
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var now = Clock.GetUtcNow();
@@ -78,8 +77,9 @@ internal sealed partial class WakeSweep(
     }
 
     /// <summary>
-    /// Neither message reaches the subscription's own code. A query would delay its passivation, and would load an evicted
-    /// subscription ahead of those that are waiting for memory.
+    /// Starts the subscription if it has no actor; slow and evicted subscriptions still have one. Only sharding handles these
+    /// two messages. A query would delay passivation, and would load an evicted subscription ahead of others that are waiting
+    /// for memory.
     /// </summary>
     private async Task<bool> TryWakeAsync(string id, CancellationToken cancellationToken)
     {

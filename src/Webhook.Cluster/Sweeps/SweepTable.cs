@@ -6,48 +6,46 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Sweeps;
 
-/// <summary>What the nodes look through together. The numbers are stored.</summary>
+/// <summary>The periodic scans that the nodes share. The numeric values are stored in the database.</summary>
 public enum Sweep
 {
-    /// <summary>The journal, for records that have had their time.</summary>
+    /// <summary>Scans the journal for expired records.</summary>
     Retention = 1,
 
-    /// <summary>The list of subscriptions, for customers who are to be told something by mail.</summary>
+    /// <summary>Scans the subscription list for customers who are due an email.</summary>
     Mail = 2,
 
-    /// <summary>The audit log, for entries that have had their time.</summary>
+    /// <summary>Scans the audit log for expired entries.</summary>
     Audit = 3,
 
-    /// <summary>The list of subscriptions, for subscriptions that have overdue work and are not running.</summary>
+    /// <summary>Scans the subscription list for subscriptions that have overdue work and are not running.</summary>
     Wake = 4,
 }
 
-/// <summary>Progress of each sweep. Nodes claim the next part by updating its row, so no two do the same.</summary>
-/// <param name="database">The journal's database.</param>
+/// <summary>
+/// Stores each sweep's progress. A node claims the next page with a conditional update, so no two nodes process the same page.
+/// </summary>
 public sealed class SweepTable(Database database)
 {
-    /// <summary>The table's name.</summary>
     public const string Name = "webhook_sweeps";
 
-    /// <summary>Creates the table, with a row for each sweep.</summary>
+    /// <summary>The table has one row per sweep.</summary>
     public static readonly TableDefinition Definition = new(
         Name,
         _ => "id int NOT NULL PRIMARY KEY, opened_at bigint NOT NULL, done_up_to varchar(300) NOT NULL, due_at bigint NOT NULL",
         AddRowsAsync);
 
-    /// <summary>Keeps a sweep for this node until <paramref name="end"/>, if it is due.</summary>
-    /// <returns>How far it is; null where it is not due, or another node was quicker.</returns>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Claims a sweep for this node until <paramref name="end"/>.</summary>
+    /// <returns>The sweep's progress, or null if the sweep is not due or another node claimed it first.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<SweepProgress?> TryTakeTurnAsync(
         Sweep sweep, DateTimeOffset now, DateTimeOffset end, CancellationToken cancellationToken)
     {
-        var free = await ReadAsync(sweep, cancellationToken);
-        var taken = free with { DueAt = end };
-        return free.IsDue(now) && await MoveAsync(sweep, free, taken, cancellationToken) ? taken : null;
+        var current = await ReadAsync(sweep, cancellationToken);
+        var claimed = current with { DueAt = end };
+        return current.IsDue(now) && await MoveAsync(sweep, current, claimed, cancellationToken) ? claimed : null;
     }
 
-    /// <summary>How far a sweep is.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
     public async Task<SweepProgress> ReadAsync(Sweep sweep, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -57,8 +55,10 @@ public sealed class SweepTable(Database database)
             new DateTimeOffset(row.OpenedAt, TimeSpan.Zero), row.DoneUpTo, new DateTimeOffset(row.DueAt, TimeSpan.Zero));
     }
 
-    /// <summary>Moves a sweep on, unless another node did so since <paramref name="from"/> was read.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>
+    /// Updates a sweep's progress. Returns false if another node has changed it since <paramref name="from"/> was read.
+    /// </summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<bool> MoveAsync(Sweep sweep, SweepProgress from, SweepProgress to, CancellationToken cancellationToken)
     {
         var moved = 0;
@@ -99,15 +99,14 @@ public sealed class SweepTable(Database database)
     }
 }
 
-/// <summary>How far a sweep is.</summary>
-/// <param name="OpenedAt">When the first node came that does it, UTC.</param>
-/// <param name="DoneUpTo">The id that was looked at last; empty at the start.</param>
-/// <param name="DueAt">When it goes on, UTC.</param>
+/// <summary>A sweep's stored progress.</summary>
+/// <param name="OpenedAt">When a node that runs this sweep first opened the database (UTC).</param>
+/// <param name="DoneUpTo">The last id processed; empty at the start of a sweep.</param>
+/// <param name="DueAt">When the sweep next runs (UTC).</param>
 public sealed record SweepProgress(DateTimeOffset OpenedAt, string DoneUpTo, DateTimeOffset DueAt)
 {
-    /// <summary>No sweep waits for so long. A later time comes from a node whose clock was wrong.</summary>
-    private static readonly TimeSpan WaitLimit = TimeSpan.FromHours(12);
+    /// <summary>Longer than any sweep interval. A due time further ahead was written by a node with a wrong clock.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(12);
 
-    /// <summary>Whether it goes on now.</summary>
-    public bool IsDue(DateTimeOffset now) => now >= DueAt || DueAt - now > WaitLimit;
+    public bool IsDue(DateTimeOffset now) => now >= DueAt || DueAt - now > MaxWait;
 }

@@ -7,120 +7,122 @@ using Akka.Persistence.Sql.Journal;
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// The journal of Akka.Persistence.Sql, on its tables, with one statement for what many actors write at the same time. The
-/// library makes several tasks, a timer and a further message for each write. Here an actor's write goes straight to a statement,
-/// and the outcome straight to the actor.
+/// An Akka.Persistence.Sql journal that combines the writes of many actors into one statement. The base class spends several
+/// tasks, a timer and an extra message on each write. This class passes writes straight to the batcher and replies straight to
+/// the actor.
 /// </summary>
+/// <remarks>
+/// Writes bypass event adapters and the circuit breaker, which guards only recoveries and deletions. A write fails once the
+/// breaker's <c>call-timeout</c> has passed. Some of the replaced behaviour is private to Akka.Persistence.Sql, so tests check
+/// each assumption and fail if an upgrade breaks one.
+/// </remarks>
 public abstract class BatchingJournal : SqlWriteJournal
 {
-    private static readonly TimeSpan LateCheckInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TimeoutCheckInterval = TimeSpan.FromSeconds(1);
 
     private readonly InFlightWrites _inFlight;
     private readonly WriteBatcher _batcher;
     private readonly Action<WriteRequest, Exception?> _onWritten;
-    private readonly Action<WriteRequest> _onEnded;
+    private readonly Action<WriteRequest> _onCompleted;
     private readonly TimeSpan _writeTimeout;
     private readonly string? _gaplessPrefix;
-    private readonly ICancelable _lateCheck;
+    private readonly ICancelable _timeoutCheck;
 
-    /// <summary>Until its tables are there, the library receives by another method, which holds everything back.</summary>
+    /// <summary>False while the base class is initializing its tables, during which it stashes all messages.</summary>
     private bool _isReady;
 
-    /// <summary>A journal that begins to write at once.</summary>
-    /// <param name="config">The section <c>akka.persistence.journal.sql</c>.</param>
+    /// <param name="config">The <c>akka.persistence.journal.sql</c> section.</param>
     protected BatchingJournal(Config config)
         : base(config)
     {
         Serialization = Context.System.Serialization;
-        Database = DatabaseSetup.Of(Context.System);
-        _inFlight = InFlightWrites.Of(Context.System);
+        Database = DatabaseSetup.GetDatabase(Context.System);
+        _inFlight = InFlightWrites.Get(Context.System);
         _onWritten = OnWritten;
-        _onEnded = _inFlight.End;
+        _onCompleted = _inFlight.Complete;
         _writeTimeout = config.GetTimeSpan("circuit-breaker.call-timeout");
         _gaplessPrefix = config.GetString("gapless-prefix", null);
         var log = Context.GetLogger();
         _batcher = new WriteBatcher(
-            records => InsertAsync(records, RequiredBy(records)),
-            IsOfOne,
+            records => InsertAsync(records, GetRequiredRecords(records)),
+            IsRecordErrorOrGap,
             e => log.Error(e, "An actor could not be told what became of its records"),
             config.GetInt("parallelism"),
             config.GetInt("buffer-size"),
             TimeProvider.System);
-        _lateCheck = Context.System.Scheduler.ScheduleTellRepeatedlyCancelable(
-            LateCheckInterval, LateCheckInterval, Self, CheckLate.Instance, Self);
+        _timeoutCheck = Context.System.Scheduler.ScheduleTellRepeatedlyCancelable(
+            TimeoutCheckInterval, TimeoutCheckInterval, Self, CheckTimeouts.Instance, Self);
     }
 
     private protected Akka.Serialization.Serialization Serialization { get; }
 
     private protected Database Database { get; }
 
-    /// <inheritdoc />
     public sealed override async Task<long> ReadHighestSequenceNrAsync(
         string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
-        // The actor's previous life may have left a write. Its outcome must be known before the next one begins.
-        await _inFlight.WhenEndedAsync(persistenceId);
-        return await HighestAsync(persistenceId, fromSequenceNr, cancellationToken);
+        // The previous incarnation may still have a write in flight. Recovery must wait for its outcome.
+        await _inFlight.WhenCompletedAsync(persistenceId);
+        return await QueryHighestAsync(persistenceId, fromSequenceNr, cancellationToken);
     }
 
-    /// <inheritdoc />
     protected sealed override bool AroundReceive(Receive receive, object message)
     {
         _isReady = _isReady || receive.Method.DeclaringType != typeof(SqlWriteJournal);
         return (_isReady && message is WriteMessages write && TryWrite(write)) || base.AroundReceive(receive, message);
     }
 
-    /// <inheritdoc />
     protected sealed override bool ReceivePluginInternal(object message)
     {
-        if (message is not CheckLate)
+        if (message is not CheckTimeouts)
         {
             return base.ReceivePluginInternal(message);
         }
 
-        _inFlight.AnswerLate(_writeTimeout);
+        _inFlight.FailTimedOutWrites(_writeTimeout);
         return true;
     }
 
-    /// <inheritdoc />
     protected override void PostStop()
     {
         base.PostStop();
-        _lateCheck.Cancel();
-        // What waits is still written, while the actor system stops.
+        _timeoutCheck.Cancel();
+        // Flush pending writes while the actor system shuts down.
         _ = CloseAsync();
     }
 
-    /// <summary>Called when nothing more will be written.</summary>
+    /// <summary>Called after the last write has completed.</summary>
     private protected virtual void OnClosed()
     {
     }
 
-    /// <summary>Writes all records or none.</summary>
-    /// <exception cref="MissingRecordException">One of <paramref name="required"/> is not there.</exception>
+    /// <summary>Inserts <paramref name="records"/> atomically.</summary>
+    /// <exception cref="MissingRecordException">A required record is missing.</exception>
     private protected abstract Task InsertAsync(IReadOnlyList<SerializedRecord> records, IReadOnlyList<RecordKey> required);
 
-    /// <summary>Whether a failure is the fault of a single record.</summary>
-    private protected abstract bool IsCausedByOne(Exception failure);
+    /// <summary>
+    /// Whether a single record caused <paramref name="failure"/>, so that the rest of its batch can be retried.
+    /// </summary>
+    private protected abstract bool IsRecordError(Exception failure);
 
-    /// <summary>The highest sequence number written; 0 for none.</summary>
-    private protected virtual Task<long> HighestAsync(string persistenceId, long from, CancellationToken cancellationToken) =>
+    /// <summary>Returns the highest sequence number, or 0 if there are no records.</summary>
+    private protected virtual Task<long> QueryHighestAsync(
+        string persistenceId, long from, CancellationToken cancellationToken) =>
         base.ReadHighestSequenceNrAsync(persistenceId, from, cancellationToken);
 
-    /// <summary>
-    /// Called when a write of <paramref name="persistenceId"/> ended, successfully or not, and before its next recovery may
-    /// begin.
-    /// </summary>
+    /// <summary>Called when a write has succeeded or failed, before the actor's next recovery can start.</summary>
     private protected virtual void OnWritten(string persistenceId)
     {
     }
 
-    private bool IsOfOne(Exception failure) => failure is MissingRecordException || IsCausedByOne(failure);
+    private bool IsRecordErrorOrGap(Exception failure) => failure is MissingRecordException || IsRecordError(failure);
 
     /// <summary>
-    /// The records that must be there already: of each actor the one before its first. Actors without the prefix need none.
+    /// Returns the records that must already exist: for each actor with the <c>gapless-prefix</c>, the predecessor of its first
+    /// record in the batch. After a failover the database may lack the latest records, and the actor would otherwise continue
+    /// after a gap.
     /// </summary>
-    private List<RecordKey> RequiredBy(IReadOnlyList<SerializedRecord> records)
+    private List<RecordKey> GetRequiredRecords(IReadOnlyList<SerializedRecord> records)
     {
         var required = new List<RecordKey>();
         for (var i = 0; i < records.Count && _gaplessPrefix is not null; i++)
@@ -137,25 +139,25 @@ public abstract class BatchingJournal : SqlWriteJournal
         return required;
     }
 
-    /// <summary>Takes <paramref name="message"/> unless it has tags, which are left to the library.</summary>
+    /// <summary>Batches <paramref name="message"/>. Returns false for tagged events, which the base class handles.</summary>
     private bool TryWrite(WriteMessages message)
     {
-        if (WriteRequest.Of(message, Serialization, Self, _onWritten, _onEnded) is not { } write)
+        if (WriteRequest.Create(message, Serialization, Self, _onWritten, _onCompleted) is not { } write)
         {
             return false;
         }
 
         if (write.Records.Count == 0)
         {
-            // Answers that were deferred behind earlier records, or records that no serializer takes.
-            write.Answer(null);
+            // The message contains only deferred handlers or records that failed to serialize.
+            write.Reply(null);
             return true;
         }
 
         _inFlight.Begin(write);
         if (!_batcher.TryWrite(write))
         {
-            write.End(new TooManyWritesException());
+            write.Complete(new TooManyWritesException());
         }
 
         return true;
@@ -164,9 +166,9 @@ public abstract class BatchingJournal : SqlWriteJournal
     private void OnWritten(WriteRequest write, Exception? failure)
     {
         OnWritten(write.PersistenceId);
-        if (failure is null || !(failure is TooManyWritesException || IsOfOne(failure)))
+        if (failure is null || !(failure is TooManyWritesException || IsRecordErrorOrGap(failure)))
         {
-            _inFlight.Count(failure);
+            _inFlight.RecordOutcome(failure);
         }
     }
 
@@ -176,9 +178,9 @@ public abstract class BatchingJournal : SqlWriteJournal
         OnClosed();
     }
 
-    private sealed record CheckLate : INoSerializationVerificationNeeded
+    private sealed record CheckTimeouts : INoSerializationVerificationNeeded
     {
-        public static readonly CheckLate Instance = new();
+        public static readonly CheckTimeouts Instance = new();
     }
 
     private sealed class TooManyWritesException()

@@ -4,11 +4,11 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Journal;
 
-/// <summary>Tells which persistence ids have a record, deleted ones included.</summary>
+/// <summary>Finds which persistence ids have journal records, including records marked as deleted.</summary>
 public static class ExistingIds
 {
-    /// <summary>Those of <paramref name="persistenceIds"/> that have one.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Returns the subset of <paramref name="persistenceIds"/> that have records.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public static async Task<HashSet<string>> OfAsync(
         Database database, string[] persistenceIds, CancellationToken cancellationToken)
     {
@@ -21,7 +21,7 @@ public static class ExistingIds
             connection =>
             {
                 var journal = connection.GetTable<JournalRecord>();
-                // EXISTS for each id stops at its first record; a busy actor has thousands.
+                // One EXISTS per id stops at the first record; a busy actor has thousands.
                 return persistenceIds.AsQueryable(connection).Where(id => journal.Any(r => r.PersistenceId == id))
                     .ToListAsync(cancellationToken);
             },

@@ -3,7 +3,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Journal;
 
-/// <summary>Looks up where an actor's journal ends. Concurrent lookups share one query.</summary>
+/// <summary>Looks up actors' highest sequence numbers. Concurrent lookups share one query.</summary>
 public sealed class HighestSequenceNumbers
 {
     /// <summary>SQLite allows 500 terms in a compound <c>SELECT</c>.</summary>
@@ -15,7 +15,6 @@ public sealed class HighestSequenceNumbers
     private readonly Database _database;
     private readonly AdaptiveBatcher<Lookup> _lookups;
 
-    /// <summary>Reads the journal in <paramref name="database"/>.</summary>
     public HighestSequenceNumbers(Database database)
     {
         _database = database;
@@ -57,8 +56,8 @@ public sealed class HighestSequenceNumbers
             ? new JournalTable(_database).HighestAsync(persistenceIds, CancellationToken.None)
             : _database.ReadAsync(async connection =>
             {
-                // One SELECT for each id reads a single index entry. GROUP BY would read all its records, and MariaDB caches a
-                // correlated subquery under a key that ignores letter case.
+                // One SELECT per id reads a single index entry. GROUP BY would read all of the actor's records, and MariaDB
+                // caches correlated subqueries under a case-insensitive key.
                 var sql = string.Join(
                     " UNION ALL ",
                     persistenceIds.Select((_, i) =>

@@ -5,15 +5,15 @@ using Akka.Actor;
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// The writes of a node's actors that have not ended. Outlives the journal's actor, which may restart beside writes of its
-/// earlier life.
+/// Tracks this node's unfinished journal writes. This is an extension because the journal actor may restart while writes from
+/// its previous incarnation are still in flight.
 /// </summary>
 internal sealed class InFlightWrites : IExtension
 {
-    /// <summary>After this many failed statements in a row the database counts as refusing records.</summary>
+    /// <summary>The number of consecutive failed statements after which the journal is reported as unhealthy.</summary>
     internal const int FailureLimit = 20;
 
-    /// <summary>How long the latest failure counts.</summary>
+    /// <summary>How long the latest failure affects the health check.</summary>
     private static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
     private readonly ConcurrentDictionary<string, WriteRequest> _byActor = new(StringComparer.Ordinal);
@@ -21,33 +21,32 @@ internal sealed class InFlightWrites : IExtension
     private int _consecutiveFailures;
     private long _failedAt;
 
-    /// <summary>Why the database refuses records, as far as recent writes have shown; null when it takes them.</summary>
-    public Exception? Refusal =>
+    /// <summary>The latest error if writes are failing persistently; otherwise null.</summary>
+    public Exception? PersistentFailure =>
         Volatile.Read(ref _consecutiveFailures) >= FailureLimit
         && Stopwatch.GetElapsedTime(Volatile.Read(ref _failedAt)) < FailureWindow
             ? Volatile.Read(ref _lastFailure)
             : null;
 
-    /// <summary>Those of <paramref name="system"/>.</summary>
-    public static InFlightWrites Of(ActorSystem system) => system.WithExtension<InFlightWrites, Provider>();
+    public static InFlightWrites Get(ActorSystem system) => system.WithExtension<InFlightWrites, Provider>();
 
-    /// <summary>Adds <paramref name="write"/>. An earlier one of its actor may not have ended.</summary>
+    /// <summary>Starts tracking <paramref name="write"/>. An earlier write of the same actor may still be in flight.</summary>
     public void Begin(WriteRequest write)
     {
-        if (_byActor.TryGetValue(write.PersistenceId, out var earlier))
+        if (_byActor.TryGetValue(write.PersistenceId, out var previous))
         {
-            write.ComesAfter(earlier);
+            write.SetPrevious(previous);
         }
 
         _byActor[write.PersistenceId] = write;
     }
 
-    /// <summary>Removes <paramref name="write"/>, whose outcome is known. One before it may still be under way.</summary>
-    public void End(WriteRequest write)
+    /// <summary>Stops tracking <paramref name="write"/>, but keeps tracking an earlier write that is still in flight.</summary>
+    public void Complete(WriteRequest write)
     {
-        if (write.Earlier is { } earlier)
+        if (write.Previous is { } previous)
         {
-            _byActor.TryUpdate(write.PersistenceId, earlier, write);
+            _byActor.TryUpdate(write.PersistenceId, previous, write);
         }
         else
         {
@@ -56,9 +55,9 @@ internal sealed class InFlightWrites : IExtension
     }
 
     /// <summary>
-    /// Counts the outcome of a write. All writes of a statement share one <paramref name="failure"/>, which counts once.
+    /// Records a write's outcome. All writes in a statement share one <paramref name="failure"/>, which counts once.
     /// </summary>
-    public void Count(Exception? failure)
+    public void RecordOutcome(Exception? failure)
     {
         if (failure is null)
         {
@@ -71,20 +70,18 @@ internal sealed class InFlightWrites : IExtension
         }
     }
 
-    /// <summary>Completes when the outcome of all writes of <paramref name="persistenceId"/> is known.</summary>
-    public Task WhenEndedAsync(string persistenceId) =>
-        _byActor.TryGetValue(persistenceId, out var write) ? write.WhenEndedAsync() : Task.CompletedTask;
+    /// <summary>Completes when all writes of <paramref name="persistenceId"/> have succeeded or failed.</summary>
+    public Task WhenCompletedAsync(string persistenceId) =>
+        _byActor.TryGetValue(persistenceId, out var write) ? write.WhenCompletedAsync() : Task.CompletedTask;
 
-    /// <summary>
-    /// Tells the actors of writes that took longer than <paramref name="timeout"/> that their records may not have been written.
-    /// </summary>
-    public void AnswerLate(TimeSpan timeout)
+    /// <summary>Reports writes older than <paramref name="timeout"/> to their actors as failed. They may still commit.</summary>
+    public void FailTimedOutWrites(TimeSpan timeout)
     {
         foreach (var (_, write) in _byActor)
         {
             if (write.Age > timeout)
             {
-                write.Answer(
+                write.Reply(
                     new TimeoutException(
                         $"The database did not say within {timeout.TotalSeconds:0} s whether it wrote the records."));
             }

@@ -3,8 +3,8 @@ using LinqToDB.Mapping;
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// The journal's table in Akka.Persistence.Sql's <c>default</c> mapping, as far as it is read here. The row of the highest
-/// deleted record stays, marked, so that sequence numbers never start again.
+/// The columns that we use of the <c>journal</c> table, in Akka.Persistence.Sql's <c>default</c> mapping. The highest deleted
+/// record is kept and marked as deleted, so that sequence numbers never restart.
 /// </summary>
 [Table("journal")]
 public sealed class JournalRecord
@@ -15,7 +15,7 @@ public sealed class JournalRecord
     [Column("sequence_number")]
     public long SequenceNumber { get; set; }
 
-    /// <summary>When it was written, in ticks of UTC; 0 in rows of a journal that does not say.</summary>
+    /// <summary>When the record was written, in UTC ticks; 0 if the journal did not store a time.</summary>
     [Column("created")]
     public long Created { get; set; }
 
@@ -28,11 +28,11 @@ public sealed class JournalRecord
     [Column("message"), NotNull]
     public byte[] Message { get; set; } = [];
 
-    /// <summary>The serializer's identifier.</summary>
+    /// <summary>The serializer id.</summary>
     [Column("identifier")]
     public int? Identifier { get; set; }
 
-    /// <summary>The life of the actor that wrote it.</summary>
+    /// <summary>Identifies the actor incarnation that wrote the record.</summary>
     [Column("writer_uuid")]
     public string? Writer { get; set; }
 }

@@ -5,56 +5,54 @@ using Akka.Persistence.Sql.Snapshot;
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// The snapshot store of Akka.Persistence.Sql, on its tables, with one prepared statement each for what happens often: storing a
-/// snapshot, and deleting those before it. The library begins a transaction and builds a query for each.
+/// An Akka.Persistence.Sql snapshot store that uses one prepared statement each to save a snapshot and to delete older
+/// snapshots. The base class opens a transaction and builds a query for every call.
 /// </summary>
 public abstract class PreparedSnapshotStore : SqlSnapshotStore
 {
     /// <summary>
-    /// A snapshot may have 16 MiB, and takes several times that while it is written. Shared by the process, which is one node.
+    /// Limits concurrent saves by available memory: a snapshot can reach 16 MiB and needs several times that while it is being
+    /// written. Static because a process runs one node.
     /// </summary>
     private static readonly ConnectionQuota Saves = new(
         (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (256 * 1024 * 1024), 1, 64));
 
     /// <summary>
-    /// Concurrent stores and deletions. Actors that are equally busy reach their snapshots together: each on a connection of its
-    /// own, they would take all that the server has, and a journal's write that finds none left ends the actors that wait for it.
+    /// The maximum number of concurrent saves and deletions. Actors under equal load take snapshots at the same time and could
+    /// use up all connections. A journal write that gets no connection stops every actor in its batch.
     /// </summary>
     internal const int ConcurrencyLimit = 4;
 
     private static readonly ConnectionQuota Writes = new(ConcurrencyLimit);
 
-    /// <summary>A store of the running system's database.</summary>
-    /// <param name="config">The section <c>akka.persistence.snapshot-store.sql</c>.</param>
+    /// <param name="config">The <c>akka.persistence.snapshot-store.sql</c> section.</param>
     protected PreparedSnapshotStore(Config config)
         : base(config)
     {
         Serialization = Context.System.Serialization;
-        Database = DatabaseSetup.Of(Context.System);
+        Database = DatabaseSetup.GetDatabase(Context.System);
     }
 
     private protected Akka.Serialization.Serialization Serialization { get; }
 
     private protected Database Database { get; }
 
-    /// <inheritdoc />
     protected sealed override async Task SaveAsync(
         SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken)
     {
         using var memory = await Saves.TakeAsync(cancellationToken);
-        var serialized = SerializedSnapshot.Of(metadata, snapshot, Serialization);
+        var serialized = SerializedSnapshot.Serialize(metadata, snapshot, Serialization);
         using var connection = await Writes.TakeAsync(cancellationToken);
         await StoreAsync(metadata.PersistenceId, serialized, cancellationToken);
     }
 
     /// <summary>
-    /// Akka also calls this after a snapshot could not be saved. The library would then delete an older snapshot of the same
-    /// number, whose records are gone, and the actor could not recover. Only those calls have a timestamp.
+    /// Ignores the deletion that Akka requests after a failed save; only those calls have a timestamp. The base class would
+    /// delete an older snapshot with the same sequence number, whose records are already gone, and the actor could not recover.
     /// </summary>
     protected sealed override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken) =>
         metadata.Timestamp > DateTime.MinValue ? Task.CompletedTask : base.DeleteAsync(metadata, cancellationToken);
 
-    /// <inheritdoc />
     protected sealed override async Task DeleteAsync(
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
@@ -66,28 +64,27 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
                 : base.DeleteAsync(persistenceId, criteria, cancellationToken));
     }
 
-    /// <summary>Stores a snapshot; it replaces one of the same number.</summary>
+    /// <summary>Saves a snapshot, replacing any with the same sequence number.</summary>
     private protected abstract Task StoreAsync(
         string persistenceId, SerializedSnapshot snapshot, CancellationToken cancellationToken);
 
     /// <summary>
-    /// Deletes an actor's snapshots up to <paramref name="sequenceNumber"/>, unless there is none behind: a standby that took
-    /// over may lack it.
+    /// Deletes an actor's snapshots up to <paramref name="sequenceNumber"/>, but only if a newer snapshot exists. A promoted
+    /// standby may lack the newer snapshot.
     /// </summary>
     private protected abstract Task DeleteUpToAsync(
         string persistenceId, long sequenceNumber, CancellationToken cancellationToken);
 }
 
-/// <summary>A snapshot as it stands in the table <c>snapshot</c>.</summary>
-/// <param name="SequenceNumber">The last record that it includes.</param>
-/// <param name="Created">When it was stored, in ticks of UTC.</param>
+/// <summary>A row of the <c>snapshot</c> table.</summary>
+/// <param name="SequenceNumber">The last record that the snapshot covers.</param>
+/// <param name="Created">When the snapshot was saved, in UTC ticks.</param>
 /// <param name="State">The serialized state.</param>
-/// <param name="Manifest">The serializer's manifest.</param>
-/// <param name="Identifier">The serializer's identifier.</param>
+/// <param name="Manifest">The serializer manifest.</param>
+/// <param name="Identifier">The serializer id.</param>
 internal sealed record SerializedSnapshot(long SequenceNumber, long Created, byte[] State, string Manifest, int Identifier)
 {
-    /// <summary>Serializes <paramref name="snapshot"/>.</summary>
-    public static SerializedSnapshot Of(
+    public static SerializedSnapshot Serialize(
         SnapshotMetadata metadata, object snapshot, Akka.Serialization.Serialization serialization)
     {
         var serializer = serialization.FindSerializerFor(snapshot);

@@ -4,19 +4,18 @@ using Akka.Serialization;
 
 namespace Webhook.Persistence.Journal;
 
-/// <summary>A record as it stands in the table <c>journal</c>.</summary>
-/// <param name="PersistenceId">Whose record.</param>
-/// <param name="SequenceNumber">Its position.</param>
-/// <param name="Created">When it was written, in ticks of UTC.</param>
+/// <summary>A row of the <c>journal</c> table.</summary>
+/// <param name="PersistenceId">The actor that owns the record.</param>
+/// <param name="SequenceNumber">The record's position in that actor's journal.</param>
+/// <param name="Created">When the record was written, in UTC ticks.</param>
 /// <param name="Message">The serialized event.</param>
-/// <param name="Manifest">The serializer's manifest.</param>
-/// <param name="Identifier">The serializer's identifier.</param>
-/// <param name="Writer">The life of the actor that wrote it.</param>
+/// <param name="Manifest">The serializer manifest.</param>
+/// <param name="Identifier">The serializer id.</param>
+/// <param name="Writer">Identifies the actor incarnation that wrote the record.</param>
 internal sealed record SerializedRecord(
     string PersistenceId, long SequenceNumber, long Created, byte[] Message, string Manifest, int Identifier, string Writer)
 {
-    /// <summary>Serializes <paramref name="record"/>.</summary>
-    public static SerializedRecord Of(IPersistentRepresentation record, long created, Serialization serialization)
+    public static SerializedRecord Serialize(IPersistentRepresentation record, long created, Serialization serialization)
     {
         var serializer = serialization.FindSerializerForType(record.Payload.GetType());
         return new SerializedRecord(
@@ -24,20 +23,17 @@ internal sealed record SerializedRecord(
             Serialization.ManifestFor(serializer, record.Payload), serializer.Identifier, record.WriterGuid);
     }
 
-    /// <summary>Deserializes the record.</summary>
     public IPersistentRepresentation Read(Serialization serialization) =>
         new Persistent(
             serialization.Deserialize(Message, Identifier, Manifest), SequenceNumber, PersistenceId, Manifest, isDeleted: false,
             ActorRefs.NoSender, Writer, Created);
 }
 
-/// <summary>Where a record stands.</summary>
-/// <param name="PersistenceId">Whose record.</param>
-/// <param name="SequenceNumber">Its position.</param>
+/// <summary>The unique key of a journal record.</summary>
 internal readonly record struct RecordKey(string PersistenceId, long SequenceNumber);
 
 /// <summary>
-/// A record was not written, because the one before it is not in the database. After a failover, a standby that lagged behind
-/// lacks the last records.
+/// A record was not written because its predecessor is missing from the database. This happens after a failover to a lagging
+/// standby.
 /// </summary>
 public sealed class MissingRecordException() : InvalidOperationException("The database lacks the record before this one.");

@@ -2,139 +2,137 @@ using System.Threading.Channels;
 
 namespace Webhook.Persistence.Journal;
 
-/// <summary>Records of one actor that are written together or not at all, in a statement with those of others.</summary>
+/// <summary>One actor's records, written atomically in a statement shared with other actors.</summary>
 internal interface IBatchedWrite
 {
-    /// <summary>The records, in order.</summary>
+    /// <summary>The records, in sequence order.</summary>
     IReadOnlyList<SerializedRecord> Records { get; }
 
     /// <summary>
-    /// Called once, usually on the thread pool: the records are durable, or <paramref name="failure"/> says why they are not.
+    /// Called once, usually on the thread pool. If <paramref name="failure"/> is null, the records are durable.
     /// </summary>
-    void End(Exception? failure);
+    void Complete(Exception? failure);
 }
 
-/// <summary>Gathers what many actors write at the same time into few statements.</summary>
+/// <summary>
+/// Combines concurrent writes into few statements (group commit). Writes that arrive while a statement is running go into the
+/// next statement.
+/// </summary>
 internal sealed class WriteBatcher
 {
-    /// <summary>Records after which a batch ends.</summary>
+    /// <summary>A batch is closed once it has this many records.</summary>
     internal const int RecordLimit = 1_000;
 
-    /// <summary>Bytes after which a batch ends, so that payloads of 64 KiB do not make statements of many megabytes.</summary>
+    /// <summary>A batch is closed at this size, so that 64 KiB payloads do not produce huge statements.</summary>
     internal const int ByteLimit = 4 * 1024 * 1024;
 
-    /// <summary>Records of the previous statement and waiting writes, together, from which on a batch waits for more.</summary>
+    /// <summary>The batcher is busy once the previous batch's records plus the pending writes reach this number.</summary>
     internal const int BusyThreshold = 16;
 
     /// <summary>
-    /// How long a batch waits for the end of the previous statement. Only a database that is slow to answer has several
-    /// statements under way.
+    /// How long a batch waits for the previous statement to finish. Statements overlap only when the database is slow.
     /// </summary>
     internal static readonly TimeSpan OverlapDelay = TimeSpan.FromMilliseconds(5);
 
     /// <summary>
-    /// How long a batch waits for more records while there is much to do: a statement, its commit and its sync to disk cost as
-    /// much as a dozen records.
+    /// How long a batch waits for more records under load. A statement with its commit and fsync costs as much as a dozen
+    /// records.
     /// </summary>
-    internal static readonly TimeSpan GatheringDelay = TimeSpan.FromMilliseconds(2);
+    internal static readonly TimeSpan LingerDelay = TimeSpan.FromMilliseconds(2);
 
-    /// <summary>
-    /// The shortest time between two batches while there is much to do. Without it, one short statement would follow another.
-    /// </summary>
+    /// <summary>The minimum time between batches under load, which prevents a stream of small statements.</summary>
     internal static readonly TimeSpan BatchInterval = TimeSpan.FromMilliseconds(5);
 
     private readonly Func<IReadOnlyList<SerializedRecord>, Task> _insert;
-    private readonly Func<Exception, bool> _isCausedByOne;
-    private readonly Action<Exception> _onFault;
-    private readonly Channel<IBatchedWrite> _waiting;
+    private readonly Func<Exception, bool> _isRecordError;
+    private readonly Action<Exception> _onCallbackError;
+    private readonly Channel<IBatchedWrite> _pending;
     private readonly Task[] _writers;
     private readonly TimeProvider _clock;
     private readonly Lock _lock = new();
 
-    /// <summary>The batch gathered last, and within it the end of its statement.</summary>
+    /// <summary>The outer task completes when the latest batch is collected, the inner task when it is written.</summary>
     private Task<Task> _latest = Task.FromResult(Task.CompletedTask);
     private int _latestRecords;
     private long _latestAt;
 
-    /// <summary>Begins to write.</summary>
-    /// <param name="insert">Writes all records or none.</param>
-    /// <param name="isCausedByOne">Whether a failure is the fault of a single record, so that the others of its batch may be
-    /// tried without it.</param>
-    /// <param name="onFault">Gets an exception that <see cref="IBatchedWrite.End"/> threw; there should be none.</param>
-    /// <param name="writers">How many statements may be under way.</param>
-    /// <param name="capacity">How many writes may wait.</param>
-    /// <param name="clock">Measures how long a batch has waited.</param>
+    /// <param name="insert">Inserts records atomically.</param>
+    /// <param name="isRecordError">Whether a single record caused an error, so that the rest of its batch can be retried.</param>
+    /// <param name="onCallbackError">Receives any unexpected exception from <see cref="IBatchedWrite.Complete"/>.</param>
+    /// <param name="writers">The maximum number of concurrent statements.</param>
+    /// <param name="capacity">The maximum number of pending writes.</param>
+    /// <param name="clock">Measures the batching delays.</param>
     public WriteBatcher(
-        Func<IReadOnlyList<SerializedRecord>, Task> insert, Func<Exception, bool> isCausedByOne, Action<Exception> onFault,
-        int writers, int capacity, TimeProvider clock)
+        Func<IReadOnlyList<SerializedRecord>, Task> insert, Func<Exception, bool> isRecordError,
+        Action<Exception> onCallbackError, int writers, int capacity, TimeProvider clock)
     {
         _insert = insert;
-        _isCausedByOne = isCausedByOne;
-        _onFault = onFault;
+        _isRecordError = isRecordError;
+        _onCallbackError = onCallbackError;
         _clock = clock;
-        _waiting = Channel.CreateBounded<IBatchedWrite>(capacity);
+        _pending = Channel.CreateBounded<IBatchedWrite>(capacity);
         _writers = [.. Enumerable.Range(0, writers).Select(_ => Task.Run(RunAsync))];
     }
 
     /// <summary>
-    /// Writes the records of <paramref name="write"/>, of which there is at least one. False when too many writes wait.
+    /// Queues <paramref name="write"/>, which must have at least one record. Returns false if the queue is full.
     /// </summary>
     public bool TryWrite(IBatchedWrite write)
     {
         ArgumentOutOfRangeException.ThrowIfZero(write.Records.Count);
-        return _waiting.Writer.TryWrite(write);
+        return _pending.Writer.TryWrite(write);
     }
 
-    /// <summary>Accepts nothing more, and ends when all that waits is written.</summary>
+    /// <summary>Stops accepting writes and completes once all pending writes have finished.</summary>
     public Task CloseAsync()
     {
-        _waiting.Writer.TryComplete();
+        _pending.Writer.TryComplete();
         return Task.WhenAll(_writers);
     }
 
     private async Task RunAsync()
     {
-        while (await _waiting.Reader.WaitToReadAsync())
+        while (await _pending.Reader.WaitToReadAsync())
         {
-            Task<Task> mine;
+            Task<Task> batch;
             lock (_lock)
             {
-                // One writer gathers at a time.
-                mine = _latest = BeginAsync(_latest);
+                // Only one writer collects a batch at a time.
+                batch = _latest = StartBatchAsync(_latest);
             }
 
-            await (await mine);
+            await (await batch);
         }
     }
 
-    /// <summary>Gathers a batch after <paramref name="previous"/> and begins to write it.</summary>
-    /// <returns>The statement's end.</returns>
-    private async Task<Task> BeginAsync(Task<Task> previous)
+    /// <summary>Collects the batch that follows <paramref name="previous"/> and starts writing it.</summary>
+    /// <returns>A task that completes with the batch's statement.</returns>
+    private async Task<Task> StartBatchAsync(Task<Task> previous)
     {
         var statement = await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (_waiting.Reader.Count < RecordLimit)
+        if (_pending.Reader.Count < RecordLimit)
         {
             await statement.WaitAsync(OverlapDelay, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
-        var waiting = _waiting.Reader.Count;
-        if (_latestRecords + waiting >= BusyThreshold && waiting < RecordLimit)
+        var pending = _pending.Reader.Count;
+        if (_latestRecords + pending >= BusyThreshold && pending < RecordLimit)
         {
-            var rest = BatchInterval - _clock.GetElapsedTime(_latestAt);
-            await Task.Delay(rest > GatheringDelay ? rest : GatheringDelay, _clock);
+            var remaining = BatchInterval - _clock.GetElapsedTime(_latestAt);
+            await Task.Delay(remaining > LingerDelay ? remaining : LingerDelay, _clock);
         }
 
-        return InsertAsync(Gather());
+        return InsertAsync(CollectBatch());
     }
 
     /// <summary>
-    /// Takes what waits, up to the limits. All nodes order it in the same way: two statements that hold the same key then wait
-    /// for each other and never deadlock.
+    /// Takes pending writes up to the batch limits. All nodes sort them the same way, so that statements with common keys
+    /// cannot deadlock.
     /// </summary>
-    private IBatchedWrite[] Gather()
+    private IBatchedWrite[] CollectBatch()
     {
         var (batch, records, bytes) = (new List<IBatchedWrite>(), 0, 0L);
-        while (records < RecordLimit && bytes < ByteLimit && _waiting.Reader.TryRead(out var write))
+        while (records < RecordLimit && bytes < ByteLimit && _pending.Reader.TryRead(out var write))
         {
             batch.Add(write);
             records += write.Records.Count;
@@ -151,31 +149,31 @@ internal sealed class WriteBatcher
     private Task InsertAsync(IBatchedWrite[] batch) =>
         batch.Length == 0
             ? Task.CompletedTask
-            // A second writer of one actor must not harm the others.
-            : BatchHalving.RunAsync(
+            // A key conflict in one actor's records must not fail the other actors' writes.
+            : BatchBisector.RunAsync(
                 batch,
                 async writes =>
                 {
                     await _insert([.. writes.SelectMany(w => w.Records)]);
-                    End(writes, null);
+                    Complete(writes, null);
                 },
-                _isCausedByOne,
-                End);
+                _isRecordError,
+                Complete);
 
-    /// <summary>Tells all writes of a batch on another thread, so that the next statement does not wait for it.</summary>
-    private void End(IReadOnlyList<IBatchedWrite> batch, Exception? failure) => ThreadPool.UnsafeQueueUserWorkItem(
+    /// <summary>Completes the writes on the thread pool, so that the next statement is not delayed.</summary>
+    private void Complete(IReadOnlyList<IBatchedWrite> batch, Exception? failure) => ThreadPool.UnsafeQueueUserWorkItem(
         _ =>
         {
             foreach (var write in batch)
             {
                 try
                 {
-                    write.End(failure);
+                    write.Complete(failure);
                 }
                 catch (Exception e)
                 {
-                    // Unhandled it would end the process, and keep the others of the batch from their answers.
-                    _onFault(e);
+                    // An unhandled exception would crash the process and leave the rest of the batch without replies.
+                    _onCallbackError(e);
                 }
             }
         },

@@ -8,106 +8,102 @@ using Akka.Serialization;
 namespace Webhook.Persistence.Journal;
 
 /// <summary>
-/// What one actor writes at once, and the answers that Akka.Persistence owes it for that. An actor has one at a time.
+/// One <see cref="WriteMessages"/> request and the replies that the Akka.Persistence protocol requires for it. An actor
+/// incarnation has at most one request in flight.
 /// </summary>
 internal sealed class WriteRequest : IBatchedWrite
 {
     private readonly WriteMessages _message;
     private readonly IActorRef _journal;
     private readonly Action<WriteRequest, Exception?> _onWritten;
-    private readonly Action<WriteRequest> _onEnded;
+    private readonly Action<WriteRequest> _onCompleted;
     private readonly List<SerializedRecord> _records = new(1);
-    private readonly long _begun = Stopwatch.GetTimestamp();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private readonly Lock _lock = new();
 
-    /// <summary>Atomic writes that no serializer takes, with the reason; most often there is none.</summary>
+    /// <summary>Atomic writes that failed to serialize, with their errors. Usually null.</summary>
     private Dictionary<IPersistentEnvelope, Exception>? _rejected;
-    private TaskCompletionSource? _whenEnded;
-    private volatile WriteRequest? _earlier;
-    private volatile bool _hasEnded;
-    private bool _isAnswered;
+    private TaskCompletionSource? _completion;
+    private volatile WriteRequest? _previous;
+    private volatile bool _isCompleted;
+    private bool _hasReplied;
 
     private WriteRequest(
         WriteMessages message,
         IActorRef journal,
         Action<WriteRequest, Exception?> onWritten,
-        Action<WriteRequest> onEnded
-    ) => (_message, _journal, _onWritten, _onEnded) = (message, journal, onWritten, onEnded);
+        Action<WriteRequest> onCompleted
+    ) => (_message, _journal, _onWritten, _onCompleted) = (message, journal, onWritten, onCompleted);
 
-    /// <summary>
-    /// The records that can be written, in order. None where the actor only asks to be told when earlier ones are written.
-    /// </summary>
+    /// <summary>The serialized records, in order. Empty if the request contains only deferred handlers.</summary>
     public IReadOnlyList<SerializedRecord> Records => _records;
 
-    /// <summary>Whose records they are.</summary>
     public string PersistenceId => _records[0].PersistenceId;
 
-    /// <summary>The previous write of the same actor, until its outcome is known.</summary>
-    public WriteRequest? Earlier => _earlier is { _hasEnded: false } earlier ? earlier : null;
+    /// <summary>The same actor's previous write, while that write is still in flight.</summary>
+    public WriteRequest? Previous => _previous is { _isCompleted: false } previous ? previous : null;
 
-    /// <summary>For how long it has been under way.</summary>
-    public TimeSpan Age => Stopwatch.GetElapsedTime(_begun);
+    public TimeSpan Age => Stopwatch.GetElapsedTime(_startedAt);
 
     /// <summary>Serializes the records of <paramref name="message"/>.</summary>
-    /// <param name="message">What the actor asks for.</param>
-    /// <param name="serialization">Finds the serializers.</param>
-    /// <param name="journal">Whom the answers come from.</param>
-    /// <param name="onWritten">Called first when it is known whether the records were written; gets the failure.</param>
-    /// <param name="onEnded">Called last, when the actor has its answers.</param>
-    /// <returns>Null when a record has tags, which have a table of their own.</returns>
-    public static WriteRequest? Of(
+    /// <param name="message">The actor's request.</param>
+    /// <param name="serialization">Provides the serializers.</param>
+    /// <param name="journal">The sender of the final reply.</param>
+    /// <param name="onWritten">Called with the outcome, before the replies are sent.</param>
+    /// <param name="onCompleted">Called after the replies are sent.</param>
+    /// <returns>Null if a record has tags, which are stored in a separate table.</returns>
+    public static WriteRequest? Create(
         WriteMessages message, Serialization serialization, IActorRef journal, Action<WriteRequest, Exception?> onWritten,
-        Action<WriteRequest> onEnded)
+        Action<WriteRequest> onCompleted)
     {
-        var request = new WriteRequest(message, journal, onWritten, onEnded);
+        var request = new WriteRequest(message, journal, onWritten, onCompleted);
         return request.TrySerialize(serialization) ? request : null;
     }
 
-    /// <summary>Notes a write of the same actor that was under way before, and may still be.</summary>
-    public void ComesAfter(WriteRequest earlier) => _earlier = earlier;
+    /// <summary>Links this write to the same actor's previous write, which may still be in flight.</summary>
+    public void SetPrevious(WriteRequest previous) => _previous = previous;
 
-    /// <summary>Completes when the outcome of this write and of the previous one is known.</summary>
-    public Task WhenEndedAsync()
+    /// <summary>Completes when this write and the previous write have succeeded or failed.</summary>
+    public Task WhenCompletedAsync()
     {
         lock (_lock)
         {
-            var own = _hasEnded
+            var own = _isCompleted
                 ? Task.CompletedTask
-                : (_whenEnded ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
-            return Earlier is { } earlier ? Task.WhenAll(own, earlier.WhenEndedAsync()) : own;
+                : (_completion ??= new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
+            return Previous is { } previous ? Task.WhenAll(own, previous.WhenCompletedAsync()) : own;
         }
     }
 
-    /// <inheritdoc />
-    public void End(Exception? failure)
+    public void Complete(Exception? failure)
     {
         try
         {
             _onWritten(this, failure);
-            Answer(failure);
+            Reply(failure);
         }
         finally
         {
-            // Last: the actor's next life waits for this, so it gets no answers of this one after its own.
-            _onEnded(this);
+            // This releases the next incarnation, so it must come last: stale replies must not arrive after new ones.
+            _onCompleted(this);
             lock (_lock)
             {
-                _hasEnded = true;
-                // Else each write of a busy actor could keep all before it in memory.
-                _earlier = Earlier;
+                _isCompleted = true;
+                // Unlink a completed predecessor, or a busy actor's chain of writes would never be garbage collected.
+                _previous = Previous;
             }
 
-            _whenEnded?.TrySetResult();
+            _completion?.TrySetResult();
         }
     }
 
     /// <summary>
-    /// Answers, unless that was done. That the whole write is over comes last, while the library says it first: the actor asks
-    /// for its next write as soon as it hears that, and the answers of two writes would overtake each other.
+    /// Sends the replies, at most once. Unlike Akka.Persistence, this sends the overall result last: the actor starts its next
+    /// write as soon as it sees that result, and the replies to the two writes could interleave.
     /// </summary>
-    public void Answer(Exception? failure)
+    public void Reply(Exception? failure)
     {
-        if (Interlocked.Exchange(ref _isAnswered, true))
+        if (Interlocked.Exchange(ref _hasReplied, true))
         {
             return;
         }
@@ -124,10 +120,10 @@ internal sealed class WriteRequest : IBatchedWrite
             for (var i = 0; i < records.Count; i++)
             {
                 var record = records[i];
-                object answer = failure is not null ? new WriteMessageFailure(record, failure, _message.ActorInstanceId)
+                object reply = failure is not null ? new WriteMessageFailure(record, failure, _message.ActorInstanceId)
                     : rejection is not null ? new WriteMessageRejected(record, rejection, _message.ActorInstanceId)
                     : new WriteMessageSuccess(record, _message.ActorInstanceId);
-                Tell(answer, record.Sender);
+                Tell(reply, record.Sender);
             }
         }
 
@@ -151,7 +147,7 @@ internal sealed class WriteRequest : IBatchedWrite
             var before = _records.Count;
             try
             {
-                // By index: usually there is one, and enumerating the tree that it stands in costs more than it does.
+                // Use the indexer: there is usually one record, and enumerating an immutable list is expensive.
                 for (var i = 0; i < records.Count; i++)
                 {
                     if (records[i].Payload is Tagged)
@@ -159,12 +155,12 @@ internal sealed class WriteRequest : IBatchedWrite
                         return false;
                     }
 
-                    _records.Add(SerializedRecord.Of(records[i], created, serialization));
+                    _records.Add(SerializedRecord.Serialize(records[i], created, serialization));
                 }
             }
             catch (Exception e)
             {
-                // An atomic write is written as a whole or not at all.
+                // Reject the whole atomic write.
                 _records.RemoveRange(before, _records.Count - before);
                 (_rejected ??= new Dictionary<IPersistentEnvelope, Exception>(ReferenceEqualityComparer.Instance)).Add(
                     envelope, e);
@@ -174,5 +170,5 @@ internal sealed class WriteRequest : IBatchedWrite
         return true;
     }
 
-    private void Tell(object answer, IActorRef sender) => _message.PersistentActor.Tell(answer, sender);
+    private void Tell(object reply, IActorRef sender) => _message.PersistentActor.Tell(reply, sender);
 }

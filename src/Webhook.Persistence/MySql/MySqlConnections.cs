@@ -5,70 +5,69 @@ using MySqlConnector;
 namespace Webhook.Persistence.MySql;
 
 /// <summary>
-/// How connections to MySQL and MariaDB are set up. As an interceptor it gives each session the settings that our statements
-/// rely on, whatever the server's defaults are. That costs nothing: the driver would reset the session at the same moment, to see
-/// whether the connection still works.
+/// Configures MySQL and MariaDB connections. As an interceptor, it applies the session settings that our statements rely on,
+/// regardless of server defaults. This adds no round trip, because it replaces the driver's connection reset.
 /// </summary>
 internal sealed class MySqlConnections : ConnectionInterceptor
 {
-    /// <summary>Connections of one node. Seven nodes fit into a server's default of 151.</summary>
+    /// <summary>Connections per node. Seven nodes fit within the server's default limit of 151.</summary>
     private const uint PoolSize = 20;
 
     /// <summary>
-    /// Seconds for a statement. Below the journal's <c>call-timeout</c>, so that a write does not outlive its failure.
+    /// In seconds. Below the journal's <c>call-timeout</c>, so that a write cannot commit after it was reported as failed.
     /// </summary>
     private const uint CommandTimeout = 15;
 
-    /// <summary>Closed connections of the pool that one use may find, as after a restart of the server.</summary>
-    private const int ClosedLimit = 100;
+    /// <summary>The maximum number of dead pooled connections to skip, for example after a server restart.</summary>
+    private const int MaxDeadConnections = 100;
 
-    // autocommit, completion_type: a single statement is committed when it ends, and no transaction follows another by itself.
-    // sql_mode: texts are escaped by backslashes, and what does not fit is refused.
-    // sql_safe_updates, sql_select_limit, sql_big_selects: these limits are for people who type statements.
-    // READ COMMITTED: each statement sees what was committed before it.
+    // autocommit, completion_type: commit each single statement, and never chain transactions.
+    // sql_mode: use backslash escapes, and reject values that do not fit.
+    // sql_safe_updates, sql_select_limit, sql_big_selects: disable limits meant for interactive use.
+    // READ COMMITTED: each statement sees all earlier commits.
     private const string Settings = """
         SET NAMES utf8mb4, autocommit = 1, completion_type = 0, sql_mode = 'STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION',
           sql_safe_updates = 0, sql_select_limit = 18446744073709551615, sql_big_selects = 1;
         SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE
         """;
 
-    /// <summary>How long a statement may take with all its tries: as long as the connection string gives a single one.</summary>
-    public static TimeSpan LimitOf(string connectionString) =>
+    /// <summary>The total time for a statement including retries, taken from the connection string's command timeout.</summary>
+    public static TimeSpan GetTimeout(string connectionString) =>
         TimeSpan.FromSeconds(
             new MySqlConnectionStringBuilder(connectionString).DefaultCommandTimeout is > 0 and var seconds
                 ? seconds
                 : CommandTimeout);
 
-    /// <summary>Completes a connection string where it leaves something open.</summary>
-    public static string Complete(string connectionString)
+    /// <summary>Adds our defaults for options that the connection string does not set.</summary>
+    public static string ApplyDefaults(string connectionString)
     {
-        // Backslashes: see the session's sql_mode.
-        var text = new MySqlConnectionStringBuilder(connectionString) { ConnectionReset = false, NoBackslashEscapes = false };
-        SetUnlessGiven("Maximum Pool Size", PoolSize);
-        SetUnlessGiven("Default Command Timeout", CommandTimeout);
-        SetUnlessGiven("Application Name", "webhook");
-        if (text.Server.Contains(',', StringComparison.Ordinal))
+        // NoBackslashEscapes must match the session's sql_mode.
+        var settings = new MySqlConnectionStringBuilder(connectionString) { ConnectionReset = false, NoBackslashEscapes = false };
+        SetDefault("Maximum Pool Size", PoolSize);
+        SetDefault("Default Command Timeout", CommandTimeout);
+        SetDefault("Application Name", "webhook");
+        if (settings.Server.Contains(',', StringComparison.Ordinal))
         {
-            // By turns, a replica would answer some reads with what was true before.
-            SetUnlessGiven("Load Balance", MySqlLoadBalance.FailOver);
+            // With the default round robin, some reads would get stale data from a replica.
+            SetDefault("Load Balance", MySqlLoadBalance.FailOver);
         }
 
-        return text.ConnectionString;
+        return settings.ConnectionString;
 
-        void SetUnlessGiven(string keyword, object value)
+        void SetDefault(string keyword, object value)
         {
-            if (!text.ContainsKey(keyword))
+            if (!settings.ContainsKey(keyword))
             {
-                text[keyword] = value;
+                settings[keyword] = value;
             }
         }
     }
 
-    /// <summary>Closes the connections of the pool: their server became a replica, and new ones may find the primary.</summary>
-    public static void Forget(string connectionString)
+    /// <summary>Clears the pool after its server became a replica, so that new connections can find the primary.</summary>
+    public static void ClearPool(string connectionString)
     {
-        using var any = new MySqlConnection(connectionString);
-        MySqlConnection.ClearPool(any);
+        using var connection = new MySqlConnection(connectionString);
+        MySqlConnection.ClearPool(connection);
     }
 
     public override void ConnectionOpened(ConnectionEventData eventData, DbConnection connection) =>
@@ -90,10 +89,11 @@ internal sealed class MySqlConnections : ConnectionInterceptor
                 return;
             }
             catch (MySqlException e)
-                when (closed < ClosedLimit && DatabaseRetry.IsPassing(e) && e.ErrorCode != MySqlErrorCode.CommandTimeoutExpired)
+                when (closed < MaxDeadConnections && DatabaseRetry.IsTransient(e)
+                    && e.ErrorCode != MySqlErrorCode.CommandTimeoutExpired)
             {
-                // The server ended it while it was idle. The pool drops it, and has another one or opens one. The library's reads
-                // are not repeated.
+                // The server closed this idle connection, so take another from the pool. Akka.Persistence.Sql would not retry
+                // its own reads.
                 await connection.CloseAsync();
                 await connection.OpenAsync(cancellationToken);
             }

@@ -5,11 +5,10 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.MySql;
 
-/// <summary>The journal on MySQL and MariaDB, with one statement for a batch. It reads as the library does.</summary>
-/// <param name="config">The section <c>akka.persistence.journal.sql</c>.</param>
+/// <summary>The journal for MySQL and MariaDB: one statement per batch. Reads are left to Akka.Persistence.Sql.</summary>
 public sealed class MySqlJournal(Config config) : BatchingJournal(config)
 {
-    /// <summary>The columns that the default table mapping of Akka.Persistence.Sql names.</summary>
+    /// <summary>The columns follow Akka.Persistence.Sql's default table mapping.</summary>
     private const string Insert =
         "INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted) "
             + "VALUES ";
@@ -22,7 +21,7 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
     private protected override async Task InsertAsync(
         IReadOnlyList<SerializedRecord> records, IReadOnlyList<RecordKey> required)
     {
-        var (rows, values) = SqlRows.Of(
+        var (rows, values) = SqlRows.Build(
             records.Select(r =>
                 new object?[]
                 {
@@ -41,13 +40,13 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
                     ? Database.ExecuteAsync(Insert + rows, values)
                     : Database.WriteAsync(async connection =>
                     {
-                        await CheckAsync(connection, required);
+                        await CheckRequiredAsync(connection, required);
                         await connection.ExecuteAsync(Insert + rows, CancellationToken.None, values);
                     }));
         }
-        catch (MySqlException e) when (IsCausedByOne(e))
+        catch (MySqlException e) when (IsRecordError(e))
         {
-            // The connection may have broken during an earlier try, which was committed all the same.
+            // An earlier try may have committed before its connection broke.
             if (!await IsWrittenAsync(records[0]))
             {
                 throw;
@@ -55,13 +54,13 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
         }
     }
 
-    /// <summary>Also where a statement is too large: the records of others must not fail with a very large one.</summary>
-    private protected override bool IsCausedByOne(Exception failure) =>
-        failure is MySqlException refused
-        && (refused.ErrorCode == MySqlErrorCode.DuplicateKeyEntry || DatabaseRetry.IsTooLarge(refused));
+    /// <summary>Includes oversized statements, so that one huge record does not fail other actors' records.</summary>
+    private protected override bool IsRecordError(Exception failure) =>
+        failure is MySqlException error
+        && (error.ErrorCode == MySqlErrorCode.DuplicateKeyEntry || DatabaseRetry.IsTooLarge(error));
 
-    /// <summary>In the transaction of the insertion, because a proxy may send other reads to a replica.</summary>
-    private static async Task CheckAsync(DataConnection connection, IReadOnlyList<RecordKey> required)
+    /// <summary>Runs in the insert's transaction, because a proxy may route other reads to a replica.</summary>
+    private static async Task CheckRequiredAsync(DataConnection connection, IReadOnlyList<RecordKey> required)
     {
         var keys = required.Select((_, i) => $"(persistence_id = @i{i} AND sequence_number = @n{i})");
         var values = required.SelectMany((key, i) =>
@@ -74,7 +73,7 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
         }
     }
 
-    /// <summary>Whether a record is there, by the same life of its actor; then all of its statement are.</summary>
+    /// <summary>Whether the same incarnation has already written <paramref name="record"/>, and so its whole batch.</summary>
     private async Task<bool> IsWrittenAsync(SerializedRecord record)
     {
         DataParameter[] values =

@@ -4,8 +4,7 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.MySql;
 
-/// <summary>The snapshot store on MySQL and MariaDB.</summary>
-/// <param name="config">The section <c>akka.persistence.snapshot-store.sql</c>.</param>
+/// <summary>The snapshot store for MySQL and MariaDB.</summary>
 public sealed class MySqlSnapshotStore(Config config) : PreparedSnapshotStore(config)
 {
     private const string Store = """

@@ -6,13 +6,12 @@ using LinqToDB.Data;
 namespace Webhook.Persistence.MySql;
 
 /// <summary>
-/// The tables of journal and snapshot store on MySQL and MariaDB, with the columns of Akka.Persistence.Sql. The library's own
-/// statements fail on MariaDB, which lacks a view that they ask. One key instead of two: rows lie in its order, so an actor's
-/// records are read together.
+/// The journal and snapshot tables for MySQL and MariaDB, with Akka.Persistence.Sql's columns. That library's own DDL queries a
+/// view that MariaDB lacks. The primary key is (persistence id, sequence number), so that InnoDB stores each actor's records
+/// together.
 /// </summary>
 internal static class MySqlTables
 {
-    /// <summary>All of them.</summary>
     public static readonly IReadOnlyList<TableDefinition> All =
     [
         new("journal", static _ => """
@@ -46,19 +45,15 @@ internal static class MySqlTables
     ];
 
     /// <summary>
-    /// Runs <paramref name="create"/> while no other node creates tables. MySQL ends a transaction with each table that it
-    /// creates, so the lock belongs to the connection.
+    /// Runs <paramref name="create"/> under a lock, waiting up to <paramref name="timeout"/> seconds for other nodes. The lock
+    /// is session-scoped, because MySQL commits implicitly on each <c>CREATE TABLE</c>.
     /// </summary>
-    /// <param name="connection">The connection that creates them.</param>
-    /// <param name="create">Creates what is missing.</param>
-    /// <param name="timeout">How many seconds to wait for the others.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="TimeoutException">Another node took too long.</exception>
+    /// <exception cref="TimeoutException">Another node held the lock for too long.</exception>
     public static async Task RunLockedAsync(
         DataConnection connection, Func<DataConnection, Task> create, int timeout, CancellationToken cancellationToken)
     {
         connection.CommandTimeout = 2 * timeout;
-        var name = LockOf(
+        var name = GetLockName(
             await connection.ExecuteAsync<string>("SELECT DATABASE()", cancellationToken));
         if (await connection.ExecuteAsync<long?>($"SELECT GET_LOCK('{name}', {timeout})", cancellationToken)
             != 1)
@@ -78,10 +73,10 @@ internal static class MySqlTables
 
     // compat: 0.4
     /// <summary>
-    /// A name that nobody else locks. Locks belong to the whole server, and their names are short. Nodes of version 0.4 have the
-    /// server compute the same name, which MySQL 9.6 cannot any more.
+    /// Lock names are server-wide and limited in length, so this hashes the database name. Version 0.4 computes the same name
+    /// with the server's <c>MD5()</c> function, which MySQL 9.6 no longer has.
     /// </summary>
-    [SuppressMessage("Security", "CA5351", Justification = "It protects nothing.")]
-    internal static string LockOf(string database) =>
+    [SuppressMessage("Security", "CA5351", Justification = "The hash only shortens a lock name.")]
+    internal static string GetLockName(string database) =>
         $"webhook {Convert.ToHexStringLower(MD5.HashData(Encoding.UTF8.GetBytes(database)))}";
 }

@@ -3,15 +3,16 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.PostgreSql;
 
-/// <summary>The statements on the table <c>journal</c>: each is one round trip and its own transaction.</summary>
+/// <summary>PostgreSQL statements for the <c>journal</c> table. Each is one round trip and its own transaction.</summary>
 internal sealed class JournalTable(Database database)
 {
-    /// <summary>What is read of a record, in the order that <see cref="RecordOf"/> expects.</summary>
+    /// <summary>The columns that <see cref="ReadRecord"/> expects, in order.</summary>
     internal const string Columns = "sequence_number, created, message, manifest, identifier, writer_uuid";
 
     /// <summary>
-    /// The columns that the default table mapping of Akka.Persistence.Sql names. Arrays are unfolded in the list of columns:
-    /// after <c>FROM</c> the server would copy all rows first, which costs a tenth more.
+    /// Inserts a batch if all required predecessors exist. The columns follow Akka.Persistence.Sql's default table mapping. The
+    /// arrays are unnested in the select list: in <c>FROM</c>, the server would materialize all rows first, which costs 10%
+    /// more.
     /// </summary>
     private const string Insert = """
         INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
@@ -23,14 +24,14 @@ internal sealed class JournalTable(Database database)
         """;
 
     /// <summary>
-    /// Goes before a statement, in the same transaction. While the table is small, the server would plan to scan it for each
-    /// record, and keep that plan as the table grows.
+    /// Precedes a statement in its transaction. While the table is small, the planner would choose a sequential scan per record
+    /// and keep that plan as the table grows.
     /// </summary>
-    private const string UseKeys = "SELECT set_config('enable_seqscan', 'off', true)";
+    private const string DisableSeqScan = "SELECT set_config('enable_seqscan', 'off', true)";
 
     /// <summary>
-    /// Finds the records that are there by the same writer. It writes them, because only the primary may have them: its own
-    /// commit waits for the standby.
+    /// Counts the records that the same writer has already inserted. This is an <c>UPDATE</c> because the records may exist
+    /// only on the primary, and a write's commit waits for the standby.
     /// </summary>
     private const string Confirm = """
         UPDATE journal SET deleted = false FROM unnest($1::varchar[], $2::bigint[], $3::varchar[]) own (id, number, writer)
@@ -42,8 +43,8 @@ internal sealed class JournalTable(Database database)
             + "WHERE asked IS NOT NULL";
 
     /// <summary>
-    /// A busy actor has thousands of records: each look-up ends at the first, and none ever becomes a scan. A standby adds a row
-    /// with null.
+    /// Each lookup stops at the first record and never becomes a scan; a busy actor has thousands of records. On a standby, the
+    /// result ends with a null row.
     /// </summary>
     private const string Existing = """
         SELECT asked FROM unnest($1::varchar[]) asked
@@ -57,23 +58,23 @@ internal sealed class JournalTable(Database database)
         """;
 
     /// <summary>
-    /// The server takes an array whose length it does not know for one of ten. For a shorter one it would think a new plan the
-    /// cheaper one each time, which takes three times as long.
+    /// The planner assumes 10 elements for an array parameter. For shorter arrays it would prefer a custom plan and replan on
+    /// every execution, which takes three times as long.
     /// </summary>
-    private const int ShortestIdArray = 10;
+    private const int MinIdArrayLength = 10;
 
     /// <summary>
-    /// Ids as the one parameter of a prepared statement that unfolds them; null, which is nobody's id, fills it up.
+    /// Creates an array parameter for a prepared statement, padded with nulls to <see cref="MinIdArrayLength"/>.
     /// </summary>
     internal static NpgsqlParameter IdArray(IReadOnlyList<string> ids) => new NpgsqlParameter<string?[]>
     {
-        TypedValue = [.. ids, .. Enumerable.Repeat<string?>(null, Math.Max(0, ShortestIdArray - ids.Count))],
+        TypedValue = [.. ids, .. Enumerable.Repeat<string?>(null, Math.Max(0, MinIdArrayLength - ids.Count))],
     };
 
     /// <summary>
-    /// The record at which <paramref name="reader"/> stands, with <see cref="Columns"/> from column <paramref name="first"/> on.
+    /// Reads a record from the current row, whose <see cref="Columns"/> start at index <paramref name="first"/>.
     /// </summary>
-    internal static SerializedRecord RecordOf(string persistenceId, NpgsqlDataReader reader, int first = 0) => new(
+    internal static SerializedRecord ReadRecord(string persistenceId, NpgsqlDataReader reader, int first = 0) => new(
         persistenceId,
         reader.GetInt64(first),
         reader.GetInt64(first + 1),
@@ -82,27 +83,28 @@ internal sealed class JournalTable(Database database)
         reader.GetInt32(first + 4),
         Text(reader, first + 5));
 
-    /// <summary>Writes all records or none.</summary>
-    /// <param name="records">The records.</param>
-    /// <param name="required">Other records that must be there.</param>
-    /// <exception cref="MissingRecordException">One of <paramref name="required"/> is not there.</exception>
-    /// <exception cref="PostgresException">The server refused; <c>UniqueViolation</c> where a record of another writer is there
-    /// already.</exception>
-    /// <exception cref="NpgsqlException">The server did not answer.</exception>
+    /// <summary>
+    /// Inserts <paramref name="records"/> atomically, provided that all <paramref name="required"/> records exist.
+    /// </summary>
+    /// <exception cref="MissingRecordException">A required record is missing.</exception>
+    /// <exception cref="PostgresException">
+    /// The server rejected the insert; <c>UniqueViolation</c> if another writer got there first.
+    /// </exception>
+    /// <exception cref="NpgsqlException">The server did not respond.</exception>
     public async Task InsertAsync(IReadOnlyList<SerializedRecord> records, params IReadOnlyList<RecordKey> required)
     {
         var tries = 0;
         try
         {
-            if (await CountAsync(Statement) == 0)
+            if (await ExecuteAsync(Statement) == 0)
             {
                 throw new MissingRecordException();
             }
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.UniqueViolation && tries > 1)
         {
-            // The connection broke during an earlier try, which may have been committed all the same.
-            if (await CountAsync(Confirmation) < records.Count)
+            // An earlier try may have committed before its connection broke.
+            if (await ExecuteAsync(Confirmation) < records.Count)
             {
                 throw;
             }
@@ -139,7 +141,7 @@ internal sealed class JournalTable(Database database)
         };
     }
 
-    /// <summary>The highest sequence number written for each of <paramref name="persistenceIds"/>; 0 for none.</summary>
+    /// <summary>Returns the highest sequence number of each persistence id, or 0 if it has no records.</summary>
     public Task<Dictionary<string, long>> HighestAsync(string[] persistenceIds, CancellationToken cancellationToken) =>
         database.PostgreSql.ReadAsync(
             () => [new NpgsqlBatchCommand(Highest) { Parameters = { IdArray(persistenceIds) } }],
@@ -156,8 +158,8 @@ internal sealed class JournalTable(Database database)
             cancellationToken);
 
     /// <summary>
-    /// Those of <paramref name="persistenceIds"/> that have a record, deleted ones included. A standby may lack the latest, so
-    /// its "no" counts as a failure that passes.
+    /// Returns the ids that have records, including records marked as deleted. A standby may lag, so an id that is missing
+    /// there causes a transient error.
     /// </summary>
     public Task<HashSet<string>> ExistingAsync(string[] persistenceIds, CancellationToken cancellationToken) =>
         database.PostgreSql.ReadAsync(
@@ -165,26 +167,24 @@ internal sealed class JournalTable(Database database)
             async reader =>
             {
                 var existing = new HashSet<string>(StringComparer.Ordinal);
-                var isOfStandby = false;
+                var isStandby = false;
                 while (await reader.ReadAsync(cancellationToken))
                 {
-                    isOfStandby = reader.IsDBNull(0);
-                    if (!isOfStandby)
+                    isStandby = reader.IsDBNull(0);
+                    if (!isStandby)
                     {
                         existing.Add(reader.GetString(0));
                     }
                 }
 
-                return isOfStandby && existing.Count < persistenceIds.Length
+                return isStandby && existing.Count < persistenceIds.Length
                     ? throw new PostgresException(
                         "a standby was asked", "ERROR", "ERROR", PostgresErrorCodes.ReadOnlySqlTransaction)
                     : existing;
             },
             cancellationToken);
 
-    /// <summary>
-    /// Gives the records from one sequence number to another, both included, in order, to <paramref name="found"/>.
-    /// </summary>
+    /// <summary>Passes the records in an inclusive sequence number range to <paramref name="found"/>, in order.</summary>
     public Task ReplayAsync(string persistenceId, long from, long to, long limit, Action<SerializedRecord> found) =>
         database.PostgreSql.ReadAsync(
             () =>
@@ -193,9 +193,9 @@ internal sealed class JournalTable(Database database)
             {
                 while (await reader.ReadAsync())
                 {
-                    var record = RecordOf(persistenceId, reader);
+                    var record = ReadRecord(persistenceId, reader);
                     found(record);
-                    // If the connection breaks, the next try continues from here.
+                    // If the connection breaks, the retry resumes here.
                     (from, limit) = (record.SequenceNumber + 1, limit - 1);
                 }
 
@@ -209,7 +209,7 @@ internal sealed class JournalTable(Database database)
 
     private static string Text(NpgsqlDataReader reader, int column) => reader.IsDBNull(column) ? "" : reader.GetString(column);
 
-    /// <summary>Runs a statement that changes rows, and returns how many.</summary>
-    private Task<int> CountAsync(Func<NpgsqlBatchCommand> statement) =>
-        database.PostgreSql.ExecuteAsync(() => [new NpgsqlBatchCommand(UseKeys), statement()]);
+    /// <summary>Runs a write statement and returns the number of affected rows.</summary>
+    private Task<int> ExecuteAsync(Func<NpgsqlBatchCommand> statement) =>
+        database.PostgreSql.ExecuteAsync(() => [new NpgsqlBatchCommand(DisableSeqScan), statement()]);
 }

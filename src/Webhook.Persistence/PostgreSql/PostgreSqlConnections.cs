@@ -5,89 +5,82 @@ using Npgsql;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// How connections to PostgreSQL are set up. As an interceptor it has the server end idle transactions: that of a frozen node
-/// would lock rows that the next owner writes, and would be committed on waking. The limit comes with each statement and ends
-/// with the transaction, so it works behind a pooler too.
+/// Configures PostgreSQL connections. As an interceptor, it sets a timeout on idle transactions: a frozen node's transaction
+/// would block the subscription's next owner and then commit when the node resumes. The timeout is set with each statement and
+/// is local to the transaction, so it also works behind a pooler.
 /// </summary>
 internal sealed class PostgreSqlConnections : CommandInterceptor
 {
-    /// <summary>Connections of one node. Four nodes leave twenty of a server's default hundred for people and backups.</summary>
+    /// <summary>Connections per node. Four nodes leave 20 of the server's default 100 for administrators and backups.</summary>
     public const int PoolSize = 20;
 
     /// <summary>
-    /// Seconds for a statement. Below the journal's <c>call-timeout</c>, so that a write does not outlive its failure.
+    /// In seconds. Below the journal's <c>call-timeout</c>, so that a write cannot commit after it was reported as failed.
     /// </summary>
     public const int CommandTimeout = 15;
 
-    /// <summary>
-    /// For how long the driver believes what it knows of a server: which one is the primary, and which one is off.
-    /// </summary>
+    /// <summary>How long Npgsql caches each host's state (primary, standby or offline).</summary>
     private const int HostRecheckSeconds = 2;
 
-    /// <summary>
-    /// Begins each statement. Pgpool-II sends what begins so to the primary; other reads may get a standby, which lags.
-    /// </summary>
-    public const string ToPrimary = "/*NO LOAD BALANCE*/ ";
+    /// <summary>Prefixes every statement, so that Pgpool-II routes it to the primary instead of a lagging standby.</summary>
+    public const string PrimaryHint = "/*NO LOAD BALANCE*/ ";
 
-    /// <summary>Below the split-brain resolver's <c>stable-after</c>.</summary>
-    private const string IdleLimit = "SET LOCAL idle_in_transaction_session_timeout = '5s';\n";
+    /// <summary>The timeout must be below the split-brain resolver's <c>stable-after</c>.</summary>
+    private const string SetIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = '5s';\n";
 
-    /// <summary>How long a statement may take with all its tries: as long as the connection string gives a single one.</summary>
-    public static TimeSpan LimitOf(string connectionString) =>
+    /// <summary>The total time for a statement including retries, taken from the connection string's command timeout.</summary>
+    public static TimeSpan GetTimeout(string connectionString) =>
         TimeSpan.FromSeconds(
             new NpgsqlConnectionStringBuilder(connectionString).CommandTimeout is > 0 and var seconds ? seconds : CommandTimeout);
 
-    /// <summary>A place for each connection that the pool may have.</summary>
-    public static ConnectionPlaces PlacesOf(string connectionString) =>
+    public static ConnectionSlots CreateSlots(string connectionString) =>
         new(new NpgsqlConnectionStringBuilder(connectionString).MaxPoolSize);
 
     /// <summary>
-    /// Completes a connection string where it leaves something open. It asks for nothing that a pooler would have to keep for a
-    /// session.
+    /// Adds our defaults for options that the connection string does not set. None of them needs session state, so they work
+    /// behind a pooler.
     /// </summary>
-    public static string Complete(string connectionString)
+    public static string ApplyDefaults(string connectionString)
     {
-        // PostgreSqlStatements prepares statements itself where that is safe, and needs a connection for each run.
-        var text = new NpgsqlConnectionStringBuilder(connectionString) { MaxAutoPrepare = 0, Multiplexing = false };
-        SetUnlessGiven("Maximum Pool Size", PoolSize);
-        SetUnlessGiven("Command Timeout", CommandTimeout);
-        // No use changes the session, and a reset costs seven statements.
-        SetUnlessGiven("No Reset On Close", true);
-        SetUnlessGiven("Application Name", "webhook");
-        // The driver would try Kerberos first, and print an error where its library is missing, as in the image.
-        SetUnlessGiven("GSS Encryption Mode", GssEncryptionMode.Disable);
-        if (text.Host?.Contains(',', StringComparison.Ordinal) == true)
+        // PostgreSqlStatements prepares statements itself when that is safe, and needs exclusive use of a connection.
+        var settings = new NpgsqlConnectionStringBuilder(connectionString) { MaxAutoPrepare = 0, Multiplexing = false };
+        SetDefault("Maximum Pool Size", PoolSize);
+        SetDefault("Command Timeout", CommandTimeout);
+        // Nothing changes session state, and a reset costs seven statements.
+        SetDefault("No Reset On Close", true);
+        SetDefault("Application Name", "webhook");
+        // Npgsql would try Kerberos first and print an error if that library is missing, as it is in the container image.
+        SetDefault("GSS Encryption Mode", GssEncryptionMode.Disable);
+        if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
         {
-            // Only the primary can be written. After a switch-over another one is asked within seconds.
-            SetUnlessGiven("Target Session Attributes", "Primary");
-            SetUnlessGiven("Host Recheck Seconds", HostRecheckSeconds);
+            // Only the primary accepts writes. After a switchover, find the new primary within seconds.
+            SetDefault("Target Session Attributes", "Primary");
+            SetDefault("Host Recheck Seconds", HostRecheckSeconds);
         }
 
-        return text.ToString();
+        return settings.ToString();
 
-        void SetUnlessGiven(string keyword, object value)
+        void SetDefault(string keyword, object value)
         {
-            if (!text.Keys.Cast<string>().Contains(keyword, StringComparer.Ordinal))
+            if (!settings.Keys.Cast<string>().Contains(keyword, StringComparer.Ordinal))
             {
-                text[keyword] = value;
+                settings[keyword] = value;
             }
         }
     }
 
-    /// <summary>
-    /// Closes the connections of the pool as they come back: their server became a standby, and new ones find the primary.
-    /// </summary>
-    public static void Forget(string connectionString)
+    /// <summary>Clears the pool after its server became a standby, so that new connections find the primary.</summary>
+    public static void ClearPool(string connectionString)
     {
-        using var any = new NpgsqlConnection(connectionString);
-        NpgsqlConnection.ClearPool(any);
+        using var connection = new NpgsqlConnection(connectionString);
+        NpgsqlConnection.ClearPool(connection);
     }
 
     public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command)
     {
-        var limit = eventData.DataConnection.Transaction is null ? "" : IdleLimit;
-        command.CommandText = $"{limit}{ToPrimary}{command.CommandText}";
-        StorableText.Change(command.Connection, command.Parameters);
+        var limit = eventData.DataConnection.Transaction is null ? "" : SetIdleTimeout;
+        command.CommandText = $"{limit}{PrimaryHint}{command.CommandText}";
+        TextSanitizer.Sanitize(command.Connection, command.Parameters);
         return command;
     }
 }

@@ -6,24 +6,23 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.PostgreSql;
 
-/// <summary>The journal with PostgreSQL's own statements: one for a batch, and one for each look-up of a recovery.</summary>
+/// <summary>The journal for PostgreSQL: one statement per batch, and prefetched recoveries.</summary>
 public sealed class PostgreSqlJournal : BatchingJournal
 {
-    /// <summary>For recoveries that read what was not prefetched. Shared by the process, which is one node.</summary>
+    /// <summary>Limits recovery reads that the prefetch did not cover. Static because a process runs one node.</summary>
     private static readonly ConnectionQuota Reads = new(8);
 
     private readonly JournalTable _table;
     private readonly RecoveryPrefetcher _recoveries;
 
-    /// <summary>Created by Akka from the section <c>akka.persistence.journal.sql</c>.</summary>
+    /// <param name="config">The <c>akka.persistence.journal.sql</c> section.</param>
     public PostgreSqlJournal(Config config)
         : base(config)
     {
         _table = new JournalTable(Database);
-        _recoveries = RecoveryPrefetcher.Of(Context.System);
+        _recoveries = RecoveryPrefetcher.Get(Context.System);
     }
 
-    /// <inheritdoc />
     public override async Task ReplayMessagesAsync(
         IActorContext context, string persistenceId, long fromSequenceNr, long toSequenceNr, long max,
         Action<IPersistentRepresentation> recoveryCallback)
@@ -42,7 +41,7 @@ public sealed class PostgreSqlJournal : BatchingJournal
             return;
         }
 
-        using var taken = await Reads.TakeAsync();
+        using var lease = await Reads.TakeAsync();
         await _table
             .ReplayAsync(
                 persistenceId, fromSequenceNr, toSequenceNr, max, record => recoveryCallback(record.Read(Serialization)));
@@ -51,19 +50,20 @@ public sealed class PostgreSqlJournal : BatchingJournal
     private protected override Task InsertAsync(
         IReadOnlyList<SerializedRecord> records, IReadOnlyList<RecordKey> required) => _table.InsertAsync(records, required);
 
-    private protected override bool IsCausedByOne(Exception failure) =>
+    private protected override bool IsRecordError(Exception failure) =>
         failure is PostgresException { SqlState: PostgresErrorCodes.UniqueViolation };
 
-    private protected override void OnWritten(string persistenceId) => _recoveries.Forget(persistenceId);
+    private protected override void OnWritten(string persistenceId) => _recoveries.Invalidate(persistenceId);
 
-    private protected override async Task<long> HighestAsync(string persistenceId, long from, CancellationToken cancellationToken)
+    private protected override async Task<long> QueryHighestAsync(
+        string persistenceId, long from, CancellationToken cancellationToken)
     {
-        if (_recoveries.Highest(persistenceId, from) is { } highest)
+        if (_recoveries.GetHighest(persistenceId, from) is { } highest)
         {
             return highest;
         }
 
-        using var taken = await Reads.TakeAsync(cancellationToken);
+        using var lease = await Reads.TakeAsync(cancellationToken);
         return (await _table.HighestAsync([persistenceId], cancellationToken))[persistenceId];
     }
 }

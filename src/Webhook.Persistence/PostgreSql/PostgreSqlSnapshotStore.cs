@@ -5,7 +5,7 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.PostgreSql;
 
-/// <summary>The snapshot store, whose latest snapshot a recovery reads together with the records behind it.</summary>
+/// <summary>The snapshot store for PostgreSQL. Loading the latest snapshot also prefetches the records after it.</summary>
 public sealed class PostgreSqlSnapshotStore : PreparedSnapshotStore
 {
     private const string Store = """
@@ -23,11 +23,10 @@ public sealed class PostgreSqlSnapshotStore : PreparedSnapshotStore
 
     private readonly RecoveryPrefetcher _recoveries;
 
-    /// <summary>Created by Akka from the section <c>akka.persistence.snapshot-store.sql</c>.</summary>
+    /// <param name="config">The <c>akka.persistence.snapshot-store.sql</c> section.</param>
     public PostgreSqlSnapshotStore(Config config)
-        : base(config) => _recoveries = RecoveryPrefetcher.Of(Context.System);
+        : base(config) => _recoveries = RecoveryPrefetcher.Get(Context.System);
 
-    /// <inheritdoc />
     protected override Task<SelectedSnapshot?> LoadAsync(
         string persistenceId,
         SnapshotSelectionCriteria criteria,
@@ -66,7 +65,7 @@ public sealed class PostgreSqlSnapshotStore : PreparedSnapshotStore
     private static NpgsqlParameter<T> Value<T>(T value) => new() { TypedValue = value };
 
     private async Task<SelectedSnapshot?> LatestAsync(string persistenceId, CancellationToken cancellationToken) =>
-        await _recoveries.BeginAsync(persistenceId, cancellationToken) is { } found
+        await _recoveries.PrefetchAsync(persistenceId, cancellationToken) is { } found
             ? new SelectedSnapshot(
                 new SnapshotMetadata(persistenceId, found.SequenceNumber, new DateTime(found.Created, DateTimeKind.Utc)),
                 Serialization.Deserialize(found.State, found.Identifier, found.Manifest))

@@ -4,39 +4,38 @@ using Npgsql;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// Runs frequent statements on PostgreSQL, each run as one round trip and its own transaction. Statements are prepared unless
-/// there is a pooler, and repeated after a failure that passes: running one twice must do no more than running it once.
+/// Runs hot-path statements on PostgreSQL, with one round trip and one transaction per call. Statements are prepared unless a
+/// pooler is detected. They are retried on transient errors, so they must be idempotent.
 /// </summary>
-/// <param name="open">Opens a connection out of the pool.</param>
-/// <param name="limit">How long a run may take, with all its tries.</param>
-/// <param name="places">One for each connection of the pool.</param>
+/// <param name="open">Opens a pooled connection.</param>
+/// <param name="timeout">The total time for a call, including retries.</param>
+/// <param name="slots">One slot per connection in the pool.</param>
 public sealed class PostgreSqlStatements(
-    Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan limit, ConnectionPlaces places)
+    Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots)
 {
-    /// <summary>For the transaction alone: a pooler gives the session to others.</summary>
-    private const string ConfirmLate = "SELECT set_config('synchronous_commit', 'on', true)";
+    /// <summary>Local to the transaction, because a pooler shares the session with other clients.</summary>
+    private const string EnableSynchronousCommit = "SELECT set_config('synchronous_commit', 'on', true)";
 
     private readonly SessionCheck _session = new();
 
-    /// <summary>Runs statements that change rows. They are on the server's disk when this returns.</summary>
-    /// <param name="statements">Creates the statements, again for each try.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>How many rows they changed.</returns>
-    /// <exception cref="PostgresException">The server refused.</exception>
-    /// <exception cref="NpgsqlException">The server did not answer.</exception>
+    /// <summary>
+    /// Runs write statements, which are durable when this returns. <paramref name="statements"/> is called again for each try.
+    /// </summary>
+    /// <returns>The number of affected rows.</returns>
+    /// <exception cref="PostgresException">The server returned an error.</exception>
+    /// <exception cref="NpgsqlException">The server did not respond.</exception>
     public Task<int> ExecuteAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken = default) =>
         RunAsync(
-            // Whoever writes has read before, so the sessions are known.
-            () => _session.ConfirmsEarly ? [new NpgsqlBatchCommand(ConfirmLate), .. statements()] : statements(),
+            // A read always precedes the first write, so the session settings are known by now.
+            () => _session.IsAsyncCommit ? [new NpgsqlBatchCommand(EnableSynchronousCommit), .. statements()] : statements(),
             batch => batch.ExecuteNonQueryAsync(cancellationToken),
             cancellationToken);
 
-    /// <summary>Runs statements and reads what they return.</summary>
-    /// <param name="statements">Creates the statements, again for each try.</param>
-    /// <param name="read">Reads the results, from the beginning at each try.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="PostgresException">The server refused.</exception>
-    /// <exception cref="NpgsqlException">The server did not answer.</exception>
+    /// <summary>
+    /// Runs queries. Both <paramref name="statements"/> and <paramref name="read"/> are called again for each try.
+    /// </summary>
+    /// <exception cref="PostgresException">The server returned an error.</exception>
+    /// <exception cref="NpgsqlException">The server did not respond.</exception>
     public Task<T> ReadAsync<T>(
         Func<NpgsqlBatchCommand[]> statements,
         Func<NpgsqlDataReader, Task<T>> read,
@@ -55,7 +54,8 @@ public sealed class PostgreSqlStatements(
         Func<NpgsqlBatchCommand[]> statements,
         Func<NpgsqlBatch, Task<T>> run,
         CancellationToken cancellationToken
-    ) => DatabaseRetry.RunAsync(left => TryAsync(statements(), run, left, cancellationToken), limit, cancellationToken);
+    ) => DatabaseRetry.RunAsync(
+        remaining => TryAsync(statements(), run, remaining, cancellationToken), timeout, cancellationToken);
 
     private async Task<T> TryAsync<T>(
         NpgsqlBatchCommand[] statements, Func<NpgsqlBatch, Task<T>> run, TimeSpan timeLeft, CancellationToken cancellationToken)
@@ -68,7 +68,7 @@ public sealed class PostgreSqlStatements(
         finally
         {
             await connection.DisposeAsync();
-            places.Release();
+            slots.Release();
         }
     }
 
@@ -79,8 +79,8 @@ public sealed class PostgreSqlStatements(
         await using var batch = new NpgsqlBatch(connection) { Timeout = (int)Math.Ceiling(timeLeft.TotalSeconds) };
         foreach (var statement in statements)
         {
-            statement.CommandText = PostgreSqlConnections.ToPrimary + statement.CommandText;
-            StorableText.Change(connection, statement.Parameters);
+            statement.CommandText = PostgreSqlConnections.PrimaryHint + statement.CommandText;
+            TextSanitizer.Sanitize(connection, statement.Parameters);
             batch.BatchCommands.Add(statement);
         }
 
@@ -90,7 +90,7 @@ public sealed class PostgreSqlStatements(
         {
             if (!await _session.IsPooledAsync(connection, cancellationToken))
             {
-                // Costs a round trip once for each physical connection.
+                // Preparing costs one round trip per physical connection.
                 await batch.PrepareAsync(cancellationToken);
             }
 
@@ -108,33 +108,31 @@ public sealed class PostgreSqlStatements(
             connection.Notice -= OnNotice;
         }
 
-        // A commit that waits for its standby ends with a warning when it is cancelled, as the driver does after a timeout.
+        // When Npgsql times out and cancels a commit that is waiting for a standby, the server only sends a warning.
         void OnNotice(object sender, NpgsqlNoticeEventArgs e) => isUnconfirmed |= e.Notice.InvariantSeverity == "WARNING";
     }
 
-    /// <summary>
-    /// Takes a place and a connection. Where the server gives no further connection, this waits for one that the node has.
-    /// </summary>
+    /// <summary>Acquires a slot and a connection. If the server is out of connections, waits for one of this node's.</summary>
     private async Task<NpgsqlConnection> OpenAsync(TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        either.CancelAfter(timeout);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        linked.CancelAfter(timeout);
         try
         {
             while (true)
             {
-                await places.WaitAsync(either.Token);
+                await slots.WaitAsync(linked.Token);
                 try
                 {
-                    return await open(either.Token);
+                    return await open(linked.Token);
                 }
-                catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.TooManyConnections && places.TryClose())
+                catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.TooManyConnections && slots.TryClose())
                 {
-                    // There are more places than connections.
+                    // The server allows fewer connections than there are slots. Wait for another slot.
                 }
                 catch
                 {
-                    places.Release();
+                    slots.Release();
                     throw;
                 }
             }
@@ -146,41 +144,38 @@ public sealed class PostgreSqlStatements(
     }
 
     /// <summary>
-    /// Tells whether a pooler stands before the server. Each transaction may run in another session then, where a prepared
-    /// statement is missing, or belongs to somebody else. Tells too whether sessions confirm commits early.
+    /// Detects a connection pooler. Behind a pooler, each transaction may run in a different session, where a prepared
+    /// statement is missing or belongs to another client. Also detects <c>synchronous_commit=off</c>.
     /// </summary>
     private sealed class SessionCheck
     {
         private static readonly object Seen = new();
 
-        private const string Question =
-            $"{PostgreSqlConnections.ToPrimary}SELECT pg_backend_pid(), current_setting('synchronous_commit') = 'off'";
+        private const string Query =
+            $"{PostgreSqlConnections.PrimaryHint}SELECT pg_backend_pid(), current_setting('synchronous_commit') = 'off'";
 
         private readonly ConditionalWeakTable<object, object> _direct = new();
 
-        /// <summary>
-        /// Stays true once one connection went through a pooler: by rare chance another one may look as if it did not.
-        /// </summary>
+        /// <summary>Never reset, because another pooled connection could look direct by coincidence.</summary>
         private volatile bool _isPooled;
 
-        /// <summary>Whether commits are confirmed before they are on the server's disk, unless a transaction wants it.</summary>
-        public bool ConfirmsEarly { get; private set; }
+        /// <summary>Whether sessions default to <c>synchronous_commit=off</c>.</summary>
+        public bool IsAsyncCommit { get; private set; }
 
         /// <summary>
-        /// Whether <paramref name="connection"/> may go through a pooler. Asks the server once for each physical connection.
+        /// Whether <paramref name="connection"/> may be behind a pooler. Queries the server once per physical connection.
         /// </summary>
         public async ValueTask<bool> IsPooledAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
         {
-            // The driver has one such object for each physical connection, however often it is opened from the pool.
+            // Npgsql keeps one such object per physical connection, so it serves as the connection's identity.
             var physical = connection.PostgresParameters;
             if (!_isPooled && !_direct.TryGetValue(physical, out _))
             {
-                await using var command = new NpgsqlCommand(Question, connection);
+                await using var command = new NpgsqlCommand(Query, connection);
                 await using var reader = await command.ExecuteReaderAsync(cancellationToken);
                 await reader.ReadAsync(cancellationToken);
-                ConfirmsEarly = reader.GetBoolean(1);
-                // PostgreSQL names its process when a session begins. A pooler answers in its place, with a number that it makes
-                // up.
+                IsAsyncCommit = reader.GetBoolean(1);
+                // PostgreSQL sends its real process id at session startup; a pooler sends a made-up id.
                 if (reader.GetInt32(0) == connection.ProcessID)
                 {
                     _direct.AddOrUpdate(physical, Seen);
@@ -197,16 +192,15 @@ public sealed class PostgreSqlStatements(
 }
 
 /// <summary>
-/// One place for each connection of the pool. Those for which a small server has no connection are closed for a while.
+/// A semaphore with one slot per pooled connection. Slots for which the server has no connection are closed temporarily.
 /// </summary>
-/// <param name="count">How many connections the pool may have.</param>
-public sealed class ConnectionPlaces(int count) : SemaphoreSlim(count)
+public sealed class ConnectionSlots(int count) : SemaphoreSlim(count)
 {
     private static readonly TimeSpan ClosedFor = TimeSpan.FromSeconds(30);
 
     private int _open = count;
 
-    /// <summary>Closes the caller's place, unless no other is open.</summary>
+    /// <summary>Closes the caller's slot temporarily, unless it is the last open slot.</summary>
     public bool TryClose()
     {
         if (Interlocked.Decrement(ref _open) == 0)

@@ -6,51 +6,50 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// Reads all that a recovery begins with when the snapshot store is asked, and keeps the records for the journal, which is asked
-/// next. A recovery is one round trip instead of three. A write of the actor's previous life makes the records useless, so the
-/// journal reports each write that ended.
+/// Reduces a recovery from three round trips to one. When the snapshot is loaded, this also prefetches the highest sequence
+/// number and the first records for the journal. A late write by the actor's previous incarnation makes that data stale, so the
+/// journal calls <see cref="Invalidate"/> after every write.
 /// </summary>
 internal sealed class RecoveryPrefetcher(Database database) : IExtension
 {
-    /// <summary>Recoveries that may be under way: as many as fit into the concurrent reads.</summary>
+    /// <summary>The maximum number of concurrent recoveries: enough to fill all concurrent reads.</summary>
     internal const int ConcurrencyLimit = RecoveryBatcher.ReadLimit * RecoveryBatcher.ActorLimit;
 
     private readonly ConcurrentDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly RecoveryBatcher _reads = new(
         (ids, cancellationToken) => PrefetchedRecovery.ReadAsync(database, ids, cancellationToken), TimeProvider.System);
 
-    /// <summary>That of <paramref name="system"/>.</summary>
-    public static RecoveryPrefetcher Of(ActorSystem system) => system.WithExtension<RecoveryPrefetcher, Provider>();
+    public static RecoveryPrefetcher Get(ActorSystem system) => system.WithExtension<RecoveryPrefetcher, Provider>();
 
-    /// <summary>Reads all that the recovery of <paramref name="persistenceId"/> begins with; returns the snapshot.</summary>
-    public async Task<SerializedSnapshot?> BeginAsync(string persistenceId, CancellationToken cancellationToken)
+    /// <summary>Prefetches the recovery data of <paramref name="persistenceId"/> and returns its snapshot.</summary>
+    public async Task<SerializedSnapshot?> PrefetchAsync(string persistenceId, CancellationToken cancellationToken)
     {
         if (_entries.Count >= ConcurrencyLimit)
         {
-            // Left by actors that stopped before they asked the journal.
+            // Remove entries left by actors that stopped before reading the journal.
             _entries.Clear();
         }
 
-        // Added before anything is read, so that a write that ends from now on finds it.
-        var begun = new Entry(null);
-        _entries[persistenceId] = begun;
+        // Add the entry before reading, so that a write that completes during the read invalidates it.
+        var pending = new Entry(null);
+        _entries[persistenceId] = pending;
         try
         {
             var read = await _reads.ReadAsync(persistenceId, cancellationToken);
-            _entries.TryUpdate(persistenceId, new Entry(read), begun);
+            _entries.TryUpdate(persistenceId, new Entry(read), pending);
             return read.Snapshot;
         }
         catch
         {
-            _entries.TryRemove(KeyValuePair.Create(persistenceId, begun));
+            _entries.TryRemove(KeyValuePair.Create(persistenceId, pending));
             throw;
         }
     }
 
-    /// <summary>The highest sequence number that was read; null when the journal has to ask.</summary>
-    /// <param name="persistenceId">Whose.</param>
-    /// <param name="from">Only records after this one will be asked for.</param>
-    public long? Highest(string persistenceId, long from)
+    /// <summary>Returns the prefetched highest sequence number, or null if the journal must query it.</summary>
+    /// <param name="persistenceId">The recovering actor.</param>
+    /// <param name="from">The recovery will replay only records after this sequence number.</param>
+    public long? GetHighest(string persistenceId, long from)
     {
         if (!_entries.TryGetValue(persistenceId, out var entry) || entry.Read is not { } read)
         {
@@ -60,65 +59,64 @@ internal sealed class RecoveryPrefetcher(Database database) : IExtension
         var isUseful = (read.Snapshot?.SequenceNumber ?? 0) <= from;
         if (!isUseful || read.Highest <= from)
         {
-            // Other records will be asked for, or none.
-            Forget(persistenceId);
+            // The prefetched records will not be needed.
+            Invalidate(persistenceId);
         }
 
         return isUseful ? read.Highest : null;
     }
 
-    /// <summary>Takes out the records that were read; empty for none.</summary>
+    /// <summary>Removes and returns the prefetched records, if any.</summary>
     public IReadOnlyList<SerializedRecord> Take(string persistenceId) =>
         _entries.TryRemove(persistenceId, out var entry) && entry.Read is { } read ? read.Records : [];
 
-    /// <summary>Drops what was read, which is no longer complete.</summary>
-    public void Forget(string persistenceId) => _entries.TryRemove(persistenceId, out _);
+    /// <summary>Discards prefetched data that is stale or no longer needed.</summary>
+    public void Invalidate(string persistenceId) => _entries.TryRemove(persistenceId, out _);
 
-    /// <summary>One recovery; compared by reference.</summary>
+    /// <summary>One recovery's prefetch. Compared by reference.</summary>
     private sealed class Entry(PrefetchedRecovery? read)
     {
-        /// <summary>Null while it is being read.</summary>
+        /// <summary>Null while the read is in flight.</summary>
         public PrefetchedRecovery? Read => read;
     }
 
     private sealed class Provider : ExtensionIdProvider<RecoveryPrefetcher>
     {
-        public override RecoveryPrefetcher CreateExtension(ExtendedActorSystem system) => new(DatabaseSetup.Of(system));
+        public override RecoveryPrefetcher CreateExtension(ExtendedActorSystem system) => new(DatabaseSetup.GetDatabase(system));
     }
 }
 
 /// <summary>
-/// Reads for many recoveries in few round trips: those that begin while all reads are under way share the next one. Of a recovery
-/// that is read alone, most of the work is the round trip and not what it brings.
+/// Batches the reads of concurrent recoveries, because the round trip dominates the cost of a single recovery. Recoveries that
+/// start while all read slots are busy share the next read.
 /// </summary>
 internal sealed class RecoveryBatcher
 {
     /// <summary>
-    /// Concurrent reads, each on a connection of its own. With a slow disk, one read waits for its pages one after the other.
+    /// Concurrent reads, each on its own connection. A single read fetches pages serially, which is slow on a slow disk.
     /// </summary>
     internal const int ReadLimit = 4;
 
-    /// <summary>Actors that share a read; each may bring a snapshot of megabytes.</summary>
+    /// <summary>The maximum number of actors per read. Each may have a snapshot of several megabytes.</summary>
     internal const int ActorLimit = 16;
 
-    /// <summary>Actors in a read from which on the next one waits for more.</summary>
+    /// <summary>A read for at least this many actors delays the next read by <see cref="BusyDelay"/>.</summary>
     private const int BusyThreshold = 4;
 
     /// <summary>
-    /// How long a read may take, waiting for a connection included. Below the snapshot store's <c>call-timeout</c>, after which
-    /// nobody wants it.
+    /// Includes waiting for a connection. Below the snapshot store's <c>call-timeout</c>, after which the result is useless.
     /// </summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>How long a read waits for more while there is much to do.</summary>
+    /// <summary>How long a read waits for more recoveries under load.</summary>
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(1);
 
     private readonly Func<IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<PrefetchedRecovery>>> _read;
     private readonly TimeProvider _clock;
     private readonly AdaptiveBatcher<Request> _requests;
 
-    /// <param name="read">Reads what some actors' recoveries begin with: one for each id, in their order.</param>
-    /// <param name="clock">Measures how long a read has taken.</param>
+    /// <param name="read">Reads the recovery data for several persistence ids and returns it in the same order.</param>
+    /// <param name="clock">Measures the timeout.</param>
     public RecoveryBatcher(
         Func<IReadOnlyList<string>, CancellationToken, Task<IReadOnlyList<PrefetchedRecovery>>> read, TimeProvider clock)
     {
@@ -127,10 +125,9 @@ internal sealed class RecoveryBatcher
         _requests = new AdaptiveBatcher<Request>(ReadAsync, ActorLimit, BusyThreshold, BusyDelay, TimeProvider.System, ReadLimit);
     }
 
-    /// <summary>What the recovery of <paramref name="persistenceId"/> begins with, read no earlier than now.</summary>
-    /// <exception cref="NpgsqlException">The server refused or did not answer.</exception>
-    /// <exception cref="OperationCanceledException">It took too long, or <paramref name="cancellationToken"/> was
-    /// cancelled.</exception>
+    /// <summary>Reads the recovery data of <paramref name="persistenceId"/>, using a query that starts after this call.</summary>
+    /// <exception cref="NpgsqlException">The server returned an error or did not respond.</exception>
+    /// <exception cref="OperationCanceledException">The read timed out or was cancelled.</exception>
     public Task<PrefetchedRecovery> ReadAsync(string persistenceId, CancellationToken cancellationToken = default)
     {
         var request = new Request(persistenceId, cancellationToken);
@@ -139,11 +136,11 @@ internal sealed class RecoveryBatcher
     }
 
     private Task ReadAsync(IReadOnlyList<Request> batch) =>
-        BatchHalving.RunAsync(
+        BatchBisector.RunAsync(
             batch,
-            ReadTogetherAsync,
-            // One actor's records may be unreadable. A server that does not answer would keep each of them waiting in turn.
-            e => e is PostgresException or InvalidCastException && !DatabaseRetry.IsPassing(e),
+            ReadBatchAsync,
+            // One actor's records may be unreadable. Don't split on transient errors, or each half would time out in turn.
+            e => e is PostgresException or InvalidCastException && !DatabaseRetry.IsTransient(e),
             static (requests, failure) =>
             {
                 foreach (var request in requests)
@@ -152,7 +149,7 @@ internal sealed class RecoveryBatcher
                 }
             });
 
-    private async Task ReadTogetherAsync(IReadOnlyList<Request> batch)
+    private async Task ReadBatchAsync(IReadOnlyList<Request> batch)
     {
         batch = [.. batch.Where(r => !r.CancellationToken.IsCancellationRequested)];
         if (batch.Count == 0)
@@ -178,20 +175,19 @@ internal sealed class RecoveryBatcher
     }
 }
 
-/// <summary>What was in the database when an actor's recovery began.</summary>
-/// <param name="Snapshot">The latest snapshot; null for none.</param>
-/// <param name="Records">The first records after the snapshot, in order; none where they do not follow it at once.</param>
-/// <param name="Highest">The highest sequence number written; 0 for none.</param>
+/// <summary>An actor's stored data at the start of its recovery.</summary>
+/// <param name="Snapshot">The latest snapshot, or null.</param>
+/// <param name="Records">The first records after the snapshot, in order. Empty if they do not directly follow it.</param>
+/// <param name="Highest">The highest sequence number, or 0 if there are no records.</param>
 internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnlyList<SerializedRecord> Records, long Highest)
 {
     /// <summary>
-    /// The most records: as many as the library asks for at once, its <c>replay-batch-size</c>. The journal reads the rest.
+    /// The maximum number of prefetched records, equal to <c>replay-batch-size</c>. The journal reads the rest.
     /// </summary>
     public const int RecordLimit = 100;
 
     /// <summary>
-    /// One more than <see cref="RecordLimit"/>: the first row is the last record that the snapshot includes. It tells the highest
-    /// number if no record follows.
+    /// Includes the last record that the snapshot covers, which gives the highest sequence number if no record follows.
     /// </summary>
     private const int RowLimit = RecordLimit + 1;
 
@@ -210,27 +206,23 @@ internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnl
         """;
 
     /// <summary>
-    /// Reads what the recoveries of some actors begin with, in one round trip; a second one where some have more records, or none
-    /// beside their snapshot.
+    /// Reads the recovery data for distinct <paramref name="persistenceIds"/> and returns it in the same order. This takes one
+    /// round trip, or two if an actor has too many records or only a snapshot.
     /// </summary>
-    /// <param name="database">The database.</param>
-    /// <param name="persistenceIds">Whose, each once.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>One for each id, in their order.</returns>
-    /// <exception cref="NpgsqlException">The server refused or did not answer.</exception>
+    /// <exception cref="NpgsqlException">The server returned an error or did not respond.</exception>
     public static async Task<IReadOnlyList<PrefetchedRecovery>> ReadAsync(
         Database database, IReadOnlyList<string> persistenceIds, CancellationToken cancellationToken)
     {
-        var found = await FirstAsync(database, persistenceIds, cancellationToken);
-        string[] longer = [.. persistenceIds.Where(id => found[id].Highest is null)];
+        var found = await ReadFirstRowsAsync(database, persistenceIds, cancellationToken);
+        string[] unresolved = [.. persistenceIds.Where(id => found[id].Highest is null)];
         var highest =
-            longer.Length == 0
+            unresolved.Length == 0
                 ? []
-                : await new JournalTable(database).HighestAsync(longer, cancellationToken);
+                : await new JournalTable(database).HighestAsync(unresolved, cancellationToken);
         return [.. persistenceIds.Select(id => found[id].ToRecovery(highest.GetValueOrDefault(id)))];
     }
 
-    private static Task<Dictionary<string, Found>> FirstAsync(
+    private static Task<Dictionary<string, ActorRows>> ReadFirstRowsAsync(
         Database database,
         IReadOnlyList<string> persistenceIds,
         CancellationToken cancellationToken
@@ -243,36 +235,36 @@ internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnl
                 ],
             async reader =>
             {
-                var found = persistenceIds.ToDictionary(id => id, _ => new Found(), StringComparer.Ordinal);
+                var found = persistenceIds.ToDictionary(id => id, _ => new ActorRows(), StringComparer.Ordinal);
                 while (await reader.ReadAsync(cancellationToken))
                 {
-                    found[reader.GetString(0)].Snapshot = SnapshotOf(reader);
+                    found[reader.GetString(0)].Snapshot = ReadSnapshot(reader);
                 }
 
                 await reader.NextResultAsync(cancellationToken);
                 while (await reader.ReadAsync(cancellationToken))
                 {
                     var id = reader.GetString(0);
-                    found[id].Rows.Add((JournalTable.RecordOf(id, reader, first: 1), reader.GetBoolean(7)));
+                    found[id].Rows.Add((JournalTable.ReadRecord(id, reader, first: 1), reader.GetBoolean(7)));
                 }
 
                 return found;
             },
             cancellationToken);
 
-    private static SerializedSnapshot SnapshotOf(NpgsqlDataReader reader) =>
+    private static SerializedSnapshot ReadSnapshot(NpgsqlDataReader reader) =>
         new(
             reader.GetInt64(1), reader.GetInt64(2), reader.GetFieldValue<byte[]>(3),
             reader.IsDBNull(4) ? "" : reader.GetString(4), reader.GetInt32(5));
 
-    /// <summary>What the statements returned of one actor.</summary>
-    private sealed class Found
+    /// <summary>The query results for one actor.</summary>
+    private sealed class ActorRows
     {
         public SerializedSnapshot? Snapshot { get; set; }
 
         public List<(SerializedRecord Record, bool IsDeleted)> Rows { get; } = [];
 
-        /// <summary>The highest sequence number; null where these rows do not tell.</summary>
+        /// <summary>The highest sequence number, or null if these rows do not determine it.</summary>
         public long? Highest => Rows switch
         {
             [] when Snapshot is null => 0,
@@ -285,10 +277,9 @@ internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnl
             var after = Snapshot?.SequenceNumber ?? 0;
             var records = Rows.Where(r => !r.IsDeleted && r.Record.SequenceNumber > after)
                 .Select(r => r.Record).OrderBy(r => r.SequenceNumber).Take(RecordLimit).ToList();
-            // Each statement sees a state of its own: if a newer snapshot was stored in between, these are not the records after
-            // this one.
-            var areNext = records is [var first, ..] && first.SequenceNumber == after + 1;
-            return new PrefetchedRecovery(Snapshot, areNext ? records : [], Highest ?? highest);
+            // A newer snapshot may have been saved between the two statements, in which case the records follow that snapshot.
+            var followSnapshot = records is [var first, ..] && first.SequenceNumber == after + 1;
+            return new PrefetchedRecovery(Snapshot, followSnapshot ? records : [], Highest ?? highest);
         }
     }
 }

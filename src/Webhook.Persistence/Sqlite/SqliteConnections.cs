@@ -7,27 +7,27 @@ using SQLitePCL;
 namespace Webhook.Persistence.Sqlite;
 
 /// <summary>
-/// Sets up every SQLite connection that opens: these settings belong to the connection, not to the file. Checks too whether the
-/// file is still there: an open one can be written after it was deleted, and all of that is lost in the end.
+/// Applies per-connection settings to every SQLite connection. Also checks that the file still exists: writes to a deleted file
+/// succeed while it is open, but are eventually lost.
 /// </summary>
 internal sealed class SqliteConnections : ConnectionInterceptor
 {
-    /// <summary>SQLite's extended code for a file that is not at its path any more.</summary>
+    /// <summary>SQLite's extended error code <c>SQLITE_READONLY_DBMOVED</c>.</summary>
     public const int Moved = 1032;
 
     private const int ReadOnly = 8;
 
-    // secure_delete: what is deleted is overwritten, since it may be personal data.
-    // synchronous=FULL: each commit syncs the log, so what was accepted survives a power failure.
-    // busy_timeout: SQLite itself waits for the write lock, in steps of milliseconds; the driver would sleep 150 ms at a time.
-    // wal_autocheckpoint: SqliteCheckpoints empties the log in the background. If that falls behind, the commit that reaches 72
-    // MiB does the rest. Many records at once are cheaper, since each actor has pages of the index for itself.
-    // journal_size_limit: a long read makes the log grow. When it starts over, it is cut to those 72 MiB again.
+    // secure_delete: overwrite deleted content, which may be personal data.
+    // synchronous=FULL: fsync the WAL on every commit, so that accepted events survive a power failure.
+    // busy_timeout: let SQLite poll for the write lock every few milliseconds; the driver would sleep for 150 ms.
+    // wal_autocheckpoint: a fallback at 72 MiB in case SqliteCheckpoints falls behind. Large checkpoints are cheaper, because
+    //   each actor has its own index pages.
+    // journal_size_limit: truncate the WAL to 72 MiB after a long read has made it grow.
     private const string Settings =
         "PRAGMA secure_delete=ON; PRAGMA synchronous=FULL; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=18432; PRAGMA "
             + "journal_size_limit=75497472";
 
-    /// <summary>Stays true: another file at the same path lacks what the node has in memory.</summary>
+    /// <summary>Never reset, because a replacement file lacks the state that this node has in memory.</summary>
     private volatile bool _isMoved;
 
     public override void ConnectionOpening(ConnectionEventData eventData, DbConnection connection) => ThrowIfMoved();
@@ -35,8 +35,7 @@ internal sealed class SqliteConnections : ConnectionInterceptor
     public override async Task ConnectionOpeningAsync(
         ConnectionEventData eventData, DbConnection connection, CancellationToken cancellationToken)
     {
-        // The driver is synchronous. Without leaving the caller's thread here, the journal's stream would be blocked during a
-        // commit.
+        // The driver is synchronous. Yield, or a commit would block the journal's stream.
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         ThrowIfMoved();
     }
@@ -54,7 +53,7 @@ internal sealed class SqliteConnections : ConnectionInterceptor
         return Task.CompletedTask;
     }
 
-    /// <summary>Sets up an open connection.</summary>
+    /// <summary>Applies the per-connection settings.</summary>
     public static void Apply(DbConnection connection)
     {
         using var command = connection.CreateCommand();
@@ -62,10 +61,10 @@ internal sealed class SqliteConnections : ConnectionInterceptor
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Throws when the file of an open connection, or its log, was deleted or replaced.</summary>
-    /// <param name="connection">The connection.</param>
-    /// <param name="wasWritten">Whether it has written, so that there must be a log.</param>
-    /// <exception cref="SqliteException">It was, now or earlier.</exception>
+    /// <summary>Checks that the database file and its WAL have not been deleted or replaced.</summary>
+    /// <param name="connection">An open connection.</param>
+    /// <param name="wasWritten">Whether the connection has written, in which case a WAL must exist.</param>
+    /// <exception cref="SqliteException">This check or an earlier check failed.</exception>
     public void CheckFile(SqliteConnection connection, bool wasWritten)
     {
         const int HasMoved = 20;
@@ -75,8 +74,7 @@ internal sealed class SqliteConnections : ConnectionInterceptor
         ThrowIfMoved();
     }
 
-    /// <summary>Throws when the file was deleted or replaced, as far as is known.</summary>
-    /// <exception cref="SqliteException">It was.</exception>
+    /// <summary>Throws if an earlier check found that the file was deleted or replaced.</summary>
     public void ThrowIfMoved()
     {
         if (_isMoved)

@@ -5,21 +5,21 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.Sqlite;
 
-/// <summary>The journal on the one connection that writes: a batch is one transaction, so one sync of the disk.</summary>
+/// <summary>The journal for SQLite. Each batch is one transaction on the writer connection, and so one fsync.</summary>
 public sealed class SqliteJournal : BatchingJournal
 {
     private const int Constraint = 19;
 
     /// <summary>
-    /// The longest pause between two batches. SQLite's lock is not fair: without a pause the journal could keep all others from
-    /// it.
+    /// The maximum pause between batches. SQLite's write lock is not fair, so without a pause the journal could starve other
+    /// writers.
     /// </summary>
-    private static readonly TimeSpan LongestPause = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMilliseconds(2);
 
     private readonly SqliteWriteQueue _writes;
     private Task _pause = Task.CompletedTask;
 
-    /// <summary>Created by Akka from the section <c>akka.persistence.journal.sql</c>.</summary>
+    /// <param name="config">The <c>akka.persistence.journal.sql</c> section.</param>
     public SqliteJournal(Config config)
         : base(config) => _writes = Database.SqliteWrites;
 
@@ -27,20 +27,20 @@ public sealed class SqliteJournal : BatchingJournal
         IReadOnlyList<SerializedRecord> records, IReadOnlyList<RecordKey> required)
     {
         await _pause;
-        var begin = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         try
         {
-            await _writes.InsertAsync(records, e => e is not MissingRecordException && !IsCausedByOne(e), required);
+            await _writes.InsertAsync(records, e => e is not MissingRecordException && !IsRecordError(e), required);
         }
         finally
         {
-            var took = Stopwatch.GetElapsedTime(begin);
-            _pause = Task.Delay(took < LongestPause ? took : LongestPause);
+            var elapsed = Stopwatch.GetElapsedTime(startedAt);
+            _pause = Task.Delay(elapsed < MaxPause ? elapsed : MaxPause);
         }
     }
 
     private protected override void OnClosed() => _ = _writes.CloseAsync();
 
-    private protected override bool IsCausedByOne(Exception failure) =>
+    private protected override bool IsRecordError(Exception failure) =>
         failure is SqliteException { SqliteErrorCode: Constraint };
 }

@@ -3,12 +3,12 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.Sqlite;
 
-/// <summary>The snapshot store, on the journal's connection.</summary>
+/// <summary>The snapshot store for SQLite. Writes share the journal's connection.</summary>
 public sealed class SqliteSnapshotStore : PreparedSnapshotStore
 {
     private readonly SqliteWriteQueue _writes;
 
-    /// <summary>Created by Akka from the section <c>akka.persistence.snapshot-store.sql</c>.</summary>
+    /// <param name="config">The <c>akka.persistence.snapshot-store.sql</c> section.</param>
     public SqliteSnapshotStore(Config config)
         : base(config) => _writes = Database.SqliteWrites;
 

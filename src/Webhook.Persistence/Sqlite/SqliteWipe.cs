@@ -3,29 +3,28 @@ using System.Diagnostics;
 namespace Webhook.Persistence.Sqlite;
 
 /// <summary>
-/// Overwrites what the files still hold of deleted rows. Nothing else is written meanwhile, so each run is followed by a pause;
-/// all who ask during the pause share the next run.
+/// Overwrites the remains of deleted rows in the database file and the WAL. A wipe blocks all other writes, so each is followed
+/// by a pause. Requests made during the pause share the next wipe.
 /// </summary>
-/// <param name="writes">What writes to the file.</param>
 internal sealed class SqliteWipe(SqliteWriteQueue writes)
 {
-    /// <summary>How many times as long as the run before it a pause is.</summary>
+    /// <summary>The pause lasts this many times as long as the preceding wipe.</summary>
     private const int PauseFactor = 10;
 
-    /// <summary>Tries to empty the log, which reads may need, <see cref="RetryDelay"/> apart.</summary>
-    private const int Tries = 30;
+    /// <summary>How often to try truncating the WAL, which an open read can block.</summary>
+    private const int MaxTruncateTries = 30;
 
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Lock _gate = new();
     private Task _latest = Task.CompletedTask;
     private bool _isWaiting;
-    private TimeSpan _took;
-    private long _ended;
+    private TimeSpan _lastDuration;
+    private long _lastEndedAt;
 
-    /// <summary>Completes when all that was deleted before this call is overwritten.</summary>
-    /// <exception cref="System.Data.Common.DbException">It could not be done.</exception>
-    /// <exception cref="TimeoutException">A read prevents it.</exception>
+    /// <summary>Completes when everything deleted before this call has been overwritten.</summary>
+    /// <exception cref="System.Data.Common.DbException">The wipe failed.</exception>
+    /// <exception cref="TimeoutException">A long-running read is blocking the WAL checkpoint.</exception>
     public Task RunAsync()
     {
         lock (_gate)
@@ -33,43 +32,43 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes)
             if (!_isWaiting)
             {
                 _isWaiting = true;
-                _latest = AfterAsync(_latest);
+                _latest = RunAfterAsync(_latest);
             }
 
             return _latest;
         }
     }
 
-    private async Task AfterAsync(Task previous)
+    private async Task RunAfterAsync(Task previous)
     {
         await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        var pause = (PauseFactor * _took) - Stopwatch.GetElapsedTime(_ended);
+        var pause = (PauseFactor * _lastDuration) - Stopwatch.GetElapsedTime(_lastEndedAt);
         await Task.Delay(pause > TimeSpan.Zero ? pause : TimeSpan.Zero);
         lock (_gate)
         {
-            // What is deleted from now on may be too late for this run.
+            // This wipe may miss later deletions, so further requests need a new wipe.
             _isWaiting = false;
         }
 
-        var begin = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         try
         {
-            await writes.RunAsync(static writer => writer.Rewrite(), CancellationToken.None);
+            await writes.RunAsync(static writer => writer.Vacuum(), CancellationToken.None);
         }
         finally
         {
-            (_took, _ended) = (Stopwatch.GetElapsedTime(begin), Stopwatch.GetTimestamp());
+            (_lastDuration, _lastEndedAt) = (Stopwatch.GetElapsedTime(startedAt), Stopwatch.GetTimestamp());
         }
 
-        await EmptyLogAsync();
+        await TruncateWalAsync();
     }
 
-    private async Task EmptyLogAsync()
+    private async Task TruncateWalAsync()
     {
         var isEmpty = false;
-        for (var i = 0; i < Tries; i++)
+        for (var i = 0; i < MaxTruncateTries; i++)
         {
-            await writes.RunAsync(writer => isEmpty = writer.EmptyLog(), CancellationToken.None);
+            await writes.RunAsync(writer => isEmpty = writer.TruncateWal(), CancellationToken.None);
             if (isEmpty)
             {
                 return;

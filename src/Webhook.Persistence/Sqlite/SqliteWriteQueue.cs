@@ -3,45 +3,40 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Persistence.Sqlite;
 
 /// <summary>
-/// Runs the writes of journal and snapshot store one after the other, on one connection and one thread. SQLite takes one writer
-/// at a time, and drops what a connection has cached when another one writes. Its driver blocks while the disk syncs, so the
-/// thread is none of the pool's. While nothing is written there is neither thread nor connection.
+/// Runs all journal and snapshot writes serially on one connection, because SQLite allows one writer at a time and drops a
+/// connection's page cache when another connection writes. The driver blocks during fsync, so the queue has a dedicated thread.
+/// The thread and the connection are released after <paramref name="idle"/> without a write.
 /// </summary>
-/// <param name="database">The database.</param>
-/// <param name="idle">How long the connection stays open with nothing to write.</param>
 internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
 {
     private readonly object _gate = new();
     private readonly SqliteCheckpoints _checkpoints = new(database);
 
     /// <summary>
-    /// These go first, since receipts wait for them. There is one batch at a time with a pause after it, so the others have their
-    /// turns.
+    /// Records have priority, because receipts wait for them. The pause after each batch keeps other writes from starving.
     /// </summary>
     private readonly Queue<Action> _records = [];
     private readonly Queue<Action> _others = [];
     private bool _isRunning;
     private SqliteWriter? _writer;
 
-    /// <summary>Writes records when it is their turn.</summary>
-    /// <param name="records">All of them or none.</param>
-    /// <param name="breaksConnection">Whether the connection must not be used again after a failure.</param>
-    /// <param name="required">Other records that must be there.</param>
+    /// <summary>Queues an atomic insert.</summary>
+    /// <param name="records">The records to insert.</param>
+    /// <param name="breaksConnection">Whether an error requires reopening the connection.</param>
+    /// <param name="required">Records that must already exist.</param>
     public Task InsertAsync(
         IReadOnlyList<SerializedRecord> records, Func<Exception, bool> breaksConnection,
         params IReadOnlyList<RecordKey> required) =>
         EnqueueAsync(_records, () => Write(writer => writer.Write(records, required), breaksConnection));
 
-    /// <summary>
-    /// Runs <paramref name="write"/> when no records wait, unless <paramref name="cancellation"/> is cancelled before.
-    /// </summary>
+    /// <summary>Runs <paramref name="write"/> once no records are pending, unless it is cancelled before it starts.</summary>
     public Task RunAsync(Action<SqliteWriter> write, CancellationToken cancellation) => EnqueueAsync(_others, () =>
     {
         cancellation.ThrowIfCancellationRequested();
         Write(write, static _ => true);
     });
 
-    /// <summary>Closes the connection when all that was to be written before is; the next write opens another.</summary>
+    /// <summary>Closes the connection after all pending writes. A later write reopens it.</summary>
     public Task CloseAsync() => EnqueueAsync(_others, Close);
 
     private Task EnqueueAsync(Queue<Action> queue, Action work)
@@ -51,7 +46,7 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
         {
             if (!_isRunning)
             {
-                // Before anything is queued, which without a thread would wait for ever.
+                // Start the thread first: if that fails, a queued item would wait forever.
                 new Thread(Run) { IsBackground = true, Name = "SQLite writer" }.UnsafeStart();
                 _isRunning = true;
             }
@@ -86,10 +81,10 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
     {
         lock (_gate)
         {
-            if (IsNothingToDo && _writer is not null)
+            if (IsEmpty && _writer is not null)
             {
                 Monitor.Wait(_gate, idle);
-                if (IsNothingToDo)
+                if (IsEmpty)
                 {
                     _ = CloseAsync();
                 }
@@ -100,7 +95,7 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
         }
     }
 
-    private bool IsNothingToDo => _records.Count == 0 && _others.Count == 0;
+    private bool IsEmpty => _records.Count == 0 && _others.Count == 0;
 
     private void Write(Action<SqliteWriter> write, Func<Exception, bool> breaksConnection)
     {
@@ -109,7 +104,7 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
         {
             write(_writer ??= new SqliteWriter(database.OpenSqlite()));
             _writer.CheckFile(database.SqliteFile);
-            _checkpoints.Count(_writer.TakeLogged());
+            _checkpoints.Count(_writer.TakeWalBytes());
         }
         catch (Exception e) when (breaksConnection(e))
         {
@@ -127,35 +122,34 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
 }
 
 /// <summary>
-/// Runs WAL checkpoints on a background thread, so that they do not block the writer and the receipts that wait for it. When the
-/// log has its full size, the writer itself does what is left.
+/// Runs WAL checkpoints on a background thread, so that they do not delay writes and receipts. If the WAL still reaches its
+/// size limit, the writer's automatic checkpoint does the rest.
 /// </summary>
-/// <param name="database">The database.</param>
 internal sealed class SqliteCheckpoints(Database database)
 {
-    /// <summary>Bytes of log between two checkpoints.</summary>
+    /// <summary>WAL bytes between checkpoints.</summary>
     internal const long Interval = 16 * 1024 * 1024;
 
-    private long _logged;
+    private long _walBytes;
     private bool _isRunning;
 
-    /// <summary>Counts <paramref name="bytes"/> of log that were written. One caller at a time.</summary>
+    /// <summary>Counts bytes written to the WAL and starts a checkpoint when one is due. Not thread-safe.</summary>
     public void Count(long bytes)
     {
-        _logged += bytes;
-        if (_logged < Interval || Interlocked.Exchange(ref _isRunning, true))
+        _walBytes += bytes;
+        if (_walBytes < Interval || Interlocked.Exchange(ref _isRunning, true))
         {
             return;
         }
 
-        _logged = 0;
+        _walBytes = 0;
         try
         {
             new Thread(Run) { IsBackground = true, Name = "SQLite checkpoint" }.UnsafeStart();
         }
         catch (OutOfMemoryException)
         {
-            // No thread is left. The records are written all the same.
+            // No thread is available. Skip this checkpoint; the records are already durable.
             Volatile.Write(ref _isRunning, false);
         }
     }
@@ -171,7 +165,7 @@ internal sealed class SqliteCheckpoints(Database database)
         }
         catch (Exception)
         {
-            // Unhandled it would end the process. The writer notices a lasting fault by itself.
+            // An unhandled exception would crash the process. The writer will hit any persistent error itself.
         }
         finally
         {

@@ -5,9 +5,7 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Persistence.Sqlite;
 
-/// <summary>
-/// A connection that only writes records and snapshots, with its statements prepared once. One caller at a time.
-/// </summary>
+/// <summary>A connection that writes records and snapshots with prepared statements. Not thread-safe.</summary>
 internal sealed class SqliteWriter : IDisposable
 {
     private const string StoreSnapshot = """
@@ -23,29 +21,28 @@ internal sealed class SqliteWriter : IDisposable
         AND EXISTS (SELECT 1 FROM snapshot WHERE persistence_id = $id AND sequence_number > $number)
         """;
 
-    /// <summary>In KiB. The pages of the index stay in memory, of which each actor has some for itself.</summary>
+    /// <summary>A 32 MiB page cache keeps the index in memory; each actor has its own index pages.</summary>
     private const string Settings = "PRAGMA cache_size=-32768";
 
-    /// <summary>Each record changes a page of the index, since each actor has pages for itself.</summary>
+    /// <summary>Used to estimate WAL growth: each record dirties one index page, because each actor has its own pages.</summary>
     private const int PageSize = 4096;
 
-    /// <summary>In bytes: about a second of work.</summary>
-    private const long RewriteLimit = 256 * 1024 * 1024;
+    /// <summary>The largest file to vacuum, in bytes. This size takes about a second.</summary>
+    private const long MaxVacuumSize = 256 * 1024 * 1024;
 
-    /// <summary>In milliseconds. Records wait meanwhile.</summary>
-    private const int EmptyLogTimeout = 100;
+    /// <summary>In milliseconds. Kept short because journal writes are blocked in the meantime.</summary>
+    private const int TruncateWalTimeout = 100;
 
     private readonly SqliteConnection _connection;
     private readonly SqliteCommand _storeSnapshot;
     private readonly SqliteCommand _deleteSnapshots;
     private RecordInsert? _insert;
-    private long _logged;
+    private long _walBytes;
 
-    /// <summary>Whether a commit waits for the disk, as each does on a connection that was just opened.</summary>
+    /// <summary>Whether <c>synchronous</c> is <c>FULL</c>, as it is on a new connection.</summary>
     private bool _isSynced = true;
 
-    /// <summary>Writes on <paramref name="connection"/>, which is its own from now on.</summary>
-    /// <exception cref="SqliteException">The connection is of no use; it is closed.</exception>
+    /// <summary>Takes ownership of <paramref name="connection"/>, and closes it if the setup fails.</summary>
     public SqliteWriter(SqliteConnection connection)
     {
         _connection = connection;
@@ -67,9 +64,8 @@ internal sealed class SqliteWriter : IDisposable
         _deleteSnapshots = Prepare(DeleteSnapshots);
     }
 
-    /// <summary>Writes all of <paramref name="records"/> or none.</summary>
-    /// <exception cref="MissingRecordException">One of <paramref name="required"/> is not there.</exception>
-    /// <exception cref="SqliteException">None was written.</exception>
+    /// <summary>Inserts <paramref name="records"/> atomically.</summary>
+    /// <exception cref="MissingRecordException">A required record is missing.</exception>
     public void Write(IReadOnlyList<SerializedRecord> records, params IReadOnlyList<RecordKey> required)
     {
         SetSynced(true);
@@ -77,7 +73,7 @@ internal sealed class SqliteWriter : IDisposable
         using var transaction = _connection.BeginTransaction();
         foreach (var key in required)
         {
-            if (!_insert.Finds(key))
+            if (!_insert.Exists(key))
             {
                 throw new MissingRecordException();
             }
@@ -86,67 +82,59 @@ internal sealed class SqliteWriter : IDisposable
         foreach (var record in records)
         {
             _insert.Execute(record);
-            _logged += PageSize + record.Message.Length;
+            _walBytes += PageSize + record.Message.Length;
         }
 
         transaction.Commit();
     }
 
-    /// <summary>Throws when what was written is lost, since the file or its log was deleted or replaced.</summary>
-    /// <exception cref="SqliteException">It was.</exception>
+    /// <summary>Throws if the last write was lost because the file or its WAL was deleted or replaced.</summary>
     public void CheckFile(SqliteConnections connections) => connections.CheckFile(_connection, wasWritten: true);
 
-    /// <summary>Stores a snapshot.</summary>
-    /// <exception cref="SqliteException">It was not stored.</exception>
     public void Store(string persistenceId, SerializedSnapshot snapshot) =>
-        Unsynced(_storeSnapshot, persistenceId, snapshot.SequenceNumber, values =>
+        ExecuteUnsynced(_storeSnapshot, persistenceId, snapshot.SequenceNumber, values =>
         {
             values["$created"].Value = snapshot.Created;
             values["$snapshot"].Value = snapshot.State;
             values["$manifest"].Value = snapshot.Manifest;
             values["$serializer"].Value = snapshot.Identifier;
-            _logged += PageSize + snapshot.State.Length;
+            _walBytes += PageSize + snapshot.State.Length;
         });
 
-    /// <summary>Deletes the snapshots of an actor up to a sequence number.</summary>
-    /// <exception cref="SqliteException">None was deleted.</exception>
     public void DeleteUpTo(string persistenceId, long sequenceNumber) =>
-        Unsynced(_deleteSnapshots, persistenceId, sequenceNumber, static _ => { });
+        ExecuteUnsynced(_deleteSnapshots, persistenceId, sequenceNumber, static _ => { });
 
     /// <summary>
-    /// Rewrites the file: where SQLite moved rows from one page to another, copies are left that outlive the rows. A large file,
-    /// for which that would take long, stays as it is.
+    /// Vacuums the file, because moving rows between pages leaves copies that survive deletion. Skips large files, which would
+    /// take too long.
     /// </summary>
-    /// <exception cref="SqliteException">It could not be done.</exception>
-    public void Rewrite()
+    public void Vacuum()
     {
-        if (Get("PRAGMA page_count") * Get("PRAGMA page_size") <= RewriteLimit)
+        if (Get("PRAGMA page_count") * Get("PRAGMA page_size") <= MaxVacuumSize)
         {
             Set("VACUUM");
         }
     }
 
-    /// <summary>Brings the log into the file and empties it. It would keep deleted rows until it is written over.</summary>
-    /// <returns>Whether it is empty: a read that goes on may need it.</returns>
-    /// <exception cref="SqliteException">It could not be done.</exception>
-    public bool EmptyLog()
+    /// <summary>Checkpoints and truncates the WAL, which would otherwise keep deleted rows until they are overwritten.</summary>
+    /// <returns>False if an open read blocked the checkpoint.</returns>
+    public bool TruncateWal()
     {
-        Set($"PRAGMA busy_timeout={EmptyLogTimeout}");
+        Set($"PRAGMA busy_timeout={TruncateWalTimeout}");
         var isBusy = Get("PRAGMA wal_checkpoint(TRUNCATE)");
         SqliteConnections.Apply(_connection);
         _isSynced = true;
         return isBusy == 0;
     }
 
-    /// <summary>Bytes of log that were written since the last call, roughly.</summary>
-    public long TakeLogged()
+    /// <summary>Returns the approximate number of bytes written to the WAL since the last call.</summary>
+    public long TakeWalBytes()
     {
-        var logged = _logged;
-        _logged = 0;
-        return logged;
+        var bytes = _walBytes;
+        _walBytes = 0;
+        return bytes;
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _insert?.Dispose();
@@ -156,10 +144,10 @@ internal sealed class SqliteWriter : IDisposable
     }
 
     /// <summary>
-    /// A snapshot only saves reading, so its transaction does not wait for the disk. What follows it in the log, above all the
-    /// deletion of the records that it includes, never reaches the disk before it.
+    /// Commits without fsync, because a snapshot is only an optimization. The WAL is sequential, so the later deletion of the
+    /// records that the snapshot covers cannot become durable before the snapshot does.
     /// </summary>
-    private void Unsynced(
+    private void ExecuteUnsynced(
         SqliteCommand command, string persistenceId, long sequenceNumber, Action<SqliteParameterCollection> fill)
     {
         command.Parameters["$id"].Value = persistenceId;
@@ -169,7 +157,7 @@ internal sealed class SqliteWriter : IDisposable
         command.ExecuteNonQuery();
     }
 
-    /// <summary>Sets whether the next commit waits for the disk. After a failure it is not known, so it is set again.</summary>
+    /// <summary>Sets whether commits fsync. If the pragma fails, the mode is unknown, so it is treated as unsynced.</summary>
     private void SetSynced(bool isSynced)
     {
         if (_isSynced == isSynced)
@@ -207,12 +195,12 @@ internal sealed class SqliteWriter : IDisposable
 }
 
 /// <summary>
-/// The statements that look for a record and insert one, prepared once, and bound and stepped by SQLite's own interface: the
-/// driver's command makes a reader for each row, which costs as much as the row.
+/// Prepared statements that find and insert journal records through SQLite's native API. The driver's commands create a reader
+/// per row, which costs as much as the insert.
 /// </summary>
 internal sealed class RecordInsert : IDisposable
 {
-    /// <summary>The columns that the default table mapping of Akka.Persistence.Sql names.</summary>
+    /// <summary>The columns follow Akka.Persistence.Sql's default table mapping.</summary>
     private const string Statement = """
         INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
         VALUES (?, ?, ?, ?, ?, ?, ?, 0)
@@ -224,8 +212,7 @@ internal sealed class RecordInsert : IDisposable
     private readonly sqlite3_stmt _statement;
     private readonly sqlite3_stmt _find;
 
-    /// <summary>Prepares them.</summary>
-    /// <exception cref="SqliteException">The table is not there.</exception>
+    /// <exception cref="SqliteException">The journal table is missing.</exception>
     public RecordInsert(SqliteConnection connection)
     {
         _database = connection.Handle!;
@@ -233,9 +220,7 @@ internal sealed class RecordInsert : IDisposable
         Check(raw.sqlite3_prepare_v2(_database, Find, out _find));
     }
 
-    /// <summary>Whether a record is there.</summary>
-    /// <exception cref="SqliteException">The file cannot be read.</exception>
-    public bool Finds(RecordKey key)
+    public bool Exists(RecordKey key)
     {
         Bind(_find, 1, key.PersistenceId);
         Check(raw.sqlite3_bind_int64(_find, 2, key.SequenceNumber));
@@ -250,8 +235,6 @@ internal sealed class RecordInsert : IDisposable
         return false;
     }
 
-    /// <summary>Inserts <paramref name="record"/>.</summary>
-    /// <exception cref="SqliteException">It was not inserted.</exception>
     public void Execute(SerializedRecord record)
     {
         Bind(_statement, 1, record.PersistenceId);
@@ -262,12 +245,11 @@ internal sealed class RecordInsert : IDisposable
         Check(raw.sqlite3_bind_int64(_statement, 6, record.Identifier));
         Bind(_statement, 7, record.Writer);
         var outcome = raw.sqlite3_step(_statement);
-        // Gives the same outcome once more, and leaves the statement for the next row whatever it was.
+        // Reset for the next row, even after an error. The return value only repeats the result of the step.
         raw.sqlite3_reset(_statement);
         Check(outcome);
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _statement.Dispose();

@@ -13,7 +13,7 @@ public sealed class AdaptiveBatcherTests
     private readonly Channel<Batch> _begun = Channel.CreateUnbounded<Batch>();
 
     [Fact]
-    public async Task What_comes_alone_is_worked_on_at_once_and_what_comes_meanwhile_shares_the_next_batches()
+    public async Task Lone_item_is_processed_immediately_and_later_items_are_batched()
     {
         var batcher = Create(concurrency: 1);
         Assert.True(batcher.TryAdd(1));
@@ -27,7 +27,7 @@ public sealed class AdaptiveBatcherTests
     }
 
     [Fact]
-    public async Task After_a_large_batch_the_next_one_waits_a_moment_for_more()
+    public async Task Large_batch_delays_the_next_batch()
     {
         var batcher = Create(concurrency: 1);
         batcher.TryAdd(1, 2, 3);
@@ -45,7 +45,7 @@ public sealed class AdaptiveBatcherTests
     }
 
     [Fact]
-    public async Task As_many_batches_as_may_are_worked_on_at_the_same_time()
+    public async Task Batches_run_concurrently_up_to_the_limit()
     {
         var batcher = Create(concurrency: 2);
         batcher.TryAdd(1);
@@ -58,7 +58,7 @@ public sealed class AdaptiveBatcherTests
     }
 
     [Fact]
-    public async Task Of_more_items_than_may_wait_none_is_taken()
+    public async Task Items_that_exceed_the_capacity_are_all_rejected()
     {
         var batcher = Create(concurrency: 1);
         batcher.TryAdd(1);
@@ -78,7 +78,7 @@ public sealed class AdaptiveBatcherTests
             _begun.Writer.TryWrite(batch);
             return batch.End.Task;
         },
-        batchSize: 4, busyFrom: 3, Delay, _clock, concurrency, capacity: 5);
+        batchSize: 4, busyThreshold: 3, Delay, _clock, concurrency, capacity: 5);
 
     private async Task<Batch> NextAsync() => await _begun.Reader.ReadAsync().AsTask().WaitAsync(Timeout);
 

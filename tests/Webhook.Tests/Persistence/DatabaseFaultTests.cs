@@ -6,7 +6,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>What people read when the database cannot be used, from a real server that refuses.</summary>
+/// <summary>Database error descriptions, tested against a real PostgreSQL server.</summary>
 public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime, IClassFixture<SharedPostgres>
 {
     private readonly string _role = $"role_{Guid.NewGuid():N}";
@@ -27,7 +27,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_refusal_has_its_SQLSTATE_and_what_to_do_and_names_neither_host_nor_user()
+    public async Task Errors_give_the_SQLSTATE_and_a_fix_without_host_or_user_names()
     {
         await FailsAsync("the server does not accept this user with this password; correct Username and Password (SQLSTATE 28P01)", own => own.Password = "wrong");
         await FailsAsync("the server asks for a password, and the connection string has none; add Password", own => own.Password = null);
@@ -43,15 +43,15 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
     [InlineData("55P03", "a lock did not become free within this user's lock_timeout; set it to 0 with ALTER ROLE")]
     [InlineData("57014", "the server ended a statement; if it does so again, set this user's statement_timeout to 0 with ALTER ROLE")]
     [InlineData("25P04", "a transaction took longer than this user's transaction_timeout; set it to 0 with ALTER ROLE")]
-    public async Task A_limit_of_the_user_is_named_and_the_statement_is_repeated(string code, string expected)
+    public async Task Role_timeouts_are_named_and_treated_as_transient(string code, string expected)
     {
         var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync($"DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '{code}'; END $$"));
         Assert.Equal($"{expected} (SQLSTATE {code})", DatabaseFault.TextOf(refusal));
-        Assert.True(DatabaseRetry.IsPassing(refusal));
+        Assert.True(DatabaseRetry.IsTransient(refusal));
     }
 
     [Fact]
-    public async Task Where_a_small_server_gives_few_connections_writes_wait_for_one_of_them()
+    public async Task Writes_wait_for_a_connection_when_the_server_allows_few()
     {
         await ExecuteAsync($"GRANT CREATE ON SCHEMA public TO {_role}");
         var database = Database.Open(DatabaseProvider.PostgreSql, $"{_own};Command Timeout=3");
@@ -59,7 +59,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
         NpgsqlConnection.ClearAllPools();
         await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 2");
         var journal = new JournalTable(database);
-        // Twenty connections are wanted at once, for longer than a statement may take.
+        // Demand twenty connections concurrently, for longer than the command timeout.
         await ExecuteAsync("""
             CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.05); RETURN NEW; END';
             CREATE TRIGGER slow BEFORE INSERT ON journal FOR EACH ROW EXECUTE FUNCTION slow()

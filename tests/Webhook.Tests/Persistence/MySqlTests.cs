@@ -14,7 +14,7 @@ using Webhook.Persistence.MySql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>What is MySQL's own, against a real MariaDB server, whose databases do not tell ids apart that differ by case.</summary>
+/// <summary>MySQL-specific behaviour, tested against a real MariaDB server with a case-insensitive default collation.</summary>
 public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, IClassFixture<MySqlTests.OwnServer>
 {
     private NodeDatabase _own = null!;
@@ -24,7 +24,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     public Task DisposeAsync() => Task.CompletedTask;
 
     [Fact]
-    public async Task Nodes_that_create_the_tables_at_the_same_time_all_succeed_and_of_all_that_claim_the_founding_one_does()
+    public async Task Concurrent_table_creation_succeeds_and_exactly_one_node_claims_the_bootstrap()
     {
         var nodes = Enumerable.Range(1, 8).Select(_ => Open(_own.ConnectionString)).ToList();
         await Task.WhenAll(nodes.Select(database => Task.Run(() => SchemaCreationService.CreateAsync(database, CancellationToken.None))));
@@ -39,22 +39,22 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task Each_record_is_written_once_though_the_server_ends_connections_all_the_time()
+    public async Task Each_record_is_written_once_while_the_server_keeps_killing_connections()
     {
         var database = Open(_own.ConnectionString);
-        // The moment is the subject: before, in and after a commit.
+        // Timing is the point: connections die before, during and after commits.
         const int LatestMomentMs = 10;
         var written = 1;
         await using (var first = await TestNode.StartAsync(database))
         {
-            // All have recovered before.
+            // All actors have recovered by now.
             await AddAsync(first, 1);
             await using var killer = new MySqlConnection($"{_own.ConnectionString};Pooling=false");
             await killer.OpenAsync();
             for (var ended = 0; ended < 200; written += 5)
             {
                 var adding = AddAsync(first, 5);
-                // Only a few times for each write: on a busy machine every try may be ended, until the write gives up.
+                // Limit the kills per write: on a busy machine, every retry could be killed until the write times out.
                 for (var i = 0; i < 3 && !adding.IsCompleted; i++)
                 {
                     await Task.Delay(Random.Shared.Next(LatestMomentMs));
@@ -72,7 +72,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task A_record_that_is_there_already_fails_its_actor_alone()
+    public async Task Duplicate_record_fails_only_its_own_actor()
     {
         await using var node = await TestNode.StartAsync(Open(_own.ConnectionString));
         await node.AddAsync("taken", 1);
@@ -87,12 +87,12 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task A_record_that_is_larger_than_the_server_takes_fails_its_actor_alone()
+    public async Task Oversized_record_fails_only_its_own_actor()
     {
         var usual = await ChangePacketAsync(1024 * 1024);
         try
         {
-            // Connections keep the value that they began with, so these need a pool of their own.
+            // Connections keep the value that they were opened with, so use a separate pool.
             await using var node = await TestNode.StartAsync(Open($"{_own.ConnectionString};Application Name=small"));
             await node.AddAsync("large", 1);
             node.Region.Tell(new TestNode.Add("large", 1, new string('x', 2 * 1024 * 1024)));
@@ -115,7 +115,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task Whatever_the_server_sets_for_its_sessions_all_is_kept_as_it_was_given()
+    public async Task Data_is_stored_unchanged_regardless_of_the_servers_session_defaults()
     {
         string[] settings =
         [
@@ -138,7 +138,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             Assert.Equal(text, await database.ReadAsync(connection => connection.ExecuteAsync<string>("SELECT text FROM kept")));
             Assert.Equal(bytes, await database.ReadAsync(connection => connection.ExecuteAsync<byte[]>("SELECT bytes FROM kept")));
 
-            // No session can change this one.
+            // A session cannot override this setting.
             Assert.Equal("innodb_flush_log_at_trx_commit=2", await DurabilityCheck.FindRiskAsync(database, CancellationToken.None));
         }
         finally
@@ -179,12 +179,12 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task Nodes_of_version_0_4_lock_by_the_same_name_while_tables_are_created()
+    public async Task Table_creation_lock_has_the_same_name_as_in_version_0_4()
     {
         await using var connection = Open(_own.ConnectionString).Connect();
         Assert.Equal(
             await connection.ExecuteAsync<string>("SELECT CONCAT('webhook ', MD5(DATABASE()))"),
-            MySqlTables.LockOf(await connection.ExecuteAsync<string>("SELECT DATABASE()")));
+            MySqlTables.GetLockName(await connection.ExecuteAsync<string>("SELECT DATABASE()")));
     }
 
     [Theory]
@@ -197,26 +197,26 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     [InlineData(1792, "", true, "the server can only be read, as a replica can; name the primary")]
     [InlineData(1969, "", true, "a statement took longer than the server allows; raise its max_execution_time (MariaDB: max_statement_time)")]
     [InlineData(1234, "", false, "the server refused; its manual explains the error's number")]
-    public async Task Refusals_that_pass_are_repeated_and_others_name_the_setting(int error, string message, bool passes, string expected)
+    public async Task Transient_errors_are_recognized_and_descriptions_name_the_setting(int error, string message, bool passes, string expected)
     {
         await using var connection = Open(_own.ConnectionString).Connect();
         var refusal = await Assert.ThrowsAsync<MySqlException>(
             () => connection.ExecuteAsync($"SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {error}, MESSAGE_TEXT = '{message}'"));
         Assert.Equal($"{expected} (MySQL's error {error})", DatabaseFault.TextOf(refusal));
-        Assert.Equal(passes, DatabaseRetry.IsPassing(refusal));
+        Assert.Equal(passes, DatabaseRetry.IsTransient(refusal));
     }
 
     [Fact]
-    public void Of_several_servers_the_first_that_answers_is_used_unless_the_connection_string_says_otherwise()
+    public void Multiple_hosts_default_to_failover_unless_configured_otherwise()
     {
         Assert.Equal(MySqlLoadBalance.FailOver, Completed("Server=a,b").LoadBalance);
         Assert.Equal(MySqlLoadBalance.Random, Completed("Server=a,b;Load Balance=Random").LoadBalance);
 
-        static MySqlConnectionStringBuilder Completed(string text) => new(MySqlConnections.Complete(text));
+        static MySqlConnectionStringBuilder Completed(string text) => new(MySqlConnections.ApplyDefaults(text));
     }
 
     [Fact]
-    public async Task A_row_of_the_list_is_replaced_only_by_a_later_one_and_ids_that_differ_by_case_have_rows_of_their_own()
+    public async Task List_row_is_replaced_only_by_a_newer_row_and_ids_are_case_sensitive()
     {
         var database = Open(_own.ConnectionString);
         await DatabaseSchema.CreateAsync(database, []);
@@ -231,7 +231,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
-    public async Task Each_refusal_says_what_to_do_and_names_neither_host_nor_user()
+    public async Task Errors_give_a_fix_without_host_or_user_names()
     {
         await FailsAsync("the server does not accept this user with this password; correct User ID and Password (MySQL's error 1045)", own => own.Password = "wrong");
         await FailsAsync("the server has no database of this name; create it, or correct Database (MySQL's error 1049)", own => own.Database = "elsewhere");
@@ -256,7 +256,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         Assert.Equal(expected, DatabaseFault.TextOf(failure));
     }
 
-    /// <summary>Ends all other connections to the database, whatever they do; returns their number.</summary>
+    /// <summary>Kills all other connections to the database and returns their count.</summary>
     private static async Task<int> EndConnectionsAsync(MySqlConnection connection)
     {
         var ids = new List<long>();
@@ -278,14 +278,14 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             }
             catch (MySqlException e) when (e.ErrorCode == MySqlErrorCode.NoSuchThread)
             {
-                // It has ended by itself.
+                // The connection has already closed.
             }
         }
 
         return ids.Count;
     }
 
-    /// <summary>Not the shared server: these tests change global settings, which other tests' connections would get too.</summary>
+    /// <summary>A separate server, because these tests change global settings.</summary>
     public sealed class OwnServer : IAsyncLifetime
     {
         public MariaDbServer Server { get; private set; } = null!;

@@ -46,11 +46,11 @@ public sealed class MySqlPluginTests(SharedMariaDb mariaDb) : PluginSpec, IClass
     }
 }
 
-/// <summary>The same where the library can make the tables, too.</summary>
+/// <summary>Adds tests for databases on which Akka.Persistence.Sql can create its own tables.</summary>
 public abstract class LibraryTablesSpec : PluginSpec
 {
     [Fact]
-    public async Task What_is_written_before_the_tables_are_there_waits_for_them()
+    public async Task Early_writes_wait_until_the_tables_are_initialized()
     {
         await StartAsync("akka.persistence.journal.sql.auto-initialize = on", withTables: false);
         Write(Id, 1, 3);
@@ -59,8 +59,8 @@ public abstract class LibraryTablesSpec : PluginSpec
 }
 
 /// <summary>
-/// What Akka.Persistence promises of every journal and snapshot store, as its own specification says (Akka.Persistence.TCK), and what ours rely on in
-/// the library whose private parts they replace.
+/// The journal and snapshot store contract (following Akka.Persistence.TCK), plus our assumptions about the private
+/// behaviour of Akka.Persistence.Sql.
 /// </summary>
 public abstract class PluginSpec : IAsyncLifetime
 {
@@ -68,13 +68,13 @@ public abstract class PluginSpec : IAsyncLifetime
     private const string Writer = "writer";
     private const int Instance = 7;
 
-    /// <summary>The plugins of the library itself.</summary>
+    /// <summary>The stock Akka.Persistence.Sql plugins.</summary>
     private const string Library = """
         akka.persistence.journal.sql.class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql"
         akka.persistence.snapshot-store.sql.class = "Akka.Persistence.Sql.Snapshot.SqlSnapshotStore, Akka.Persistence.Sql"
         """;
 
-    /// <summary>Remoting brings the serializer of texts; a node's settings refuse whatever has none.</summary>
+    /// <summary>Remoting provides the string serializer; a node's configuration rejects types without a serializer.</summary>
     private const string Remoting = """
         akka.actor.provider = remote
         akka.remote.dot-netty.tcp { hostname = 127.0.0.1, port = 0 }
@@ -126,13 +126,13 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_snapshot_that_cannot_be_stored_leaves_the_one_before_it_though_that_has_the_same_number()
+    public async Task Failed_snapshot_save_keeps_the_older_snapshot_with_the_same_sequence_number()
     {
         await StartAsync();
         Save(9, "nine");
         _snapshots.Tell(new SaveSnapshot(new SnapshotMetadata(Id, 9, DateTime.UtcNow), new { Of = "no known type" }), _probe);
         _probe.ExpectMsg<SaveSnapshotFailure>(Timeout);
-        // Told before this one is asked for, a deletion would have come first.
+        // Any deletion would have been sent before this request, and so would have run first.
         Save(10, "ten");
         _snapshots.Tell(new DeleteSnapshot(new SnapshotMetadata(Id, 10, DateTime.MinValue)), _probe);
         _probe.ExpectMsg<DeleteSnapshotSuccess>(Timeout);
@@ -140,7 +140,7 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Deleted_records_are_not_replayed_and_the_highest_number_survives_even_the_last()
+    public async Task Deleted_records_are_not_replayed_and_the_highest_sequence_number_survives()
     {
         await StartAsync();
         Assert.Equal(0, Replay().Highest);
@@ -156,7 +156,7 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_record_is_only_added_behind_the_one_before_it_and_others_are_written_all_the_same()
+    public async Task Record_with_a_missing_predecessor_fails_without_affecting_other_actors()
     {
         await StartAsync();
         const string gapless = "subscription-a";
@@ -167,12 +167,12 @@ public abstract class PluginSpec : IAsyncLifetime
         Assert.IsType<MissingRecordException>(Assert.Single(answers.OfType<WriteMessageFailure>()).Cause);
         Assert.Equal(19, answers.OfType<WriteMessageSuccess>().Count());
         Write(gapless, 3, 5);
-        // Those without the prefix may leave some out.
+        // Actors without the gapless prefix may skip sequence numbers.
         Write(Id, 7, 7);
     }
 
     [Fact]
-    public async Task What_no_serializer_takes_is_rejected_alone_and_an_atomic_write_as_a_whole()
+    public async Task Serialization_failure_rejects_only_its_own_atomic_write()
     {
         await StartAsync();
         var unserializable = new { Of = "no known type" };
@@ -190,9 +190,9 @@ public abstract class PluginSpec : IAsyncLifetime
         Assert.Equal(4, Replay().Highest);
     }
 
-    /// <summary>The library says first that the write is over, and our journals last.</summary>
+    /// <summary>Akka.Persistence sends the overall result first; our journals send it last.</summary>
     [Fact]
-    public async Task A_persistent_actor_takes_the_answers_in_our_order_with_many_writes_and_a_rejected_one()
+    public async Task Persistent_actor_accepts_our_reply_order_across_many_writes_and_a_rejection()
     {
         var system = await StartAsync();
         var actor = system.ActorOf(Props.Create(() => new Recorder(_probe.Ref)));
@@ -208,7 +208,7 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_librarys_own_plugins_read_what_ours_wrote_and_ours_what_they_wrote()
+    public async Task Stored_data_is_compatible_with_the_stock_plugins_in_both_directions()
     {
         await StartAsync();
         Write(Id, 1, 3);
@@ -226,7 +226,7 @@ public abstract class PluginSpec : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_latest_snapshot_or_the_latest_within_bounds_is_loaded_and_those_before_can_be_deleted()
+    public async Task Latest_matching_snapshot_is_loaded_and_older_snapshots_can_be_deleted()
     {
         await StartAsync();
         Save(9, "nine");
@@ -234,7 +234,7 @@ public abstract class PluginSpec : IAsyncLifetime
         Assert.Equal((9, "nine"), Load(SnapshotSelectionCriteria.Latest));
         Assert.Equal((5, "five"), Load(new SnapshotSelectionCriteria(8)));
         Assert.Null(Load(SnapshotSelectionCriteria.Latest, "Actor"));
-        // A life that is repeated stores the same one again; the latest state counts.
+        // A restarted actor may save the same snapshot again; the latest state wins.
         Save(9, "nine again");
         Assert.Equal((9, "nine again"), Load(SnapshotSelectionCriteria.Latest));
         _snapshots.Tell(new DeleteSnapshots(Id, new SnapshotSelectionCriteria(8)), _probe.Ref);
@@ -245,7 +245,7 @@ public abstract class PluginSpec : IAsyncLifetime
 
     protected abstract Task<Database> NewDatabaseAsync();
 
-    /// <summary>Starts a system without a cluster; <paramref name="hocon"/> goes before all settings.</summary>
+    /// <summary>Starts a non-clustered system. <paramref name="hocon"/> overrides all other settings.</summary>
     protected async Task<ActorSystem> StartAsync(string hocon = "", bool withTables = true)
     {
         if (withTables)
@@ -329,7 +329,7 @@ public abstract class PluginSpec : IAsyncLifetime
         return _probe.ExpectMsg<LoadSnapshotResult>(Timeout).Snapshot is { } found ? (found.Metadata.SequenceNr, (string)found.Snapshot) : null;
     }
 
-    /// <summary>Persists what it is told, without waiting for the record before, and reports each outcome.</summary>
+    /// <summary>Persists each message without waiting for the previous write, and reports each outcome.</summary>
     private sealed class Recorder(IActorRef probe) : UntypedPersistentActor
     {
         public override string PersistenceId => "recorder";

@@ -24,7 +24,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public async Task Sessions_ask_the_server_to_end_a_transaction_that_stands_still_before_the_node_is_given_up()
+    public async Task Idle_transactions_time_out_before_the_node_is_downed()
     {
         await using var connection = Open().Connect();
         await using var transaction = await connection.BeginTransactionAsync();
@@ -33,7 +33,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public async Task Each_statement_asks_a_pooler_that_spreads_reads_for_the_primary()
+    public async Task Every_statement_has_the_Pgpool_primary_hint()
     {
         const string Question = "SELECT current_query()";
         var database = Open();
@@ -42,7 +42,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public async Task A_standby_that_lacks_a_subscription_does_not_count_as_a_no()
+    public async Task Subscription_missing_on_a_standby_is_not_reported_as_unknown()
     {
         await DatabaseSchema.CreateAsync(Open(), []);
         await new JournalTable(Open()).InsertAsync([new SerializedRecord("known", 1, 1, [1], "m", 1, "writer")]);
@@ -55,7 +55,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public async Task Commits_are_confirmed_when_they_are_on_the_disk_though_the_database_would_do_so_before()
+    public async Task Commits_are_synchronous_even_if_the_database_default_is_off()
     {
         await SetAsync("synchronous_commit = off");
         var database = Open("Application Name=late");
@@ -73,7 +73,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public async Task A_database_without_some_letters_keeps_all_rows_with_host_names_as_DNS_knows_them()
+    public async Task Non_UTF8_database_stores_all_rows_with_host_names_in_Punycode()
     {
         await using (var administrator = Open().Connect())
         {
@@ -95,13 +95,13 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     }
 
     [Fact]
-    public void What_the_connection_string_leaves_open_is_completed_and_what_it_says_stays()
+    public void Connection_string_defaults_do_not_override_explicit_options()
     {
-        var completed = new NpgsqlConnectionStringBuilder(PostgreSqlConnections.Complete("Host=db"));
+        var completed = new NpgsqlConnectionStringBuilder(PostgreSqlConnections.ApplyDefaults("Host=db"));
         Assert.Equal((20, 15, "webhook", true), (completed.MaxPoolSize, completed.CommandTimeout, completed.ApplicationName, completed.NoResetOnClose));
         Assert.Null(completed.Options);
         Assert.Equal(GssEncryptionMode.Disable, completed.GssEncryptionMode);
-        var given = new NpgsqlConnectionStringBuilder(PostgreSqlConnections.Complete(
+        var given = new NpgsqlConnectionStringBuilder(PostgreSqlConnections.ApplyDefaults(
             "Host=db;Maximum Pool Size=100;Command Timeout=5;Application Name=a;Options=-c geqo=off;No Reset On Close=false;GSS Encryption Mode=Prefer"));
         Assert.Equal(
             (100, 5, "a", "-c geqo=off", false, GssEncryptionMode.Prefer),
@@ -117,7 +117,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
 
     private Database Open(string more = "") => Database.Open(_own.Provider, $"{_own.ConnectionString};{more}");
 
-    /// <summary>Sets a default of the database, which sessions have that begin from now on.</summary>
+    /// <summary>Sets a database-level default for new sessions.</summary>
     private async Task SetAsync(string setting)
     {
         await using var connection = Open().Connect();

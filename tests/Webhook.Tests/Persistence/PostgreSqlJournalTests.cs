@@ -10,7 +10,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>Our own statements on PostgreSQL, against a real server.</summary>
+/// <summary>The PostgreSQL journal, tested against a real server.</summary>
 public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLifetime, IClassFixture<SharedPostgres>
 {
     private Database _database = null!;
@@ -31,7 +31,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task Rows_are_read_as_they_were_written_in_order_within_the_bounds_and_without_deleted_ones()
+    public async Task Records_round_trip_in_order_within_bounds_and_skip_deleted_rows()
     {
         byte[] bytes = [0, 1, 255, 10];
         var rows = Enumerable.Range(1, 10).Select(i => new SerializedRecord(i % 2 == 0 ? "a'\"é" : "b", i, 638_000_000_000_000_000 + i, bytes, "m1", 77, $"writer-{i}")).ToList();
@@ -53,7 +53,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task A_subscription_is_known_by_a_record_of_exactly_its_id_even_one_that_is_marked_as_deleted()
+    public async Task Subscription_exists_if_its_exact_id_has_a_record_even_if_marked_deleted()
     {
         await _table.InsertAsync([Row("subscription-a", 1), Row("subscription-a", 2), Row("subscription-b", 7)]);
         await using (var connection = await _database.OpenPostgreSqlAsync())
@@ -69,7 +69,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task What_has_deleted_all_its_records_is_known_to_have_existed()
+    public async Task Actor_that_deleted_all_its_records_still_exists()
     {
         await using var node = await TestNode.StartAsync(_database);
         await DeletedRecords.WriteAsync(node.System, "subscription-a");
@@ -78,7 +78,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task A_record_that_is_there_refuses_its_whole_statement()
+    public async Task Duplicate_record_fails_its_whole_statement()
     {
         await _table.InsertAsync([Row("a", 1)]);
         var refused = await Assert.ThrowsAsync<PostgresException>(() => _table.InsertAsync([Row("b", 1), Row("a", 1)]));
@@ -87,7 +87,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task Actors_write_and_recover_by_it_and_each_life_writes_under_an_id_of_its_own()
+    public async Task Actors_persist_and_recover_and_each_incarnation_has_its_own_writer_id()
     {
         await using (var first = await TestNode.StartAsync(_database))
         {
@@ -103,11 +103,11 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task Answers_deferred_behind_a_record_that_is_being_written_write_nothing_and_stop_no_writer()
+    public async Task Deferred_handlers_write_nothing_and_do_not_stop_the_batcher()
     {
         await using var node = await TestNode.StartAsync(_database);
         var actor = node.System.ActorOf(Props.Create(() => new Deferring()));
-        // More often than there are writers.
+        // Repeat more times than there are writers.
         for (var i = 0; i < 5; i++)
         {
             actor.Tell("persist");
@@ -119,7 +119,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task An_actor_whose_write_the_database_holds_up_is_told_in_time_and_its_next_life_begins_with_what_became_of_it()
+    public async Task Stalled_write_times_out_and_the_next_incarnation_waits_for_its_outcome()
     {
         await using var node = await TestNode.StartAsync(_database, "akka.persistence.journal.sql.circuit-breaker.call-timeout = 1s");
         Assert.Equal(1, await node.AddAsync("held", 1));
@@ -134,7 +134,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
         node.Region.Tell(new TestNode.Add("held", 1));
         await Eventually.TrueAsync(() => TestNode.Failed.ContainsKey(held), "the actor is told that its record may not have been written");
         Assert.IsType<TimeoutException>(TestNode.Failed[held]);
-        // Were its next life let in before that write has ended, both would write the second record.
+        // If the next incarnation recovered before that write completed, both would write the second record.
         await Eventually.TrueAsync(() => TestNode.Lives[held] == 2, "its next life begins");
         var next = node.AddAsync("held", 1);
         await transaction.RollbackAsync();
@@ -142,7 +142,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task Many_that_store_their_snapshot_at_the_same_time_take_few_connections()
+    public async Task Concurrent_snapshot_saves_use_few_connections()
     {
         await using var node = await TestNode.StartAsync(_database);
         var store = Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor("");
@@ -160,7 +160,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     }
 
     [Fact]
-    public async Task A_summary_row_is_written_once_and_replaced_only_by_a_later_one()
+    public async Task List_row_is_replaced_only_by_a_newer_row()
     {
         var summaries = new SubscriptionListTable(_database);
         var due = new DateTimeOffset(2026, 1, 1, 12, 0, 0, TimeSpan.FromHours(2));
@@ -183,7 +183,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
         return rows;
     }
 
-    /// <summary>Its second command comes while the first one's record is on its way, so that the answer makes a batch of its own.</summary>
+    /// <summary>The second command arrives while the first record is in flight, so its deferred handler forms its own batch.</summary>
     private sealed class Deferring : UntypedPersistentActor
     {
         public override string PersistenceId => "deferring";

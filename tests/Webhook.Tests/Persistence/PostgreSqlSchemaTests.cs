@@ -14,7 +14,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     public void Dispose() => NpgsqlConnection.ClearAllPools();
 
     [Fact]
-    public async Task Nodes_that_create_the_tables_at_the_same_time_all_succeed()
+    public async Task Concurrent_table_creation_succeeds_on_every_node()
     {
         var own = await postgres.NewDatabaseAsync();
         var nodes = Enumerable.Range(0, 8).Select(_ => Open(own)).ToList();
@@ -23,14 +23,14 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
         Assert.Equal(
             ["journal", "snapshot", "tags", "webhook_audit", "webhook_contacts", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe", "webhook_subscriptions", "webhook_sweeps"],
             (await connection.QueryToListAsync<string>("SELECT tablename::text FROM pg_tables WHERE schemaname = 'public'")).Order(StringComparer.Ordinal));
-        // What keeps a second writer of a subscription out.
+        // The key that rejects a second writer of a subscription.
         Assert.Equal(
             "PRIMARY KEY (persistence_id, sequence_number)",
             await connection.ExecuteAsync<string>("SELECT pg_get_constraintdef(oid) FROM pg_constraint WHERE conname = 'PK_journal'"));
     }
 
     [Fact]
-    public async Task A_start_on_the_tables_of_version_030_adds_what_they_lack_at_once()
+    public async Task Startup_migrates_the_tables_of_version_030()
     {
         var database = await NewAsync();
         await using var connection = database.Connect();
@@ -40,7 +40,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     }
 
     [Fact]
-    public async Task A_start_on_existing_tables_does_not_wait_for_a_backup_that_reads_them()
+    public async Task Startup_on_existing_tables_is_not_blocked_by_a_running_backup()
     {
         var database = await NewAsync();
         await DatabaseSchema.CreateAsync(database, []);
@@ -51,7 +51,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Once_the_tables_are_there_a_start_needs_no_right_to_create_any()
+    public async Task Startup_on_existing_tables_needs_no_create_privilege()
     {
         var own = await postgres.NewDatabaseAsync();
         var owner = Open(own);
@@ -64,7 +64,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     }
 
     [Fact]
-    public async Task New_tables_that_a_start_left_as_the_library_makes_them_are_tuned_by_the_next_and_tables_in_use_are_left_alone()
+    public async Task Startup_tunes_empty_untuned_tables_and_leaves_tables_in_use_alone()
     {
         var database = await NewAsync();
         await CreateUntunedAsync(database);
@@ -82,7 +82,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
     }
 
     [Fact]
-    public async Task Only_one_key_is_indexed_and_what_is_large_is_compressed_the_quick_way()
+    public async Task Journal_has_one_index_and_uses_lz4_compression()
     {
         var database = await NewAsync();
         await DatabaseSchema.CreateAsync(database, []);
@@ -93,7 +93,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
 
     private async Task<Database> NewAsync() => Open(await postgres.NewDatabaseAsync());
 
-    /// <summary>The tables as the library makes them.</summary>
+    /// <summary>Creates the tables as Akka.Persistence.Sql would.</summary>
     private static Task CreateUntunedAsync(Database database) =>
         database.WriteAsync(connection => DatabaseSchema.CreateLibraryTablesAsync(connection, database.Provider, CancellationToken.None));
 

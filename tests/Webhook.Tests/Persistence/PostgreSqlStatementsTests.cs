@@ -8,7 +8,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>What becomes of statements whose connection breaks, on a server whose settings change.</summary>
+/// <summary>Statements with broken connections. These tests change the server's settings.</summary>
 public sealed class PostgreSqlStatementsTests : IAsyncLifetime
 {
     private PostgresServer _server = null!;
@@ -30,7 +30,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Statements_on_idle_connections_that_the_server_has_ended_succeed()
+    public async Task Statements_succeed_after_the_server_closes_idle_connections()
     {
         for (var i = 1; i <= 5; i++)
         {
@@ -44,9 +44,9 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_was_committed_before_its_connection_broke_has_succeeded_and_stands_there_once()
+    public async Task Write_committed_before_its_connection_broke_succeeds_and_is_stored_once()
     {
-        // Commits, and then waits for a standby that does not exist. A busy server needs a moment until its commits wait.
+        // Commits, then waits for a standby that does not exist. A busy server takes a moment to apply that setting.
         await SetAsync("synchronous_standby_names", "nobody");
         var last = 0;
         var write = Task.CompletedTask;
@@ -64,7 +64,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_is_repeated_after_another_writer_was_quicker_is_refused()
+    public async Task Retried_write_fails_if_another_writer_got_there_first()
     {
         await using var administration = await OpenAsync();
         await using var transaction = await administration.BeginTransactionAsync();
@@ -78,7 +78,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_waits_for_a_server_that_restarts()
+    public async Task Write_survives_a_server_restart()
     {
         await _table.InsertAsync([Row("a", 1)]);
         await _server.StopAsync();
@@ -90,7 +90,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_write_that_the_database_goes_on_refusing_fails_within_the_time_of_a_single_statement()
+    public async Task Persistently_failing_write_gives_up_within_the_command_timeout()
     {
         var hurried = Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=2"));
         await _server.SetReadOnlyAsync(true);
@@ -144,7 +144,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         return connection;
     }
 
-    /// <summary>Ends those of the nodes' sessions for which <paramref name="condition"/> holds; gives their number.</summary>
+    /// <summary>Terminates the node sessions that match <paramref name="condition"/> and returns their count.</summary>
     private async Task<long> EndAsync(string condition)
     {
         await using var connection = await OpenAsync();

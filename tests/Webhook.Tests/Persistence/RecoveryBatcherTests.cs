@@ -13,7 +13,7 @@ public sealed class RecoveryBatcherTests
     private Exception? _failure;
 
     [Fact]
-    public async Task Recoveries_that_begin_while_all_reads_are_under_way_share_the_next_up_to_its_limit()
+    public async Task Recoveries_share_the_next_read_while_all_reads_are_in_flight()
     {
         var reads = new RecoveryBatcher(ReadAsync, _clock);
         var first = Enumerable.Range(0, RecoveryBatcher.ReadLimit).Select(i => reads.ReadAsync($"first-{i}")).ToList();
@@ -27,7 +27,7 @@ public sealed class RecoveryBatcherTests
     }
 
     [Fact]
-    public async Task A_recovery_that_begins_alone_waits_for_nothing()
+    public async Task Lone_recovery_is_read_immediately()
     {
         _gate.SetResult();
         var reads = new RecoveryBatcher(ReadAsync, _clock);
@@ -40,7 +40,7 @@ public sealed class RecoveryBatcherTests
     }
 
     [Fact]
-    public async Task Two_recoveries_of_one_actor_in_one_read_ask_once_and_both_get_it()
+    public async Task Two_recoveries_of_one_actor_in_a_batch_share_one_result()
     {
         var (_, waiting) = await UnderWayAsync(["a", "b", "a"]);
         Assert.Equal([HashOf("a"), HashOf("b"), HashOf("a")], (await Task.WhenAll(waiting)).Select(r => r.Highest));
@@ -50,7 +50,7 @@ public sealed class RecoveryBatcherTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task What_cannot_be_read_of_one_actor_keeps_no_other_from_recovering(bool isRefusedByServer)
+    public async Task Unreadable_actor_does_not_block_other_recoveries(bool isRefusedByServer)
     {
         _failure = isRefusedByServer ? new PostgresException("could not read block", "ERROR", "ERROR", PostgresErrorCodes.IoError) : new InvalidCastException("a row that nobody can read");
         var (_, waiting) = await UnderWayAsync(["a", "bad", "c"]);
@@ -60,7 +60,7 @@ public sealed class RecoveryBatcherTests
     }
 
     [Fact]
-    public async Task A_server_that_does_not_answer_is_not_asked_again_for_each_actor()
+    public async Task Batch_is_not_split_when_the_server_is_unresponsive()
     {
         _failure = new NpgsqlException("no answer");
         var (reads, waiting) = await UnderWayAsync(["a", "bad", "c"]);
@@ -70,12 +70,12 @@ public sealed class RecoveryBatcherTests
         }
 
         Assert.Equal(RecoveryBatcher.ReadLimit + 1, _read.Count);
-        // And reads go on.
+        // Later reads still work.
         Assert.Equal(HashOf("d"), (await reads.ReadAsync("d").WaitAsync(TimeSpan.FromSeconds(10))).Highest);
     }
 
     [Fact]
-    public async Task A_read_that_never_ends_is_given_up_for_all_who_share_it_and_others_take_its_place()
+    public async Task Hung_read_times_out_for_its_whole_batch_and_frees_its_slot()
     {
         var reads = new RecoveryBatcher(ReadAsync, _clock);
         var first = Enumerable.Range(0, RecoveryBatcher.ReadLimit).Select(i => reads.ReadAsync($"first-{i}")).ToList();
@@ -84,7 +84,7 @@ public sealed class RecoveryBatcherTests
         Assert.DoesNotContain(first, one => one.IsCompleted);
         _clock.Advance(TimeSpan.FromMilliseconds(1));
         await AssertGivenUpAsync(first);
-        // Its deadline begins with it.
+        // The timeout starts when the read does.
         await Eventually.TrueAsync(() => _read.Count == RecoveryBatcher.ReadLimit + 1, () => $"the next read begins; there were {_read.Count}", TimeSpan.FromSeconds(10));
         Assert.DoesNotContain(shared, one => one.IsCompleted);
         _clock.Advance(RecoveryBatcher.Timeout);
@@ -94,7 +94,7 @@ public sealed class RecoveryBatcherTests
     }
 
     [Fact]
-    public async Task A_recovery_that_was_given_up_is_not_read_any_more()
+    public async Task Cancelled_recovery_is_not_read()
     {
         using var giveUp = new CancellationTokenSource();
         var reads = new RecoveryBatcher(ReadAsync, _clock);
@@ -116,7 +116,7 @@ public sealed class RecoveryBatcherTests
         }
     }
 
-    /// <summary>These, in one read behind those that are under way.</summary>
+    /// <summary>Requests the ids as one batch, queued behind the reads in flight.</summary>
     private async Task<(RecoveryBatcher Reads, List<Task<PrefetchedRecovery>> Waiting)> UnderWayAsync(string[] ids)
     {
         var reads = new RecoveryBatcher(ReadAsync, _clock);

@@ -5,7 +5,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>What is read ahead of a recovery, against a real server.</summary>
+/// <summary>Recovery prefetching, tested against a real server.</summary>
 public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLifetime, IClassFixture<SharedPostgres>
 {
     private const string Id = "subscription-a";
@@ -28,65 +28,65 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     }
 
     [Fact]
-    public async Task Snapshot_highest_number_and_the_records_after_the_snapshot_come_with_one_look_up()
+    public async Task Snapshot_highest_sequence_number_and_records_are_prefetched_together()
     {
         await WriteAsync(1, 12);
         await SnapshotAsync(4);
         await SnapshotAsync(9);
-        var snapshot = await _recoveries.BeginAsync(Id, CancellationToken.None);
-        // Written behind its back, so whatever is right from here on was read ahead.
+        var snapshot = await _recoveries.PrefetchAsync(Id, CancellationToken.None);
+        // Change the database directly, so that the results below can only have been prefetched.
         await WriteAsync(13, 13);
         Assert.Equal((9, "m", 1), (snapshot!.SequenceNumber, snapshot.Manifest, snapshot.Identifier));
-        Assert.Equal(12, _recoveries.Highest(Id, 9));
+        Assert.Equal(12, _recoveries.GetHighest(Id, 9));
         Assert.Equal([10L, 11, 12], _recoveries.Take(Id).Select(r => r.SequenceNumber));
         Assert.Empty(_recoveries.Take(Id));
-        Assert.Null(_recoveries.Highest(Id, 9));
+        Assert.Null(_recoveries.GetHighest(Id, 9));
     }
 
     [Fact]
-    public async Task Of_an_actor_that_never_wrote_nothing_is_found_and_nothing_kept()
+    public async Task Nothing_is_found_or_cached_for_a_new_actor()
     {
-        Assert.Null(await _recoveries.BeginAsync(Id, CancellationToken.None));
-        Assert.Equal(0, _recoveries.Highest(Id, 0));
-        Assert.Null(_recoveries.Highest(Id, 0));
+        Assert.Null(await _recoveries.PrefetchAsync(Id, CancellationToken.None));
+        Assert.Equal(0, _recoveries.GetHighest(Id, 0));
+        Assert.Null(_recoveries.GetHighest(Id, 0));
     }
 
     [Fact]
-    public async Task What_was_read_ahead_is_not_used_after_a_write_ended_or_for_records_before_its_snapshot()
+    public async Task Prefetched_data_is_not_used_after_a_write_or_for_records_before_its_snapshot()
     {
         await WriteAsync(1, 3);
         await SnapshotAsync(2);
-        await _recoveries.BeginAsync(Id, CancellationToken.None);
-        Assert.Null(_recoveries.Highest(Id, 0));
+        await _recoveries.PrefetchAsync(Id, CancellationToken.None);
+        Assert.Null(_recoveries.GetHighest(Id, 0));
         Assert.Empty(_recoveries.Take(Id));
 
-        await _recoveries.BeginAsync(Id, CancellationToken.None);
-        _recoveries.Forget(Id);
-        Assert.Null(_recoveries.Highest(Id, 2));
+        await _recoveries.PrefetchAsync(Id, CancellationToken.None);
+        _recoveries.Invalidate(Id);
+        Assert.Null(_recoveries.GetHighest(Id, 2));
         Assert.Empty(_recoveries.Take(Id));
 
-        // The write ends while it is being read.
-        var reading = _recoveries.BeginAsync(Id, CancellationToken.None);
-        _recoveries.Forget(Id);
+        // The write completes during the prefetch.
+        var reading = _recoveries.PrefetchAsync(Id, CancellationToken.None);
+        _recoveries.Invalidate(Id);
         await reading;
-        Assert.Null(_recoveries.Highest(Id, 2));
+        Assert.Null(_recoveries.GetHighest(Id, 2));
     }
 
     [Fact]
-    public async Task What_actors_leave_that_stop_before_they_ask_the_journal_is_bounded()
+    public async Task Entries_left_by_stopped_actors_are_bounded()
     {
         await WriteAsync(1, 1);
-        await _recoveries.BeginAsync(Id, CancellationToken.None);
+        await _recoveries.PrefetchAsync(Id, CancellationToken.None);
         for (var i = 0; i < RecoveryPrefetcher.ConcurrencyLimit; i++)
         {
-            await _recoveries.BeginAsync($"other-{i}", CancellationToken.None);
+            await _recoveries.PrefetchAsync($"other-{i}", CancellationToken.None);
         }
 
-        Assert.Null(_recoveries.Highest(Id, 0));
-        Assert.Equal(0, _recoveries.Highest($"other-{RecoveryPrefetcher.ConcurrencyLimit - 1}", 0));
+        Assert.Null(_recoveries.GetHighest(Id, 0));
+        Assert.Equal(0, _recoveries.GetHighest($"other-{RecoveryPrefetcher.ConcurrencyLimit - 1}", 0));
     }
 
-    /// <summary>"-": deleted for good; "d": marked as deleted, which keeps its number.</summary>
+    /// <summary>"-" is a deleted row; "d" is a row marked as deleted, which keeps its sequence number.</summary>
     [Theory]
     [InlineData("r", 0, 1, new long[] { 1 })]
     [InlineData("rrr", 3, 3, new long[0])]
@@ -99,7 +99,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     [InlineData("---rr", 3, 5, new long[] { 4, 5 })]
     [InlineData("---rr", 2, 5, new long[0])]
     [InlineData("r-r", 0, 3, new long[] { 1, 3 })]
-    public async Task The_highest_number_is_that_of_the_records_that_are_there_whatever_was_deleted(string records, int snapshot, long highest, long[] recovered)
+    public async Task Highest_sequence_number_comes_from_the_remaining_rows_after_deletions(string records, int snapshot, long highest, long[] recovered)
     {
         await WriteAsync(1, records.Length);
         await ExecuteAsync($"UPDATE journal SET deleted = true WHERE substr('{records}', sequence_number::int, 1) = 'd'");
@@ -117,7 +117,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Of_more_records_than_are_read_at_once_the_highest_is_asked_for(bool isDeleted)
+    public async Task Highest_sequence_number_is_queried_when_records_exceed_the_prefetch_limit(bool isDeleted)
     {
         await WriteAsync(1, 250);
         await ExecuteAsync($"UPDATE journal SET deleted = {isDeleted} WHERE sequence_number = 3");
@@ -128,7 +128,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     }
 
     [Fact]
-    public async Task Of_several_actors_each_gets_its_own_snapshot_records_and_number()
+    public async Task Each_actor_in_a_batch_gets_its_own_snapshot_records_and_sequence_number()
     {
         await WriteAsync(1, 3);
         await SnapshotAsync(2);
@@ -145,7 +145,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     }
 
     [Fact]
-    public async Task A_crowd_that_wakes_at_once_recovers_all_that_it_wrote()
+    public async Task Many_actors_waking_together_recover_all_their_records()
     {
         var ids = Enumerable.Range(0, 3 * RecoveryPrefetcher.ConcurrencyLimit).Select(i => $"a{i}").ToList();
         await using (var first = await TestNode.StartAsync(_database))
@@ -158,9 +158,9 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
         Assert.All(await Task.WhenAll(ids.Select(id => second.AddAsync(id, 1))), count => Assert.Equal(3, count));
     }
 
-    /// <summary>A plan made anew takes the server three times as long as what it is made for.</summary>
+    /// <summary>Replanning takes three times as long as running the query.</summary>
     [Fact]
-    public async Task However_few_actors_are_read_the_server_keeps_its_plans()
+    public async Task Server_reuses_query_plans_for_small_batches()
     {
         var one = Database.Open(_database.Provider, $"{_database.Options.ConnectionOptions.ConnectionString};Maximum Pool Size=1");
         for (var i = 0; i < 12; i++)
@@ -180,12 +180,12 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
         }
 
         Assert.Equal(4, plans.Count);
-        // The server makes the first five anew in any case.
+        // The server always plans the first five executions.
         Assert.All(plans, p => Assert.True(p.Anew <= 5, $"Planned {p.Anew} times: {p.Statement}"));
     }
 
     [Fact]
-    public async Task An_actor_recovers_all_its_records_however_many_were_read_ahead()
+    public async Task Actor_recovers_all_records_regardless_of_how_many_were_prefetched()
     {
         const int Limit = PrefetchedRecovery.RecordLimit;
         int[] counts = [Limit - 1, Limit, Limit + 1, (2 * Limit) + 1];

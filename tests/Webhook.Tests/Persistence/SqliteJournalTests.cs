@@ -2,7 +2,7 @@ using Akka.Actor;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>Our own statement on SQLite, against a real file.</summary>
+/// <summary>The SQLite journal, tested against a real file.</summary>
 public sealed class SqliteJournalTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -10,14 +10,14 @@ public sealed class SqliteJournalTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task No_more_recoveries_read_at_a_time_than_leave_others_the_file()
+    public async Task Concurrent_recoveries_are_limited()
     {
         await using var node = await TestNode.StartAsync(_folder.Path);
         Assert.Equal(16, node.System.Settings.Config.GetInt("akka.persistence.max-concurrent-recoveries"));
     }
 
     [Fact]
-    public async Task What_many_actors_wrote_at_once_is_recovered_and_each_life_wrote_under_an_id_of_its_own()
+    public async Task Concurrent_writes_are_recovered_and_each_incarnation_has_its_own_writer_id()
     {
         await using (var first = await TestNode.StartAsync(_folder.Path))
         {
@@ -38,7 +38,7 @@ public sealed class SqliteJournalTests : IDisposable
     }
 
     [Fact]
-    public async Task A_record_that_is_there_already_fails_its_actor_alone()
+    public async Task Duplicate_record_fails_only_its_own_actor()
     {
         await using var node = await TestNode.StartAsync(_folder.Path);
         await node.AddAsync("taken", 1);
@@ -51,7 +51,7 @@ public sealed class SqliteJournalTests : IDisposable
 
         node.Region.Tell(new TestNode.Add("taken", 1));
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 30).Select(i => node.AddAsync($"{i}", 1))), count => Assert.Equal(1, count));
-        // Its next life recovers the other writer's record, and goes on behind it.
+        // The next incarnation recovers the other writer's record and continues after it.
         await Eventually.TrueAsync(async () => await CountAsync() >= 3, "the next life counts the record that was there");
 
         async Task<int> CountAsync()

@@ -10,7 +10,7 @@ public sealed class SqliteSchemaTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Only_the_keys_are_indexed_also_where_an_earlier_version_made_the_tables()
+    public async Task Only_the_keys_are_indexed_even_in_tables_from_an_earlier_version()
     {
         var database = _folder.OpenDatabase();
         await DatabaseSchema.CreateAsync(database, []);
@@ -28,7 +28,7 @@ public sealed class SqliteSchemaTests : IDisposable
     }
 
     [Fact]
-    public async Task A_key_that_a_killed_start_did_not_come_to_is_made_by_the_next()
+    public async Task Unique_key_missing_after_an_interrupted_startup_is_created_by_the_next_startup()
     {
         var database = _folder.OpenDatabase();
         await DatabaseSchema.CreateAsync(database, []);
@@ -42,9 +42,9 @@ public sealed class SqliteSchemaTests : IDisposable
             await connection.ExecuteAsync<string>("SELECT sql FROM sqlite_master WHERE name = 'journal_uq'"));
     }
 
-    /// <summary>Up to 3.51.2 a checkpoint beside a writer could spoil the file.</summary>
+    /// <summary>Up to SQLite 3.51.2, a checkpoint concurrent with a write could corrupt the file.</summary>
     [Fact]
-    public async Task The_librarys_SQLite_allows_a_checkpoint_beside_a_writer()
+    public async Task Bundled_SQLite_version_can_checkpoint_safely_during_writes()
     {
         await using var connection = _folder.OpenDatabase().Connect();
         Assert.True(Version.Parse(await connection.ExecuteAsync<string>("SELECT sqlite_version()")) > new Version(3, 51, 2));

@@ -7,7 +7,7 @@ using Webhook.Persistence.Sqlite;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>The one writer to an SQLite file.</summary>
+/// <summary>The single SQLite writer.</summary>
 public sealed class SqliteWriteQueueTests : IDisposable
 {
     private const string Tables = """
@@ -35,7 +35,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Records_go_before_snapshots_and_each_kind_in_its_order()
+    public async Task Records_are_written_before_snapshots_and_each_queue_keeps_its_order()
     {
         var order = new List<string>();
         using var isHeld = new ManualResetEventSlim();
@@ -55,7 +55,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task While_nothing_is_written_only_the_pool_has_the_file_open_and_the_next_write_opens_it_again()
+    public async Task Idle_writer_closes_its_connection_and_the_next_write_reopens_it()
     {
         for (var i = 1; i <= 3; i++)
         {
@@ -67,7 +67,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_record_that_is_there_leaves_the_connection_as_it_is_and_any_other_failure_closes_it()
+    public async Task Duplicate_record_keeps_the_connection_open_and_other_errors_close_it()
     {
         var writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMinutes(1));
         var first = await WriterAsync(writes);
@@ -89,7 +89,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     [InlineData("webhook.db", false)]
     [InlineData("webhook.db", true)]
     [InlineData("webhook.db-wal", false)]
-    public async Task Nothing_counts_as_written_once_the_file_or_its_log_was_deleted_or_replaced(string name, bool isReplaced)
+    public async Task Writes_fail_once_the_file_or_its_WAL_is_deleted_or_replaced(string name, bool isReplaced)
     {
         var writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMinutes(1));
         await writes.InsertAsync([Row(1)], _ => true);
@@ -109,7 +109,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_file_that_was_replaced_while_nothing_was_written_takes_no_record()
+    public async Task Writes_fail_if_the_file_was_replaced_while_the_writer_was_idle()
     {
         await _writes.InsertAsync([Row(1)], _ => true);
         await WriterClosedAsync();
@@ -120,7 +120,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_records_and_snapshots_a_part_of_the_log_is_brought_into_the_file_long_before_it_is_full()
+    public async Task WAL_is_checkpointed_in_the_background_long_before_it_is_full()
     {
         var writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMinutes(1));
         await writes.InsertAsync([Row(1)], _ => true);
@@ -137,10 +137,10 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_log_that_grew_during_a_long_read_shrinks_again()
+    public async Task WAL_that_grew_during_a_long_read_shrinks_again()
     {
         var log = new FileInfo($"{File}-wal");
-        // Open to the end: the writer closes its connection when it is idle, and the last one to close deletes the log.
+        // Keep a connection open: the idle writer closes its own, and closing the last connection deletes the WAL.
         using var reader = _database.OpenSqlite();
         using (var reading = reader.BeginTransaction(deferred: true))
         {
@@ -167,7 +167,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task The_backup_of_the_manual_ends_while_records_arrive_and_has_all_that_were_there_before()
+    public async Task Documented_backup_completes_under_load_and_contains_all_earlier_records()
     {
         await _writes.InsertAsync([.. Enumerable.Range(1, 20).Select(i => Row(i) with { Message = new byte[Large] })], _ => true);
         using var end = new CancellationTokenSource();
@@ -191,7 +191,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task What_waits_when_it_is_closed_is_written_before_and_what_comes_after_all_the_same()
+    public async Task Close_flushes_pending_writes_and_later_writes_still_succeed()
     {
         var before = StoreAsync(1);
         var closed = _writes.CloseAsync();
@@ -201,14 +201,14 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task A_snapshot_that_nobody_waits_for_any_more_is_not_stored()
+    public async Task Cancelled_snapshot_is_not_saved()
     {
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _writes.RunAsync(writer => StoreWith(writer, 1), new CancellationToken(canceled: true)));
         Assert.Empty(Numbers("snapshot"));
     }
 
     [Fact]
-    public void Each_commit_of_records_waits_for_the_disk_whatever_snapshots_were_written_before()
+    public void Record_commits_are_synced_even_after_unsynced_snapshots()
     {
         using var connection = _database.OpenSqlite();
         using var writer = new SqliteWriter(connection);
@@ -224,7 +224,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
 
         void Look()
         {
-            // The driver's command would have to know the transaction that is open.
+            // A driver command would need a reference to the open transaction.
             raw.sqlite3_prepare_v2(connection.Handle!, "PRAGMA synchronous", out var statement);
             using (statement)
             {
@@ -235,7 +235,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public void A_record_stands_in_the_table_as_it_was_given()
+    public void Record_is_stored_unchanged()
     {
         using var writer = new SqliteWriter(_database.OpenSqlite());
         var longId = new string('é', 300);
@@ -294,7 +294,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
         return numbers;
     }
 
-    /// <summary>One row; looks when it is read, which is inside the transaction.</summary>
+    /// <summary>A single record that runs a check when it is read, which happens inside the transaction.</summary>
     private sealed class Looking(SerializedRecord row, Action look) : IReadOnlyList<SerializedRecord>
     {
         public int Count => 1;

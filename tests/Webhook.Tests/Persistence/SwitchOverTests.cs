@@ -7,7 +7,7 @@ using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Tests.Persistence;
 
-/// <summary>A primary and its standby, which change places.</summary>
+/// <summary>Switchover between a primary and its standby.</summary>
 public sealed class SwitchOverTests : IAsyncLifetime
 {
     private PostgresServer _first = null!;
@@ -27,7 +27,7 @@ public sealed class SwitchOverTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Writes_follow_the_primary_when_two_servers_change_places()
+    public async Task Writes_follow_the_primary_after_a_switchover()
     {
         var (first, second) = (PartsOf(_first), PartsOf(_second));
         var database = Open(new NpgsqlConnectionStringBuilder(_first.ConnectionString) { Host = $"{second.Host}:{second.Port},{first.Host}:{first.Port}" });
@@ -44,7 +44,7 @@ public sealed class SwitchOverTests : IAsyncLifetime
         await using var connection = Open(second).Connect();
         Assert.Equal([1L, 2, 3], await connection.QueryToListAsync<long>("SELECT sequence_number FROM journal ORDER BY 1"));
 
-        // Who names only the server that is a standby now is told what to do.
+        // A connection string with only the new standby gets an error that explains the fix.
         var refused = await Assert.ThrowsAsync<PostgresException>(() => new JournalTable(Open(new($"{first};Command Timeout=1"))).InsertAsync([Row(4)]));
         Assert.StartsWith("the server can only be read, as a standby can; name the primary", DatabaseFault.TextOf(refused), StringComparison.Ordinal);
     }

@@ -12,7 +12,7 @@ public sealed class WriteBatcherTests
     private string _state = PostgresErrorCodes.UniqueViolation;
 
     [Fact]
-    public async Task Writes_that_wait_for_the_same_statement_share_the_next_up_to_its_limits()
+    public async Task Writes_queued_during_a_statement_share_the_next_batch_up_to_its_limit()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 3_000, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
@@ -25,7 +25,7 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task A_batch_ends_where_its_bytes_do_and_what_was_written_at_once_stays_whole()
+    public async Task Batch_closes_at_the_byte_limit_without_splitting_a_write()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
@@ -37,7 +37,7 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task A_statement_that_takes_long_does_not_hold_up_the_next()
+    public async Task Slow_statement_does_not_block_the_next()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 2, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
@@ -50,7 +50,7 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task While_many_rows_are_on_their_way_a_statement_waits_for_more_though_those_before_were_short()
+    public async Task Batch_waits_for_the_batch_interval_under_load_after_short_statements()
     {
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
@@ -70,7 +70,7 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task Behind_a_long_statement_one_waits_the_shorter_time()
+    public async Task Batch_waits_only_the_linger_delay_after_a_long_statement()
     {
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
@@ -81,12 +81,12 @@ public sealed class WriteBatcherTests
         _gate.SetResult();
         await Eventually.TrueAsync(() => clock.Timers == 1, "the second waits");
         Assert.False(second.IsCompleted);
-        clock.Advance(WriteBatcher.GatheringDelay);
+        clock.Advance(WriteBatcher.LingerDelay);
         await Task.WhenAll(first, second).WaitAsync(TimeSpan.FromSeconds(10));
     }
 
     [Fact]
-    public async Task With_few_rows_on_their_way_nothing_waits()
+    public async Task Batch_is_not_delayed_under_light_load()
     {
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
@@ -102,7 +102,7 @@ public sealed class WriteBatcherTests
     [Theory]
     [InlineData(PostgresErrorCodes.UniqueViolation)]
     [InlineData(PostgresErrorCodes.DeadlockDetected)]
-    public async Task A_second_writer_fails_alone_found_by_halves_and_the_others_of_its_batch_are_written(string state)
+    public async Task Conflicting_write_is_isolated_by_bisection_and_the_rest_of_its_batch_succeeds(string state)
     {
         _state = state;
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
@@ -113,12 +113,12 @@ public sealed class WriteBatcherTests
         _gate.SetResult();
         await Task.WhenAll([first, .. well]).WaitAsync(TimeSpan.FromSeconds(10));
         Assert.Equal(state, (await Assert.ThrowsAsync<PostgresException>(() => second)).SqlState);
-        // 64 together, then two statements for each halving.
+        // One statement for all 64, then two for each split.
         Assert.Equal(1 + 1 + (2 * 6), _inserted.Count);
     }
 
     [Fact]
-    public async Task Every_statement_names_the_actors_in_one_order_and_keeps_each_actors_records_in_theirs()
+    public async Task Batches_are_sorted_by_actor_and_keep_each_actors_record_order()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("z", 1)]);
@@ -130,14 +130,14 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task A_full_queue_says_so_and_closing_writes_what_waits()
+    public async Task Full_queue_rejects_writes_and_closing_flushes_pending_writes()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 2, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
         Task[] waiting = [WriteAsync(batches, [Row("b", 1)]), WriteAsync(batches, [Row("c", 1)])];
         Assert.False(batches.TryWrite(new BatchedWrite([Row("d", 1)])));
-        // Nothing to write would be nobody's; it must not reach the writer, which orders by whose a write is.
+        // An empty write has no persistence id, so it must not reach the writer, which sorts by that id.
         Assert.Throws<ArgumentOutOfRangeException>(() => batches.TryWrite(new BatchedWrite([])));
         var closed = batches.CloseAsync();
         _gate.SetResult();
@@ -145,13 +145,13 @@ public sealed class WriteBatcherTests
     }
 
     [Fact]
-    public async Task A_write_that_cannot_be_told_its_end_keeps_no_other_from_it()
+    public async Task Throwing_completion_callback_does_not_affect_other_writes()
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("z", 1)]);
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
         var deaf = new BatchedWrite([Row("a", 1)]);
-        deaf.End(null);
+        deaf.Complete(null);
         Assert.True(batches.TryWrite(deaf));
         var second = WriteAsync(batches, [Row("b", 1)]);
         _gate.SetResult();
@@ -188,7 +188,7 @@ public sealed class WriteBatcherTests
 
         public Task Ended => _ended.Task;
 
-        public void End(Exception? failure)
+        public void Complete(Exception? failure)
         {
             if (failure is null)
             {

@@ -11,103 +11,103 @@ public sealed class WriteRequestTests : TestKit
     private readonly List<string> _told = [];
 
     [Fact]
-    public void An_actor_hears_of_each_record_and_answer_in_order_and_only_then_that_the_write_is_over()
+    public void Replies_are_sent_in_order_with_the_overall_result_last()
     {
         var write = Write(Record(1), new Deferred("deferred", TestActor), Record(2));
         Assert.Equal([1L, 2], write.Records.Select(r => r.SequenceNumber));
-        write.End(null);
+        write.Complete(null);
         Assert.Equal(1, ExpectMsg<WriteMessageSuccess>().Persistent.SequenceNr);
         Assert.Equal("deferred", ExpectMsg<LoopMessageSuccess>().Message);
         Assert.Equal(2, ExpectMsg<WriteMessageSuccess>().Persistent.SequenceNr);
-        // It asks for its next write as soon as it hears this: whose answers must not come before these.
+        // The actor starts its next write on this reply, so this reply must come last.
         ExpectMsg<WriteMessagesSuccessful>();
         Assert.Equal(["written", "ended"], _told);
     }
 
     [Fact]
-    public void A_write_that_failed_fails_each_record_and_lets_deferred_answers_go()
+    public void Failed_write_fails_each_record_and_releases_deferred_handlers()
     {
         var write = Write(Record(1), new Deferred("deferred", TestActor));
-        write.End(new TimeoutException("too late"));
+        write.Complete(new TimeoutException("too late"));
         Assert.Equal("too late", ExpectMsg<WriteMessageFailure>().Cause.Message);
         ExpectMsg<LoopMessageSuccess>();
         Assert.Equal(1, ExpectMsg<WriteMessagesFailed>().WriteCount);
     }
 
     [Fact]
-    public async Task What_was_given_up_is_answered_once_and_ends_when_it_is_known_what_became_of_it()
+    public async Task Timed_out_write_replies_once_and_completes_when_its_outcome_is_known()
     {
         var (given, next) = (Write(Record(1)), Write(Record(1)));
-        next.ComesAfter(given);
-        given.Answer(new TimeoutException("too late"));
+        next.SetPrevious(given);
+        given.Reply(new TimeoutException("too late"));
         ExpectMsg<WriteMessageFailure>();
         ExpectMsg<WriteMessagesFailed>();
-        var (ended, both) = (given.WhenEndedAsync(), next.WhenEndedAsync());
-        next.End(null);
+        var (ended, both) = (given.WhenCompletedAsync(), next.WhenCompletedAsync());
+        next.Complete(null);
         ExpectMsg<WriteMessageSuccess>();
         ExpectMsg<WriteMessagesSuccessful>();
         Assert.False(ended.IsCompleted || both.IsCompleted);
-        given.End(null);
+        given.Complete(null);
         await Task.WhenAll(ended, both).WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.True(given.WhenEndedAsync().IsCompleted);
+        Assert.True(given.WhenCompletedAsync().IsCompleted);
         ExpectNoMsg(TimeSpan.Zero);
     }
 
     [Fact]
-    public void The_journal_counts_as_refusing_after_twenty_statements_in_a_row_that_failed()
+    public void Twenty_consecutive_failed_statements_are_a_persistent_failure()
     {
         var writes = new InFlightWrites();
         for (var failure = 1; failure <= InFlightWrites.FailureLimit; failure++)
         {
-            Assert.Null(writes.Refusal);
+            Assert.Null(writes.PersistentFailure);
             var ofAll = new TimeoutException();
-            writes.Count(ofAll);
-            writes.Count(ofAll);
+            writes.RecordOutcome(ofAll);
+            writes.RecordOutcome(ofAll);
         }
 
-        Assert.IsType<TimeoutException>(writes.Refusal);
-        writes.Count(null);
-        Assert.Null(writes.Refusal);
+        Assert.IsType<TimeoutException>(writes.PersistentFailure);
+        writes.RecordOutcome(null);
+        Assert.Null(writes.PersistentFailure);
     }
 
     [Fact]
-    public async Task While_a_write_before_is_under_way_the_actor_s_next_life_waits_though_a_later_one_has_ended()
+    public async Task Next_incarnation_waits_for_an_earlier_write_even_if_a_later_write_completed()
     {
         var writes = new InFlightWrites();
         var (given, next) = (Write(writes), Write(writes));
         writes.Begin(given);
         writes.Begin(next);
-        next.End(null);
-        var both = writes.WhenEndedAsync("a");
+        next.Complete(null);
+        var both = writes.WhenCompletedAsync("a");
         Assert.False(both.IsCompleted);
-        given.End(null);
+        given.Complete(null);
         await both.WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.True(writes.WhenEndedAsync("a").IsCompleted);
+        Assert.True(writes.WhenCompletedAsync("a").IsCompleted);
     }
 
     [Fact]
-    public void A_write_that_cannot_say_its_end_lets_the_next_life_in_all_the_same()
+    public void Throwing_callback_still_releases_the_next_incarnation()
     {
         var message = new WriteMessages([Record(1)], TestActor, 1);
-        var write = WriteRequest.Of(message, Sys.Serialization, ActorRefs.Nobody, (_, _) => throw new InvalidOperationException("no"), _ => { })!;
-        Assert.Throws<InvalidOperationException>(() => write.End(null));
-        Assert.True(write.WhenEndedAsync().IsCompleted);
+        var write = WriteRequest.Create(message, Sys.Serialization, ActorRefs.Nobody, (_, _) => throw new InvalidOperationException("no"), _ => { })!;
+        Assert.Throws<InvalidOperationException>(() => write.Complete(null));
+        Assert.True(write.WhenCompletedAsync().IsCompleted);
     }
 
     private WriteRequest Write(params IPersistentEnvelope[] envelopes) => Write(_ => _told.Add("ended"), envelopes);
 
-    private WriteRequest Write(InFlightWrites writes) => Write(writes.End, Record(1));
+    private WriteRequest Write(InFlightWrites writes) => Write(writes.Complete, Record(1));
 
     private WriteRequest Write(Action<WriteRequest> ended, params IPersistentEnvelope[] envelopes)
     {
         var message = new WriteMessages(envelopes, TestActor, 1);
-        return WriteRequest.Of(message, Sys.Serialization, ActorRefs.Nobody, (_, _) => _told.Add("written"), ended)!;
+        return WriteRequest.Create(message, Sys.Serialization, ActorRefs.Nobody, (_, _) => _told.Add("written"), ended)!;
     }
 
     private static AtomicWrite Record(long number) =>
         new(ImmutableList.Create<IPersistentRepresentation>(new Persistent("one", number, "a", "", isDeleted: false, ActorRefs.NoSender, "writer")));
 
-    /// <summary>As the library wraps an answer that waits for earlier records.</summary>
+    /// <summary>Wraps a deferred handler as Akka.Persistence does.</summary>
     private sealed record Deferred(object Payload, IActorRef Sender) : IPersistentEnvelope
     {
         public int Size => 1;

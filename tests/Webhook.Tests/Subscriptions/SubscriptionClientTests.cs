@@ -28,18 +28,18 @@ public sealed class SubscriptionClientTests : TestKit
     }
 
     [Fact]
-    public async Task An_event_goes_to_the_region_which_loses_none_while_a_shard_moves_and_the_subscription_counts_its_receipt()
+    public async Task Event_is_sent_through_the_shard_region_and_the_subscription_counts_its_receipt()
     {
-        var handingOver = _client.HandOverAsync(Event(Known), CancellationToken.None);
+        var sending = _client.HandOverAsync(Event(Known), CancellationToken.None);
         Assert.Equal("event-1", _region.ExpectMsg<AcceptEvent>().EventId);
         var receipt = new Rejected(Known, "event-1", RejectReason.OutboxFull, null, "It is full.");
         _region.Reply(receipt);
-        Assert.Same(receipt, await handingOver);
+        Assert.Same(receipt, await sending);
         Assert.Equal(0, _measured.Count("webhook.events.rejected"));
     }
 
     [Fact]
-    public async Task An_event_for_nobody_wakes_no_actor_and_is_counted_unless_operators_are_told_and_have_no_subscription()
+    public async Task Event_for_an_unknown_subscription_wakes_no_actor_and_is_counted_unless_it_is_a_notification()
     {
         Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await _client.HandOverAsync(Event("nobody"), CancellationToken.None)).Reason);
         Assert.Equal(1, _measured.Count("webhook.events.rejected", "no_subscription"));

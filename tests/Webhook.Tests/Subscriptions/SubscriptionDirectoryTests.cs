@@ -11,7 +11,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Only_what_has_a_record_exists_and_a_creation_is_seen_at_once()
+    public async Task Only_subscriptions_with_records_exist_and_creation_is_visible_immediately()
     {
         await using var node = await TestNode.StartAsync(_folder.Path);
         using var directory = new SubscriptionDirectory(node.Database);
@@ -27,7 +27,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Look_ups_that_come_during_a_query_share_the_next_one_and_get_each_its_own_answer()
+    public async Task Lookups_made_during_a_query_share_the_next_query()
     {
         var queries = new List<string[]>();
         var first = new TaskCompletionSource();
@@ -46,7 +46,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Too_many_waiting_look_ups_are_turned_away_and_a_failing_database_is_not_a_no()
+    public async Task Overload_and_database_errors_fail_the_lookup_instead_of_reporting_not_found()
     {
         // No journal has been started on this file: its tables are missing.
         var database = _folder.OpenDatabase();
@@ -65,7 +65,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task What_was_remembered_needs_no_database_and_the_memory_is_bounded()
+    public async Task Cached_ids_need_no_query_and_the_cache_is_bounded()
     {
         using var directory = new SubscriptionDirectory((_, _) => throw new TimeoutException("It does not answer."), maxRemembered: 2);
         directory.Remember("a");
@@ -77,7 +77,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task A_look_up_that_nobody_waits_for_any_more_is_not_made()
+    public async Task Cancelled_lookup_is_not_queried()
     {
         var queries = new List<string[]>();
         var first = new TaskCompletionSource();
@@ -99,7 +99,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
-    public async Task Disposing_ends_the_look_ups_that_wait()
+    public async Task Disposing_cancels_pending_lookups()
     {
         var directory = new SubscriptionDirectory(async (_, stop) =>
         {

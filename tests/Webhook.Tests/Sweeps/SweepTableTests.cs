@@ -11,7 +11,7 @@ public sealed class SweepTableTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_turn_is_due_after_its_interval_though_a_node_with_a_wrong_clock_took_one_years_ahead()
+    public async Task Sweep_is_due_even_if_a_node_with_a_wrong_clock_claimed_it_years_ahead()
     {
         var sweeps = new SweepTable(_folder.OpenDatabase());
         var now = DateTimeOffset.UtcNow;

@@ -4,16 +4,18 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>One event with all that is known of it.</summary>
-/// <param name="EventId">Its id.</param>
+/// <summary>An event with its payload and delivery attempts.</summary>
+/// <param name="EventId">The event id.</param>
 /// <param name="State"><c>undelivered</c>, <c>parked</c> or <c>delivered</c>.</param>
-/// <param name="AcceptedAt">UTC.</param>
-/// <param name="DeliveredAt">UTC; null unless delivered.</param>
-/// <param name="Refusals">How often it was refused since it was queued.</param>
-/// <param name="NextDueAt">Until when it is deferred, UTC; null when it is not.</param>
-/// <param name="Payload">The body that is POSTed.</param>
-/// <param name="Attempts">Oldest first.</param>
-/// <param name="Curl">A command that makes the same POST, signed just now; the header value is left as a placeholder.</param>
+/// <param name="AcceptedAt">When the event was accepted (UTC).</param>
+/// <param name="DeliveredAt">When the event was delivered (UTC), or null.</param>
+/// <param name="Refusals">How many times the endpoint has refused the event since it was queued.</param>
+/// <param name="NextDueAt">When a deferred event is next due (UTC), or null.</param>
+/// <param name="Payload">The request body.</param>
+/// <param name="Attempts">The delivery attempts, oldest first.</param>
+/// <param name="Curl">
+/// A freshly signed curl command that reproduces the POST, with a placeholder for the <c>Authorization</c> value.
+/// </param>
 internal sealed record EventDetail(
     string EventId,
     string State,
@@ -25,11 +27,11 @@ internal sealed record EventDetail(
     IReadOnlyList<AttemptRecord> Attempts,
     string Curl)
 {
-    /// <summary>The <c>webhook-sequence</c> of each of its requests; left out when an earlier version delivered it.</summary>
+    /// <summary>The event's <c>webhook-sequence</c>. Omitted if an earlier version delivered the event.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Number { get; init; }
 
-    /// <summary>The same command for PowerShell.</summary>
+    /// <summary>The PowerShell equivalent of the curl command.</summary>
     [JsonPropertyName("powershell")]
     public string PowerShell { get; init; } = "";
 }

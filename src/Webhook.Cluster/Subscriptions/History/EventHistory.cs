@@ -10,15 +10,15 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>
-/// What only the journal still knows: delivered events and attempts that the actor no longer holds. Reads beside the actor,
-/// so that a long look back never holds up a delivery.
+/// Reads delivered events and past attempts from the journal. It bypasses the actor, so that a long search never delays a
+/// delivery.
 /// </summary>
-/// <param name="journal">Reads the records.</param>
-/// <param name="recordsAtMost">Most records that one search reads. The next page continues from there.</param>
-public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_000)
+/// <param name="journal">The journal reader.</param>
+/// <param name="maxScannedRecords">The maximum number of records that a search reads per page of results.</param>
+public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 10_000)
 {
-    /// <summary>What is said of an event that nothing is left of.</summary>
-    public const string PayloadGone =
+    /// <summary>The error detail for an event that is unknown or has expired.</summary>
+    public const string NotFoundDetail =
         "No event with this id is held. If it was delivered, its payload has been deleted since: payloads are kept for a limited "
             + "time after the delivery.";
 
@@ -26,7 +26,7 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
 
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Searches at a time on a node: the journal needs the database more.</summary>
+    /// <summary>Limits concurrent searches per node, so that journal writes keep priority.</summary>
     private static readonly SemaphoreSlim Searches = new(2);
 
     private static readonly string[] Deliveries =
@@ -41,17 +41,15 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
     private readonly ReplayIndex _replays = new(journal);
 
     /// <summary>
-    /// Delivered events, each once, by its latest delivery, the newest first. One that is being sent again is missing until it is
-    /// delivered.
+    /// Lists delivered events by their latest delivery, newest first. A replayed event is omitted until it is delivered again.
     /// </summary>
-    /// <param name="subscriptionId">The subscription.</param>
-    /// <param name="start">Where its present generation begins.</param>
-    /// <param name="filter">Which of them.</param>
-    /// <param name="before">The page starts below this place; null for the newest.</param>
-    /// <param name="limit">At least this many where there are so many; the events of one record stay together.</param>
-    /// <param name="cancellation">Ends the reading.</param>
-    /// <returns>The page. It says how far back it looked when that took all the records or the time that one search may
-    /// take.</returns>
+    /// <param name="subscriptionId">The subscription id.</param>
+    /// <param name="start">The first record of the subscription's current generation.</param>
+    /// <param name="filter">The search criteria.</param>
+    /// <param name="before">The cursor: only records below this number are read. Null for the first page.</param>
+    /// <param name="limit">The page size. It may be exceeded, because events in one record stay together.</param>
+    /// <param name="cancellation">Cancels the search.</param>
+    /// <returns>A page. If the search hit its record or time limit, the page states how far back it got.</returns>
     public async Task<EventList> DeliveredAsync(
         string subscriptionId, long start, EventFilter filter, long? before, int limit, CancellationToken cancellation)
     {
@@ -67,8 +65,8 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
     }
 
     /// <summary>
-    /// Delivered events with their payloads, oldest first, whose delivery ended from <paramref name="since"/> to before
-    /// <paramref name="until"/>.
+    /// Returns the events delivered at or after <paramref name="since"/> and before <paramref name="until"/>, with payloads,
+    /// oldest first.
     /// </summary>
     public IAsyncEnumerable<EventAccepted> DeliveredBetweenAsync(
         string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
@@ -76,12 +74,11 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
             subscriptionId, start, since, until, (_, a) => a.EndedAt >= since && a.EndedAt < until, cancellation);
 
     /// <summary>
-    /// The delivered events with these ids and their payloads, the one that was delivered first first. Those are missing that the
-    /// journal tells nothing of any more.
+    /// Returns the given events with their payloads, in delivery order. Events that are no longer in the journal are omitted.
     /// </summary>
-    /// <param name="subscriptionId">The subscription.</param>
-    /// <param name="events">Ids, each with the number of the first record that may tell of it.</param>
-    /// <param name="cancellation">Ends the reading.</param>
+    /// <param name="subscriptionId">The subscription id.</param>
+    /// <param name="events">Maps each event id to the first record that may mention the event.</param>
+    /// <param name="cancellation">Cancels the read.</param>
     public async IAsyncEnumerable<EventAccepted> DeliveredByIdAsync(
         string subscriptionId,
         IReadOnlyDictionary<string, long> events,
@@ -103,16 +100,15 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
     }
 
     /// <summary>
-    /// Which events were dropped for good, or erased, since the record <paramref name="from"/>, with the number of the record
-    /// that says so.
+    /// Returns the ids of events dropped or erased since record <paramref name="from"/>, each with the record that removed it.
     /// </summary>
     public async Task<IReadOnlyDictionary<string, long>> DroppedAsync(
         string subscriptionId, long from, CancellationToken cancellation)
     {
         var dropped = new Dictionary<string, long>(StringComparer.Ordinal);
-        await foreach (var row in journal.ReadRareAsync(subscriptionId, from, Drops, cancellation))
+        await foreach (var row in journal.ReadSparseAsync(subscriptionId, from, Drops, cancellation))
         {
-            foreach (var eventId in DroppedIn(PartsOf(row)[0]))
+            foreach (var eventId in GetDroppedIds(ReadParts(row)[0]))
             {
                 dropped[eventId] = row.SequenceNumber;
             }
@@ -121,11 +117,11 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
         return dropped;
     }
 
-    /// <summary>All that is known of one event, but for the command; null when it is neither held nor in the journal.</summary>
+    /// <summary>Returns an event's details without the curl command, or null if the event is not found.</summary>
     internal async Task<EventDetail?> DetailAsync(
         string subscriptionId, string eventId, EventFound found, CancellationToken cancellation)
     {
-        // The first that the journal still has: where it was sent again, that record outlives the one that accepted it.
+        // The oldest surviving record with the payload. A replay record outlives the original acceptance record.
         EventAccepted? first = null;
         var attempts = new List<AttemptRecord>();
         DateTimeOffset? deliveredAt = null;
@@ -133,21 +129,21 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
         await foreach (var row in
             journal.ReadAsync(subscriptionId, found.PayloadRecord, long.MaxValue, All, descending: false, cancellation))
         {
-            foreach (var happened in PartsOf(row))
+            foreach (var part in ReadParts(row))
             {
-                if (first is null && PayloadIn([happened], eventId) is { } stored)
+                if (first is null && FindPayload([part], eventId) is { } stored)
                 {
-                    first = stored.At == default ? stored with { At = happened.At } : stored;
+                    first = stored.At == default ? stored with { At = part.At } : stored;
                 }
 
-                if (DroppedIn(happened).Contains(eventId))
+                if (GetDroppedIds(part).Contains(eventId))
                 {
                     (first, deliveredAt, droppedAt) = (null, null, row.SequenceNumber);
                     attempts.Clear();
                 }
 
-                // A POST that was under way as its event was dropped may have ended later.
-                if (AttemptOf(happened, eventId) is { } attempt && attempt.PayloadRecord > droppedAt)
+                // Ignore a POST that was in flight when the event was dropped and was recorded afterwards.
+                if (FindAttempt(part, eventId) is { } attempt && attempt.PayloadRecord > droppedAt)
                 {
                     attempts.Add(attempt);
                     deliveredAt = attempt.Outcome == Outcome.Delivered ? attempt.EndedAt : deliveredAt;
@@ -172,41 +168,41 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
     }
 
     /// <summary>
-    /// Wanted deliveries with their payloads, oldest first, but for events that were dropped since. The search begins at the
-    /// record <paramref name="start"/>, and at <paramref name="since"/>.
+    /// Returns matching deliveries with their payloads, oldest first, except for events that were dropped later. The scan
+    /// starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
     private async IAsyncEnumerable<EventAccepted> DeliveriesAsync(
-        string subscriptionId, long start, DateTimeOffset? since, DateTimeOffset until, Func<long, AttemptRecord, bool> isWanted,
+        string subscriptionId, long start, DateTimeOffset? since, DateTimeOffset until, Func<long, AttemptRecord, bool> matches,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        // What was accepted or sent again before it was dropped counts no longer, though its POST may have ended later.
+        // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
         var dropped = await DroppedAsync(subscriptionId, start, cancellation);
-        var first = since is { } time ? await journal.FirstSinceAsync(subscriptionId, start, time, cancellation) : start;
-        // Events that were accepted together are most often delivered one after the other: their record is read once.
+        var first = since is { } time ? await journal.FindFirstSinceAsync(subscriptionId, start, time, cancellation) : start;
+        // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
         (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
         await foreach (var row in
             journal.ReadAsync(subscriptionId, first, long.MaxValue, Deliveries, descending: false, cancellation))
         {
-            var parts = PartsOf(row);
+            var parts = ReadParts(row);
             if (parts[0].At - JournalReader.ClockMargin >= until)
             {
-                // Deliveries are recorded within seconds, and so are all that follow.
+                // Deliveries are recorded within seconds, so no later record can be in range.
                 yield break;
             }
 
             foreach (var delivery in parts.OfType<EventsDelivered>().SelectMany(d => d.Deliveries)
                     .Where(d =>
-                        isWanted(row.SequenceNumber, d.Attempt)
+                        matches(row.SequenceNumber, d.Attempt)
                         && d.Attempt.PayloadRecord > dropped.GetValueOrDefault(d.Attempt.EventId)))
             {
                 var at = delivery.Attempt.PayloadRecord;
-                var late = LateIn(delivery);
+                var late = GetLateCopy(delivery);
                 if (late is null && accepted.At != at)
                 {
-                    accepted = (at, await AcceptedAtAsync(subscriptionId, at, cancellation));
+                    accepted = (at, await ReadPayloadRecordAsync(subscriptionId, at, cancellation));
                 }
 
-                if ((late ?? PayloadIn(accepted.Parts, delivery.Attempt.EventId)) is { } found)
+                if ((late ?? FindPayload(accepted.Parts, delivery.Attempt.EventId)) is { } found)
                 {
                     yield return found with { Number = delivery.Attempt.Number };
                 }
@@ -218,7 +214,7 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
         string subscriptionId, long start, EventFilter filter, long to, int limit, CancellationToken cancellation)
     {
         var events = new List<EventView>();
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         var pageSize = filter.Search is null ? Math.Min(limit, PageSize) : PageSize;
         for (var read = pageSize; ; read += pageSize)
         {
@@ -232,7 +228,7 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
             var replayed = await _replays.SinceAsync(subscriptionId, page[^1].SequenceNumber, cancellation);
             foreach (var row in page)
             {
-                foreach (var attempt in DeliveriesIn(row).Select(d => d.Attempt)
+                foreach (var attempt in ReadDeliveries(row).Select(d => d.Attempt)
                         .Where(a => replayed.GetValueOrDefault(a.EventId) < row.SequenceNumber)
                         .Reverse())
                 {
@@ -262,37 +258,37 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
             }
 
             to = page[^1].SequenceNumber - 1;
-            var recordedAt = PartsOf(page[^1])[0].At;
+            var recordedAt = ReadParts(page[^1])[0].At;
             if (recordedAt < filter.Since - JournalReader.ClockMargin)
             {
                 return new EventList(events, null);
             }
 
-            if (read >= recordsAtMost || Stopwatch.GetElapsedTime(began) > SearchTimeout)
+            if (read >= maxScannedRecords || Stopwatch.GetElapsedTime(startedAt) > SearchTimeout)
             {
                 return new EventList(events, page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
             }
 
-            // What is left out, most often after a long replay, comes in a row.
+            // Skipped records tend to be consecutive, such as after a large replay, so switch to full pages.
             pageSize = PageSize;
         }
     }
 
     /// <summary>
-    /// What lists show of the payloads that a page's deliveries name, by record and event. The payloads themselves could fill the
-    /// memory.
+    /// Loads the list fields for a page's deliveries, keyed by payload record and event id. The payloads are not kept, because
+    /// they could exhaust memory.
     /// </summary>
     private async Task<Dictionary<(long PayloadRecord, string EventId), Acceptance>> AcceptancesAsync(
         string subscriptionId, IReadOnlyList<JournalRow> page, CancellationToken cancellation)
     {
         var found = new Dictionary<(long, string), Acceptance>();
         var wanted = new HashSet<(long PayloadRecord, string EventId)>();
-        foreach (var delivery in page.SelectMany(DeliveriesIn))
+        foreach (var delivery in page.SelectMany(ReadDeliveries))
         {
             var key = (delivery.Attempt.PayloadRecord, delivery.Attempt.EventId);
-            if (LateIn(delivery) is { } late)
+            if (GetLateCopy(delivery) is { } late)
             {
-                found[key] = Acceptance.Of(late);
+                found[key] = Acceptance.From(late);
             }
             else
             {
@@ -300,7 +296,7 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
             }
         }
 
-        // Mostly they are on the same page.
+        // Most acceptance records are on the same page.
         Take(page);
         foreach (var numbers in wanted.Select(w => w.PayloadRecord).Distinct().Except(page.Select(row => row.SequenceNumber))
                 .Chunk(PageSize)
@@ -316,30 +312,30 @@ public sealed class EventHistory(JournalReader journal, int recordsAtMost = 10_0
             var events = wanted.ToLookup(w => w.PayloadRecord, w => w.EventId);
             foreach (var row in rows.Where(r => events.Contains(r.SequenceNumber)))
             {
-                var parts = PartsOf(row);
+                var parts = ReadParts(row);
                 foreach (var eventId in events[row.SequenceNumber])
                 {
-                    if (PayloadIn(parts, eventId) is { } accepted)
+                    if (FindPayload(parts, eventId) is { } accepted)
                     {
-                        found[(row.SequenceNumber, eventId)] = Acceptance.Of(accepted);
+                        found[(row.SequenceNumber, eventId)] = Acceptance.From(accepted);
                     }
                 }
             }
         }
     }
 
-    private async Task<IReadOnlyList<SubscriptionEvent>> AcceptedAtAsync(
+    private async Task<IReadOnlyList<SubscriptionEvent>> ReadPayloadRecordAsync(
         string subscriptionId,
         long at,
         CancellationToken cancellation
     ) =>
         (await journal.PageAsync(subscriptionId, at, at, JournalRecords.WithPayloads, descending: false, limit: 1, cancellation))
-            .Select(PartsOf).FirstOrDefault([]);
+            .Select(ReadParts).FirstOrDefault([]);
 
-    /// <summary>What lists show of a payload; no time where only that of a replay is known.</summary>
+    /// <summary>The list fields of an event. <c>At</c> is null if only the time of a replay is known.</summary>
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, Learner? Learner)
     {
-        public static Acceptance Of(EventAccepted accepted) =>
+        public static Acceptance From(EventAccepted accepted) =>
             new(accepted.At == default ? null : accepted.At, accepted.Payload.Length, Learner.In(accepted.Payload));
     }
 }

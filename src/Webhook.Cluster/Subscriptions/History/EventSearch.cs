@@ -8,56 +8,53 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>
-/// Finds a subscription's events: those that it holds, as its actor knows them, and those that only the journal tells of.
-/// </summary>
+/// <summary>Searches a subscription's events: queued and parked events in the actor, delivered events in the journal.</summary>
 public sealed class EventSearch(SubscriptionClient client, EventHistory history, SecretVault vault, TimeProvider clock)
 {
-    /// <summary>The parts of a list of all events, in their order.</summary>
-    private static readonly string[] Parts = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
+    /// <summary>The sections of an unfiltered list, in order.</summary>
+    private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
 
-    /// <summary>A page of events: <see cref="EventList"/>, or a <see cref="CommandRejected"/>.</summary>
-    /// <param name="id">The subscription.</param>
-    /// <param name="filter">Which events.</param>
-    /// <param name="after">Where the page begins: what the one before gave as <see cref="EventList.Next"/>. Null for the
-    /// first.</param>
-    /// <param name="limit">The most events; delivered ones may be a few more.</param>
-    /// <param name="cancellation">Ends the search.</param>
+    /// <summary>Returns an <see cref="EventList"/> or a <see cref="CommandRejected"/>.</summary>
+    /// <param name="id">The subscription id.</param>
+    /// <param name="filter">The search criteria.</param>
+    /// <param name="after">The previous page's <see cref="EventList.Next"/>, or null for the first page.</param>
+    /// <param name="limit">The page size. Delivered events may exceed it slightly.</param>
+    /// <param name="cancellation">Cancels the search.</param>
     public async Task<object> PageAsync(string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
         if (filter.State != EventFilter.All)
         {
-            return await PartAsync(id, filter, after, limit, cancellation);
+            return await ReadSectionAsync(id, filter, after, limit, cancellation);
         }
 
-        // The cursor tells which part the page begins in, and where in it.
-        var (cursor, first) = Math.DivRem(Math.Max(after ?? 0, 0), Parts.Length);
+        // The cursor encodes the section and the position within it.
+        var (cursor, first) = Math.DivRem(Math.Max(after ?? 0, 0), Sections.Length);
         var events = new List<EventView>();
-        for (var part = (int)first; part < Parts.Length; part++)
+        for (var section = (int)first; section < Sections.Length; section++)
         {
             if (events.Count >= limit)
             {
-                return new EventList(events, part);
+                return new EventList(events, section);
             }
 
-            var answer = await PartAsync(
+            var reply = await ReadSectionAsync(
                 id,
                 filter with
                 {
-                    State = Parts[part],
+                    State = Sections[section],
                 },
                 cursor == 0 ? null : cursor,
                 limit - events.Count,
                 cancellation);
-            if (answer is not EventList page)
+            if (reply is not EventList page)
             {
-                return answer;
+                return reply;
             }
 
             events.AddRange(page.Events);
             if (page.Next is { } next)
             {
-                return page with { Events = events, Next = (next * Parts.Length) + part };
+                return page with { Events = events, Next = (next * Sections.Length) + section };
             }
 
             cursor = 0;
@@ -66,26 +63,26 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         return new EventList(events, null);
     }
 
-    /// <summary>All that is known of one event: <see cref="EventDetail"/>, or a <see cref="CommandRejected"/>.</summary>
+    /// <summary>Returns an <see cref="EventDetail"/> or a <see cref="CommandRejected"/>.</summary>
     internal async Task<object> GetAsync(string id, string eventId, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new GetEvent(id, eventId), cancellation);
-        if (answer is not EventFound found)
+        var reply = await client.AskAsync(new GetEvent(id, eventId), cancellation);
+        if (reply is not EventFound found)
         {
-            return answer;
+            return reply;
         }
 
         if (await history.DetailAsync(id, eventId, found, cancellation) is not { } detail)
         {
-            return new CommandRejected(CommandFault.NotFound, "event", EventHistory.PayloadGone);
+            return new CommandRejected(CommandFault.NotFound, "event", EventHistory.NotFoundDetail);
         }
 
-        var (curl, powerShell) = CommandsOf(id, found, eventId, detail.Number, detail.Payload.GetRawText());
+        var (curl, powerShell) = BuildCommands(id, found, eventId, detail.Number, detail.Payload.GetRawText());
         return detail with { Curl = curl, PowerShell = powerShell };
     }
 
-    /// <summary>The POST that a delivery would make now, or a comment where it would make none.</summary>
-    private (string Curl, string PowerShell) CommandsOf(
+    /// <summary>Builds commands that reproduce the POST, or a shell comment if the transformation fails.</summary>
+    private (string Curl, string PowerShell) BuildCommands(
         string id, EventFound found, string eventId, long number, string payload)
     {
         if (found.Transformation is { } expression)
@@ -105,7 +102,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         var command = new PostCommand(
             found.CallbackUrl,
             [.. authorization, .. found.HeadersSet ?? []],
-            Open(found.SigningSecrets ?? []),
+            DecryptAll(found.SigningSecrets ?? []),
             eventId,
             (number, found.CompleteUntil),
             payload,
@@ -113,8 +110,8 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         return (command.Curl, command.PowerShell);
     }
 
-    /// <summary>The secrets in clear; none where one cannot be read, since nothing is delivered then either.</summary>
-    private IReadOnlyList<Secret> Open(IReadOnlyList<Secret> secrets)
+    /// <summary>Returns no secrets if any fails to decrypt, since nothing is delivered in that case either.</summary>
+    private IReadOnlyList<Secret> DecryptAll(IReadOnlyList<Secret> secrets)
     {
         try
         {
@@ -126,17 +123,18 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         }
     }
 
-    private async Task<object> PartAsync(string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
+    private async Task<object> ReadSectionAsync(
+        string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
         if (filter.State == EventFilter.Delivered)
         {
             return
-                await client.AskAsync(new GetGenerationStart(id), cancellation) is var answer && answer is GenerationStart start
+                await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is GenerationStart start
                 ? await history.DeliveredAsync(id, start.Sequence, filter, after, limit, cancellation)
-                : answer;
+                : reply;
         }
 
-        return await client.AskForHeldAsync(
+        return await client.GetHeldEventsAsync(
             new GetHeldEvents(id, filter.State == EventFilter.Parked, after ?? 0, limit)
             {
                 Deferred = filter.State == EventFilter.Deferred,

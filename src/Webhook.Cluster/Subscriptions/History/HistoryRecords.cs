@@ -7,21 +7,21 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>Reads past events, payloads and attempts from the journal's records.</summary>
 internal static class HistoryRecords
 {
-    /// <summary>The event with its payload, if one of <paramref name="parts"/> carries that.</summary>
-    public static EventAccepted? PayloadIn(IReadOnlyList<SubscriptionEvent> parts, string eventId) =>
+    /// <summary>Returns the event with its payload, or null if <paramref name="parts"/> do not contain that payload.</summary>
+    public static EventAccepted? FindPayload(IReadOnlyList<SubscriptionEvent> parts, string eventId) =>
         parts.SelectMany(PayloadsIn).FirstOrDefault(e => e.EventId == eventId);
 
     // compat: 0.3
     /// <summary>
-    /// The events whose payloads a part of a record carries, as they were accepted. A replay by version 0.3.0 does not tell when
-    /// that was: its time is the default.
+    /// Returns the events whose payloads <paramref name="part"/> contains. Replay records from version 0.3.0 lack the
+    /// acceptance time, so those events have the default time.
     /// </summary>
     public static IEnumerable<EventAccepted> PayloadsIn(SubscriptionEvent part) =>
         part switch
         {
             EventAccepted { Payload.IsEmpty: true } => [],
             EventAccepted accepted => [accepted],
-            EventsDelivered delivered => delivered.Deliveries.Select(LateIn).OfType<EventAccepted>(),
+            EventsDelivered delivered => delivered.Deliveries.Select(GetLateCopy).OfType<EventAccepted>(),
             DeliveredEventReplayed { Payload.IsEmpty: true } => [],
             DeliveredEventReplayed replayed =>
             [
@@ -34,31 +34,28 @@ internal static class HistoryRecords
             _ => [],
         };
 
-    /// <summary>The event with the payload that a late delivery keeps, or null.</summary>
-    public static EventAccepted? LateIn(EventDelivered delivery) =>
+    /// <summary>Returns the payload copy that a late delivery record carries, or null.</summary>
+    public static EventAccepted? GetLateCopy(EventDelivered delivery) =>
         delivery.Late is { } late ? new EventAccepted(delivery.Attempt.EventId, late.AcceptedAt, late.Payload) : null;
 
-    /// <summary>What a record tells.</summary>
-    public static IReadOnlyList<SubscriptionEvent> PartsOf(JournalRow row) =>
+    /// <summary>Deserializes a record into its domain events.</summary>
+    public static IReadOnlyList<SubscriptionEvent> ReadParts(JournalRow row) =>
         ((SubscriptionEvent)JournalRecords.Table.Read(row.Message, row.Manifest)).Parts;
 
-    /// <summary>The deliveries that a record tells of.</summary>
-    public static IReadOnlyList<EventDelivered> DeliveriesIn(JournalRow row) =>
-        PartsOf(row)[0] is EventsDelivered delivered ? delivered.Deliveries : [];
+    public static IReadOnlyList<EventDelivered> ReadDeliveries(JournalRow row) =>
+        ReadParts(row)[0] is EventsDelivered delivered ? delivered.Deliveries : [];
 
-    /// <summary>The events that a part of a record drops for good or erases.</summary>
-    public static IReadOnlyList<string> DroppedIn(SubscriptionEvent part) => part switch
+    /// <summary>Returns the ids of the events that <paramref name="part"/> drops or erases.</summary>
+    public static IReadOnlyList<string> GetDroppedIds(SubscriptionEvent part) => part switch
     {
         EventDropped dropped => [dropped.EventId],
         EventsErased erased => erased.EventIds,
         _ => [],
     };
 
-    /// <summary>The attempt of the event that a record tells of.</summary>
-    public static AttemptRecord? AttemptOf(SubscriptionEvent record, string eventId) =>
+    public static AttemptRecord? FindAttempt(SubscriptionEvent record, string eventId) =>
         AttemptsIn(record).FirstOrDefault(a => a.EventId == eventId);
 
-    /// <summary>The attempts that a part of a record tells of.</summary>
     public static IEnumerable<AttemptRecord> AttemptsIn(SubscriptionEvent part) => part switch
     {
         EventsDelivered e => e.Deliveries.Select(d => d.Attempt),

@@ -9,26 +9,23 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>
-/// Reads a subscription's records from the journal's table without waking its actor. Memory is bounded by a page. Each
-/// page is a query, so a slow reader holds no transaction open.
+/// Reads a subscription's records directly from the journal table, without waking its actor. Each page is a separate query, so
+/// memory is bounded and a slow consumer holds no transaction open.
 /// </summary>
 /// <param name="database">The journal's database.</param>
-/// <param name="pageSize">The most records in memory at a time; with payloads, each may be twice 64 KiB.</param>
+/// <param name="pageSize">The maximum number of records in memory. A record with payloads can reach 128 KiB.</param>
 public sealed class JournalReader(Database database, int pageSize = 100)
 {
-    /// <summary>Records that the database looks through in one statement.</summary>
+    /// <summary>The maximum number of records that one statement scans.</summary>
     internal const int Window = 10_000;
 
-    /// <summary>How far the clocks of nodes that wrote one after the other may be apart.</summary>
+    /// <summary>The tolerated clock skew between nodes that wrote consecutive records.</summary>
     internal static readonly TimeSpan ClockMargin = TimeSpan.FromHours(1);
 
-    /// <summary>The records of a subscription between two sequence numbers, both included.</summary>
-    /// <param name="subscriptionId">Whose records.</param>
-    /// <param name="from">The lowest sequence number.</param>
-    /// <param name="to">The highest.</param>
-    /// <param name="manifests">Only these formats; none means all.</param>
-    /// <param name="descending">Newest first.</param>
-    /// <param name="cancellationToken">Ends the reading.</param>
+    /// <summary>
+    /// Streams a subscription's records in an inclusive sequence number range. If <paramref name="manifests"/> is not empty,
+    /// only records with those manifests are returned.
+    /// </summary>
     public async IAsyncEnumerable<JournalRow> ReadAsync(
         string subscriptionId,
         long from = 1,
@@ -55,17 +52,16 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     }
 
     /// <summary>
-    /// The records of few formats among many others, from <paramref name="from"/> on, oldest first. No key knows formats, so the
-    /// database looks through a window of records at a time: one statement over all of a busy subscription's would take longer
-    /// than a statement may.
+    /// Streams records with uncommon manifests, oldest first. Manifests are not indexed, so this scans one <see cref="Window"/>
+    /// at a time; a single scan of a busy subscription would time out.
     /// </summary>
-    public async IAsyncEnumerable<JournalRow> ReadRareAsync(
+    public async IAsyncEnumerable<JournalRow> ReadSparseAsync(
         string subscriptionId,
         long from,
         IReadOnlyCollection<string> manifests,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
-        var (lowest, highest) = await BoundsAsync(subscriptionId, from, cancellationToken);
+        var (lowest, highest) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
         for (from = lowest; from <= highest; from += Window)
         {
             await foreach (var row in
@@ -76,9 +72,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         }
     }
 
-    /// <summary>
-    /// The subscription whose records follow those of <paramref name="after"/>; empty for the first. Null at the end.
-    /// </summary>
+    /// <summary>Returns the next subscription id in the journal, or null at the end. Pass an empty string to start.</summary>
     public async Task<string?> NextSubscriptionAsync(string after, CancellationToken cancellationToken = default)
     {
         var (prefix, last) = (SubscriptionActor.PersistenceIdOf(""), SubscriptionActor.PersistenceIdOf(after));
@@ -92,7 +86,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return next?.StartsWith(prefix, StringComparison.Ordinal) == true ? next[prefix.Length..] : null;
     }
 
-    /// <summary>The first <paramref name="limit"/> records that <see cref="ReadAsync"/> would give.</summary>
+    /// <summary>Returns the first <paramref name="limit"/> records that <see cref="ReadAsync"/> would return.</summary>
     public Task<IReadOnlyList<JournalRow>> PageAsync(
         string subscriptionId,
         long from,
@@ -118,7 +112,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             },
             cancellationToken);
 
-    /// <summary>The records with these numbers, as far as there are any: at most a page of them.</summary>
+    /// <summary>Returns the existing records with the given sequence numbers. Pass at most one page of numbers.</summary>
     public Task<IReadOnlyList<JournalRow>> RowsAsync(
         string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellationToken = default) =>
         database.ReadAsync<IReadOnlyList<JournalRow>>(
@@ -129,15 +123,14 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             cancellationToken);
 
     /// <summary>
-    /// A record from which on all were written at <paramref name="since"/> or later, or shortly before: found by bisection, since
-    /// no key knows times.
-    /// <paramref name="from"/> where the journal does not say when its records were written.
+    /// Finds a record written at or shortly before <paramref name="since"/>, by binary search because times are not indexed.
+    /// Returns <paramref name="from"/> if the records have no timestamps.
     /// </summary>
-    public async Task<long> FirstSinceAsync(
+    public async Task<long> FindFirstSinceAsync(
         string subscriptionId, long from, DateTimeOffset since, CancellationToken cancellationToken = default)
     {
         var wanted = since.UtcTicks < ClockMargin.Ticks ? 0 : (since - ClockMargin).UtcTicks;
-        var (lowest, highest) = await BoundsAsync(subscriptionId, from, cancellationToken);
+        var (lowest, highest) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
         var (low, high) = (lowest, highest + 1);
         while (high - low > pageSize)
         {
@@ -154,7 +147,9 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return low;
     }
 
-    /// <summary>When the first record from this number on was written, in ticks of UTC; 0 when that is not known.</summary>
+    /// <summary>
+    /// Returns the time of the first record at or after <paramref name="number"/> in UTC ticks, or 0 if unknown.
+    /// </summary>
     private Task<long> WrittenAtAsync(string subscriptionId, long number, CancellationToken cancellationToken) =>
         database.ReadAsync(
             connection => RecordsOf(connection, subscriptionId)
@@ -165,10 +160,10 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             cancellationToken);
 
     /// <summary>
-    /// The first and the last record from a number on; the first is that number, and the last 0, where there is none. What was
-    /// deleted before is not gone through.
+    /// Returns the lowest and highest existing sequence numbers at or after <paramref name="from"/>, so that scans can skip
+    /// deleted records. Returns <c>(from, 0)</c> if there are no records.
     /// </summary>
-    internal Task<(long Lowest, long Highest)> BoundsAsync(
+    internal Task<(long Lowest, long Highest)> GetBoundsAsync(
         string subscriptionId, long from, CancellationToken cancellationToken) =>
         database.ReadAsync(
             async connection =>
@@ -180,7 +175,6 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             },
             cancellationToken);
 
-    /// <summary>The records of a subscription in a query.</summary>
     internal static IQueryable<JournalRecord> RecordsOf(DataConnection connection, string subscriptionId)
     {
         var persistenceId = SubscriptionActor.PersistenceIdOf(subscriptionId);
@@ -188,8 +182,8 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     }
 }
 
-/// <summary>One record of a subscription as it stands in the journal.</summary>
-/// <param name="SequenceNumber">Its number, counted from 1 in each subscription.</param>
-/// <param name="Manifest">Names its format.</param>
-/// <param name="Message">Its bytes.</param>
+/// <summary>A subscription's raw journal record.</summary>
+/// <param name="SequenceNumber">The record's position in the subscription's journal, starting at 1.</param>
+/// <param name="Manifest">Identifies the record's format.</param>
+/// <param name="Message">The serialized record.</param>
 public sealed record JournalRow(long SequenceNumber, string Manifest, byte[] Message);

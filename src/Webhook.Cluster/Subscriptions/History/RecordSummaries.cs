@@ -13,10 +13,10 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
     /// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
     public static RecordSummaries From(JournalRow row, IReadOnlyDictionary<string, long>? erased = null)
     {
-        var parts = PartsOf(row);
+        var parts = ReadParts(row);
         if (parts is [EventsSummarized stored])
         {
-            // An erasure rewrites stored summaries.
+            // Stored summaries need no redaction, because an erasure rewrites them.
             return new RecordSummaries(stored.At, stored.Events);
         }
 
@@ -28,7 +28,7 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
             [
                 Redact(new EventSummary(e.Number, e.EventId).Accepted(e.At, e.Payload), row.SequenceNumber),
             ],
-            // By the payload's record: an attempt that was in flight during an erasure is recorded after it.
+            // Redact by the payload's record number: an attempt that was in flight during an erasure is recorded after it.
             EventsDelivered delivered => delivered.Deliveries.Where(d => d.Attempt.Number > 0)
                 .Select(d => Redact(SummaryOf(d), d.Attempt.PayloadRecord)),
             _ => [],

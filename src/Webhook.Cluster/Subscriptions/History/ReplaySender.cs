@@ -5,47 +5,43 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Hands delivered events to their subscription again, at the pace at which that has room for them.</summary>
+/// <summary>Requeues delivered events, throttled so that the subscription's queue does not fill up.</summary>
 internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy policy, NodeShutdown shutdown)
 {
-    /// <summary>Delivered events on their way to the subscription: they arrive in their order, and share writes there.</summary>
-    private const int DeliveredAtOnce = 32;
+    /// <summary>The maximum number of replay commands in flight. They arrive in order and share journal writes.</summary>
+    private const int MaxInFlight = 32;
 
     /// <summary>
-    /// In the background: a subscription that moves, or waits for the database, may have carried out a command whose answer comes
-    /// late.
+    /// Long, because a subscription that is moving or waiting for the database may execute a command and reply late.
     /// </summary>
-    private static readonly TimeSpan LongestAnswer = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan BackgroundTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>
-    /// How often an event is handed over again, a second later each time, while the subscription moves or the database does not
-    /// answer.
-    /// </summary>
-    private const int Repeats = 60;
+    /// <summary>Retries per event, one second apart, while the subscription is moving or the database is unavailable.</summary>
+    private const int MaxRetries = 60;
 
-    /// <summary>Queues delivered events in their order.</summary>
-    /// <param name="id">The subscription.</param>
-    /// <param name="events">The events.</param>
-    /// <param name="readAt">Its latest record when the search for them began.</param>
-    /// <param name="isBackground">Nobody waits for the answer, so it waits while the subscription moves, the database does not
-    /// answer, or many events wait already.</param>
-    /// <param name="queued">Told of each that was taken.</param>
-    /// <returns>Why one was not taken, which ends it; null when all were.</returns>
+    /// <summary>Requeues delivered events in order.</summary>
+    /// <param name="id">The subscription id.</param>
+    /// <param name="events">The events to replay.</param>
+    /// <param name="readAt">The subscription's latest record when the search for the events started.</param>
+    /// <param name="isBackground">
+    /// Whether to wait out shard moves, database outages and a large backlog, since no caller is waiting.
+    /// </param>
+    /// <param name="queued">Called with the id of each queued event.</param>
+    /// <returns>The rejection that stopped the replay, or null if all events were queued.</returns>
     public async Task<CommandRejected?> QueueAsync(
         string id, IAsyncEnumerable<EventAccepted> events, long? readAt, bool isBackground, Action<string> queued)
     {
-        var underWay = new Queue<(ReplayDeliveredEvent Command, Task<object> Answer)>();
-        TimeSpan? timeout = isBackground ? LongestAnswer : null;
-        // AwaitRoomAsync keeps half of the limit free. Events under way, and those sent before the next look, take at most a
-        // quarter.
-        var atOnce = Math.Clamp(policy.EventLimit / 8, 1, DeliveredAtOnce);
-        var betweenLooks = Math.Clamp(policy.EventLimit / 8, 1, 500);
+        var inFlight = new Queue<(ReplayDeliveredEvent Command, Task<object> Reply)>();
+        TimeSpan? timeout = isBackground ? BackgroundTimeout : null;
+        // WaitForCapacityAsync keeps half the queue free. Events in flight or sent between checks use at most a quarter.
+        var maxInFlight = Math.Clamp(policy.EventLimit / 8, 1, MaxInFlight);
+        var checkInterval = Math.Clamp(policy.EventLimit / 8, 1, 500);
         var count = 0;
         await foreach (var delivered in events)
         {
-            if (isBackground && ++count % betweenLooks == 0)
+            if (isBackground && ++count % checkInterval == 0)
             {
-                await AwaitRoomAsync(id);
+                await WaitForCapacityAsync(id);
             }
 
             var command = new ReplayDeliveredEvent(id, delivered.EventId, delivered.Payload)
@@ -54,16 +50,16 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
                 AcceptedAt = delivered.At == default ? null : delivered.At,
                 Number = delivered.Number,
             };
-            underWay.Enqueue((command, client.AskAsync(command, CancellationToken.None, timeout)));
-            if (underWay.Count == atOnce && await EndAsync(underWay.Dequeue()) is { } rejected)
+            inFlight.Enqueue((command, client.AskAsync(command, CancellationToken.None, timeout)));
+            if (inFlight.Count == maxInFlight && await AwaitReplyAsync(inFlight.Dequeue()) is { } rejected)
             {
                 return rejected;
             }
         }
 
-        while (underWay.TryDequeue(out var last))
+        while (inFlight.TryDequeue(out var last))
         {
-            if (await EndAsync(last) is { } rejected)
+            if (await AwaitReplyAsync(last) is { } rejected)
             {
                 return rejected;
             }
@@ -71,32 +67,32 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
 
         return null;
 
-        async Task<CommandRejected?> EndAsync((ReplayDeliveredEvent Command, Task<object> Answer) one)
+        async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<object> Reply) request)
         {
-            var answer = await one.Answer;
+            var reply = await request.Reply;
             for (var i = 0;
                 isBackground
-                    && i < Repeats
-                    && answer is CommandRejected { Reason: CommandFault.Unavailable }
+                    && i < MaxRetries
+                    && reply is CommandRejected { Reason: CommandFault.Unavailable }
                     && !shutdown.Begun.IsCancellationRequested;
                 i++)
             {
                 await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);
-                answer = await client.AskAsync(one.Command, CancellationToken.None, timeout);
+                reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
             }
 
-            if (answer is CommandRejected rejected)
+            if (reply is CommandRejected rejected)
             {
                 return rejected;
             }
 
-            queued(one.Command.EventId);
+            queued(request.Command.EventId);
             return null;
         }
     }
 
-    /// <summary>Leaves half of what a subscription may hold to new events, for as long as it tries to deliver.</summary>
-    private async Task AwaitRoomAsync(string id)
+    /// <summary>Waits while the queue is more than half full and still being delivered, to leave room for new events.</summary>
+    private async Task WaitForCapacityAsync(string id)
     {
         while (!shutdown.Begun.IsCancellationRequested
             && await client.AskAsync(new GetSubscription(id), CancellationToken.None)

@@ -8,36 +8,35 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Queues events again: parked ones from the actor's own store, delivered ones by way of the journal.</summary>
+/// <summary>Replays events: parked events from the actor's state, delivered events from the journal.</summary>
 public sealed class Replayer(
     SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, TimeProvider clock,
     ILogger<Replayer> log)
 {
-    /// <summary>Counting ends here: a subscription holds no more by default.</summary>
-    public const int CountedAtMost = 10_000;
+    /// <summary>Counting stops at the default queue limit.</summary>
+    public const int MaxCount = 10_000;
 
-    /// <summary>Ids in one message: of the longest ones as many as pass between nodes.</summary>
-    private const int ParkedAtOnce = 1_000;
+    /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
+    private const int ParkedBatchSize = 1_000;
 
     private readonly ReplaySender _sender = new(client, policy, shutdown);
 
-    /// <summary>Time ranges that are being replayed, by subscription.</summary>
-    private readonly ConcurrentDictionary<string, Run> _runs = new(StringComparer.Ordinal);
+    /// <summary>Running time range replays, by subscription id.</summary>
+    private readonly ConcurrentDictionary<string, ReplayProgress> _running = new(StringComparer.Ordinal);
 
-    /// <summary>How long a call waits for its time range; after that it is answered, and the rest follows.</summary>
-    internal TimeSpan LongestCall { get; set; } = TimeSpan.FromSeconds(1);
+    /// <summary>How long a request waits for a time range replay before the replay continues in the background.</summary>
+    internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>All that is parked.</summary>
     public Task<object> AllParkedAsync(string id, CancellationToken cancellation) =>
         client.AskAsync(new ReplayParkedEvents(id, null), cancellation);
 
-    /// <summary>Events by id, parked or delivered; <see cref="Replayed.NotFound"/> names the rest.</summary>
+    /// <summary>Replays parked or delivered events by id. Unknown ids are listed in <see cref="Replayed.NotFound"/>.</summary>
     public async Task<object> ByIdAsync(string id, IReadOnlyList<string> eventIds, CancellationToken cancellation)
     {
-        var answer = await client.AskAsync(new ReplayParkedEvents(id, eventIds), cancellation);
-        if (answer is not Replayed parked)
+        var reply = await client.AskAsync(new ReplayParkedEvents(id, eventIds), cancellation);
+        if (reply is not Replayed parked)
         {
-            return answer;
+            return reply;
         }
 
         if (parked.NotFound.Count == 0)
@@ -45,10 +44,10 @@ public sealed class Replayer(
             return parked;
         }
 
-        var began = await client.AskAsync(new GetGenerationStart(id), cancellation);
-        if (began is not GenerationStart start)
+        var startReply = await client.AskAsync(new GetGenerationStart(id), cancellation);
+        if (startReply is not GenerationStart start)
         {
-            return began;
+            return startReply;
         }
 
         var queued = parked.Queued;
@@ -56,15 +55,15 @@ public sealed class Replayer(
         var found = new HashSet<string>(StringComparer.Ordinal);
         foreach (var eventId in parked.NotFound)
         {
-            var asked = await client.AskAsync(new GetEvent(id, eventId), cancellation);
-            if (asked is not EventFound known)
+            var eventReply = await client.AskAsync(new GetEvent(id, eventId), cancellation);
+            if (eventReply is not EventFound known)
             {
-                return asked;
+                return eventReply;
             }
 
             if (known.Held is not null)
             {
-                // It waits in the outbox already, and so will be sent.
+                // The event is already queued.
                 queued++;
                 continue;
             }
@@ -89,33 +88,32 @@ public sealed class Replayer(
         }
 
         var notFound = past.Keys.Except(found).ToList();
-        return new Replayed(queued, notFound) { Detail = notFound.Count == 0 ? null : EventHistory.PayloadGone };
+        return new Replayed(queued, notFound) { Detail = notFound.Count == 0 ? null : EventHistory.NotFoundDetail };
     }
 
     /// <summary>
-    /// Events parked whose acceptance, and delivered whose delivery, was from <paramref name="since"/> to before
-    /// <paramref name="until"/>. Where that takes long, the answer says how many are queued so far, and the rest follows for as
-    /// long as this node runs.
+    /// Replays parked events accepted in a time range and events delivered in it. <paramref name="until"/> is exclusive. If the
+    /// replay takes long, this returns the count so far and continues in the background while this node is running.
     /// </summary>
     public async Task<object> BetweenAsync(string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
-        var run = new Run();
-        if (_runs.GetOrAdd(id, run) is var other && !ReferenceEquals(other, run))
+        var progress = new ReplayProgress();
+        if (_running.GetOrAdd(id, progress) is var other && !ReferenceEquals(other, progress))
         {
             return new CommandRejected(
                 CommandFault.Conflict, null,
                 $"A time range of this subscription is being replayed, {other.Queued} events so far; wait until that has ended.");
         }
 
-        var goesOn = false;
+        var continuesInBackground = false;
         try
         {
-            // What is delivered again while this runs must not be found and sent once more.
+            // Cap the range at now, so that the replay does not pick up its own deliveries.
             until = Earlier(until, clock.GetUtcNow());
-            var (parked, fault) = await ReplayParkedAsync(id, since, until, run, cancellation);
-            if (fault is not null)
+            var (parked, error) = await ReplayParkedAsync(id, since, until, progress, cancellation);
+            if (error is not null)
             {
-                return fault;
+                return error;
             }
 
             if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not GenerationStart start)
@@ -127,19 +125,19 @@ public sealed class Replayer(
                 () =>
                     _sender.QueueAsync(
                         id,
-                        DeliveredOnceAsync(id, start.Sequence, since, until, parked, shutdown.Begun),
+                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked, shutdown.Begun),
                         start.Latest,
                         isBackground: true,
-                        _ => run.Queued++),
+                        _ => progress.Queued++),
                 CancellationToken.None);
-            goesOn = await Task.WhenAny(delivered, Task.Delay(LongestCall, CancellationToken.None)) != delivered;
-            if (!goesOn)
+            continuesInBackground = await Task.WhenAny(delivered, Task.Delay(MaxWait, CancellationToken.None)) != delivered;
+            if (!continuesInBackground)
             {
-                return (object?)await delivered ?? new Replayed(run.Queued, []);
+                return (object?)await delivered ?? new Replayed(progress.Queued, []);
             }
 
-            _ = FinishAsync(id, run, delivered);
-            return new Replayed(run.Queued, [])
+            _ = FinishAsync(id, progress, delivered);
+            return new Replayed(progress.Queued, [])
             {
                 Detail =
                     "So many are queued so far, and the rest follows in the background. If this node stops before that has "
@@ -148,36 +146,35 @@ public sealed class Replayer(
         }
         finally
         {
-            if (!goesOn)
+            if (!continuesInBackground)
             {
-                _runs.TryRemove(id, out _);
+                _running.TryRemove(id, out _);
             }
         }
     }
 
     /// <summary>
-    /// How many events <see cref="BetweenAsync"/> would queue, up to <see cref="CountedAtMost"/>: a <see cref="Replayed"/> that
-    /// has not happened.
+    /// Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events and returns a <see cref="Replayed"/>.
     /// </summary>
     public async Task<object> CountBetweenAsync(
         string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
         until = Earlier(until, clock.GetUtcNow());
-        var (parked, fault) = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (fault is not null)
+        var (parked, error) = await ParkedBetweenAsync(id, since, until, cancellation);
+        if (error is not null)
         {
-            return fault;
+            return error;
         }
 
-        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var answer && answer is not GenerationStart)
+        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
         {
-            return answer;
+            return reply;
         }
 
         var count = parked.Count;
-        await foreach (var _ in DeliveredOnceAsync(id, ((GenerationStart)answer).Sequence, since, until, parked, cancellation))
+        await foreach (var _ in DistinctDeliveredAsync(id, ((GenerationStart)reply).Sequence, since, until, parked, cancellation))
         {
-            if (++count >= CountedAtMost)
+            if (++count >= MaxCount)
             {
                 return new Replayed(count, []) { Detail = "There may be more: counting stops here." };
             }
@@ -188,41 +185,41 @@ public sealed class Replayer(
 
     private static DateTimeOffset Earlier(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;
 
-    private async Task<(IReadOnlyCollection<string> EventIds, object? Fault)> ReplayParkedAsync(
-        string id, DateTimeOffset since, DateTimeOffset until, Run run, CancellationToken cancellation)
+    private async Task<(IReadOnlyCollection<string> EventIds, object? Error)> ReplayParkedAsync(
+        string id, DateTimeOffset since, DateTimeOffset until, ReplayProgress progress, CancellationToken cancellation)
     {
-        var (parked, fault) = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (fault is not null)
+        var (parked, error) = await ParkedBetweenAsync(id, since, until, cancellation);
+        if (error is not null)
         {
-            return (parked, fault);
+            return (parked, error);
         }
 
-        // Also for none: a replay ends a suspension.
-        foreach (var ids in parked.Count == 0 ? [[]] : parked.Chunk(ParkedAtOnce))
+        // Send the command even for an empty list, because a replay ends a suspension.
+        foreach (var ids in parked.Count == 0 ? [[]] : parked.Chunk(ParkedBatchSize))
         {
-            var answer = await client.AskAsync(new ReplayParkedEvents(id, ids), cancellation);
-            if (answer is not Replayed replayed)
+            var reply = await client.AskAsync(new ReplayParkedEvents(id, ids), cancellation);
+            if (reply is not Replayed replayed)
             {
-                return (parked, answer);
+                return (parked, reply);
             }
 
-            run.Queued += replayed.Queued;
+            progress.Queued += replayed.Queued;
         }
 
         return (parked, null);
     }
 
-    private async Task<(IReadOnlyCollection<string> EventIds, object? Fault)> ParkedBetweenAsync(
+    private async Task<(IReadOnlyCollection<string> EventIds, object? Error)> ParkedBetweenAsync(
         string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
-        var answer = await client.AskForHeldAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
-        return answer is EventList held
+        var reply = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
+        return reply is EventList held
             ? (held.Events.Where(e => e.AcceptedAt >= since && e.AcceptedAt < until).Select(e => e.EventId).ToHashSet(), null)
-            : ([], answer);
+            : ([], reply);
     }
 
-    /// <summary>What was delivered between these times, each event once, and none that was parked since.</summary>
-    private async IAsyncEnumerable<EventAccepted> DeliveredOnceAsync(
+    /// <summary>Returns each event delivered in the range once, except for the <paramref name="parked"/> events.</summary>
+    private async IAsyncEnumerable<EventAccepted> DistinctDeliveredAsync(
         string id,
         long start,
         DateTimeOffset since,
@@ -240,39 +237,39 @@ public sealed class Replayer(
         }
     }
 
-    /// <summary>Waits for the end of a replay whose call is answered; the log says how it went.</summary>
-    private async Task FinishAsync(string id, Run run, Task<CommandRejected?> delivered)
+    /// <summary>Waits for a background replay and logs its outcome.</summary>
+    private async Task FinishAsync(string id, ReplayProgress progress, Task<CommandRejected?> delivered)
     {
-        string? fault;
+        string? error;
         try
         {
-            fault = (await delivered)?.Detail;
+            error = (await delivered)?.Detail;
         }
         catch (Exception e)
         {
-            fault = shutdown.Begun.IsCancellationRequested ? "The node stops." : DatabaseFault.TextOf(e);
+            error = shutdown.Begun.IsCancellationRequested ? "The node stops." : DatabaseFault.TextOf(e);
         }
         finally
         {
-            _runs.TryRemove(id, out _);
+            _running.TryRemove(id, out _);
         }
 
-        if (fault is null)
+        if (error is null)
         {
             log.LogInformation(
-                "Subscription {Id}: the replay of a time range has ended; {Events} events were queued again", id, run.Queued);
+                "Subscription {Id}: the replay of a time range has ended; {Events} events were queued again",
+                id, progress.Queued);
         }
         else
         {
             log.LogWarning(
                 "Subscription {Id}: the replay of a time range ended early, after {Events} events; repeat it for the rest: "
                     + "{Fault}",
-                id, run.Queued, fault);
+                id, progress.Queued, error);
         }
     }
 
-    /// <summary>How far a replay is.</summary>
-    private sealed class Run
+    private sealed class ReplayProgress
     {
         public int Queued { get; set; }
     }

@@ -4,10 +4,11 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>
-/// Turns acceptances and deliveries into statement lines. They may come in any order and more than once. Delivered events are
-/// returned immediately, so only undelivered events stay in memory.
+/// Turns acceptances and deliveries into delivery statement lines. They may arrive in any order and more than once. The
+/// acceptance time alone decides whether an event is in range. An acceptance opens a line and the first delivery completes it,
+/// so only undelivered events stay in memory.
 /// </summary>
-/// <param name="scope">The time range, and the subscription's state.</param>
+/// <param name="scope">The time range and the subscription's state.</param>
 /// <param name="hasFullHistory">Whether no summary has expired since the subscription was created.</param>
 internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory)
 {
@@ -21,13 +22,16 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
     private long _firstAfter = long.MaxValue;
     private long _highest;
 
-    /// <summary>The lowest number in the range whose successors cannot have expired.</summary>
+    /// <summary>The lowest sequence number in the range after which no event can have expired.</summary>
     private long _firstRetained = long.MaxValue;
 
-    /// <summary>The lowest retained number that is neither queued nor parked: those events outlive their neighbours.</summary>
+    /// <summary>
+    /// The lowest retained sequence number that is neither queued nor parked. Queued and parked events outlive the events
+    /// around them.
+    /// </summary>
     private long _firstSettled = long.MaxValue;
 
-    /// <summary>Whether an event is known that was accepted after the range.</summary>
+    /// <summary>Whether an event accepted after the range has been seen.</summary>
     public bool HasPassedRange => _firstAfter < long.MaxValue;
 
     /// <summary>Returns the line that <paramref name="entry"/> completes, or null.</summary>
@@ -72,7 +76,10 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
         return null;
     }
 
-    /// <summary>The lines that <see cref="Add"/> has not returned, if no further entries come.</summary>
+    /// <summary>
+    /// Returns the lines that <see cref="Add"/> has not completed: <c>undelivered</c> or <c>parked</c> if the subscription
+    /// still has the event, and otherwise <c>removed</c>.
+    /// </summary>
     public List<StatementLine> RemainingLines()
     {
         var held = new List<StatementLine>();
@@ -101,8 +108,8 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
     };
 
     /// <summary>
-    /// Sequence numbers without an acceptance, such as after a failover. Each belongs to the statement of the event before it;
-    /// those before the very first event belong to that event's statement.
+    /// Sequence numbers without an acceptance, which a failover lost or version 0.5.0 dropped. Each appears in the same
+    /// delivery statement as the preceding event, or as the first event if none precedes it.
     /// </summary>
     private IEnumerable<long> Gaps()
     {

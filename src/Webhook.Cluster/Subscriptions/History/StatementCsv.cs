@@ -3,19 +3,20 @@ using System.Text;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Writes a statement so that spreadsheets open it as it is meant.</summary>
+/// <summary>Writes a delivery statement as CSV that spreadsheets open correctly.</summary>
 internal static class StatementCsv
 {
     public const string ContentType = "text/csv; charset=utf-8";
 
-    /// <summary>The file, to be sent while it is read.</summary>
+    /// <summary>Creates a streaming file download.</summary>
     public static IResult Of(string subscriptionId, IAsyncEnumerable<StatementLine> lines) =>
-        Results.Stream(to => WriteAsync(lines, to), ContentType, $"statement-{subscriptionId}.csv");
+        Results.Stream(stream => WriteAsync(lines, stream), ContentType, $"statement-{subscriptionId}.csv");
 
-    public static async Task WriteAsync(IAsyncEnumerable<StatementLine> lines, Stream to)
+    public static async Task WriteAsync(IAsyncEnumerable<StatementLine> lines, Stream stream)
     {
-        // With a byte order mark, by which spreadsheets know the character set.
-        await using var writer = new StreamWriter(to, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true), leaveOpen: true)
+        // Spreadsheets need the byte order mark to detect UTF-8.
+        await using var writer = new StreamWriter(
+            stream, new UTF8Encoding(encoderShouldEmitUTF8Identifier: true), leaveOpen: true)
         {
             NewLine = "\r\n",
         };
@@ -25,16 +26,16 @@ internal static class StatementCsv
             await writer.WriteLineAsync(
                 string.Create(
                     CultureInfo.InvariantCulture,
-                    $"{e.Number},{TextOf(e.EventId)},{TimeOf(e.AcceptedAt)},{TimeOf(e.DeliveredAt)},{state}"));
+                    $"{e.Number},{FormatId(e.EventId)},{FormatTime(e.AcceptedAt)},{FormatTime(e.DeliveredAt)},{state}"));
         }
     }
 
     /// <summary>
-    /// A formula that gives the id. Spreadsheets would take 0012 for a number, mar-12 for a date, and -a for another formula,
-    /// also in quotes. Ids hold no quotes themselves.
+    /// Writes an id as a text formula such as <c>="0012"</c>. Even in quotes, spreadsheets would read 0012 as a number, mar-12
+    /// as a date and -a as a formula. Ids cannot contain quotes.
     /// </summary>
-    private static string TextOf(string eventId) => eventId.Length == 0 ? "" : $"\"=\"\"{eventId}\"\"\"";
+    private static string FormatId(string eventId) => eventId.Length == 0 ? "" : $"\"=\"\"{eventId}\"\"\"";
 
-    private static string? TimeOf(DateTimeOffset? at) =>
+    private static string? FormatTime(DateTimeOffset? at) =>
         at?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
 }

@@ -3,35 +3,35 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Tells what became of each event that a subscription accepted in a time range.</summary>
+/// <summary>Produces delivery statements, which list the outcome of every event accepted in a time range.</summary>
 public sealed class StatementReader(
     JournalReader journal, EventHistory history, SubscriptionClient client, DeliveryPolicy policy, TimeProvider clock)
 {
-    /// <summary>A spreadsheet has as many rows.</summary>
-    public const int EventsAtMost = 1_000_000;
+    /// <summary>Roughly a spreadsheet's row limit.</summary>
+    public const int MaxEvents = 1_000_000;
 
-    private static readonly TimeSpan UsualLength = TimeSpan.FromDays(31);
+    private static readonly TimeSpan DefaultRange = TimeSpan.FromDays(31);
 
     /// <summary>
-    /// A statement, as <see cref="IAsyncEnumerable{T}"/> of <see cref="StatementLine"/>, or a <see cref="CommandRejected"/>.
+    /// Returns an <see cref="IAsyncEnumerable{T}"/> of <see cref="StatementLine"/>, or a <see cref="CommandRejected"/>.
     /// </summary>
-    /// <param name="id">The subscription.</param>
-    /// <param name="since">Events accepted from this time on; null for a month before <paramref name="until"/>.</param>
-    /// <param name="until">Events accepted before this time; null for now.</param>
-    /// <param name="cancellation">Ends the reading.</param>
+    /// <param name="id">The subscription id.</param>
+    /// <param name="since">The earliest acceptance time. Defaults to 31 days before <paramref name="until"/>.</param>
+    /// <param name="until">The exclusive end of the range. Defaults to now.</param>
+    /// <param name="cancellation">Cancels the read.</param>
     public async Task<object> OpenAsync(
         string id, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation)
     {
         var end = until ?? clock.GetUtcNow();
-        var begin = since ?? end - UsualLength;
-        if (begin >= end)
+        var start = since ?? end - DefaultRange;
+        if (start >= end)
         {
             return new CommandRejected(CommandFault.Invalid, "until", "It is not later than since; write a later time.");
         }
 
-        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var answer && answer is not GenerationStart)
+        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
         {
-            return answer;
+            return reply;
         }
 
         // The reply has the watermark whether or not the event exists.
@@ -46,7 +46,7 @@ public sealed class StatementReader(
         foreach (var isParked in new[] { false, true, false })
         {
             var query = new GetHeldEvents(id, isParked, After: isParked ? 0 : lastQueued, int.MaxValue);
-            if (await client.AskForHeldAsync(query, cancellation) is var page && page is not EventList)
+            if (await client.GetHeldEventsAsync(query, cancellation) is var page && page is not EventList)
             {
                 return page;
             }
@@ -59,22 +59,22 @@ public sealed class StatementReader(
         }
 
         var scope = new StatementScope(
-            id, begin, end, clock.GetUtcNow() - policy.Statement, ((GenerationStart)answer).Sequence,
+            id, start, end, clock.GetUtcNow() - policy.Statement, ((GenerationStart)reply).Sequence,
             ((EventFound)found).CompleteUntil, held);
         var scan = new StatementScan(journal, history, scope);
         var first = await scan.FindStartAsync(cancellation);
         var count = await scan.EstimateCountAsync(first, cancellation);
-        return count > EventsAtMost
+        return count > MaxEvents
             ? new CommandRejected(
                 CommandFault.Invalid, "since",
-                $"A statement has at most {EventsAtMost} events, and this one would have about {count}; choose a shorter time.")
+                $"A statement has at most {MaxEvents} events, and this one would have about {count}; choose a shorter time.")
             : scan.ReadAsync(first, cancellation);
     }
 }
 
-/// <summary>An event in a statement.</summary>
-/// <param name="Event">Number, id and times.</param>
-/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c>, or <see cref="Removed"/>.</param>
+/// <summary>One event in a delivery statement.</summary>
+/// <param name="Event">The sequence number, id and times.</param>
+/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c> or <see cref="Removed"/>.</param>
 public sealed record StatementLine(EventSummary Event, string State)
 {
     /// <summary>Dropped, erased, expired after a cancellation, or lost in a database failover.</summary>

@@ -10,12 +10,15 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
 {
     // compat: 0.5
     /// <summary>
-    /// One would do, but 0.5.0 could store a summary ahead of older ones. This many cover a quiet subscription's 90 days.
+    /// Version 0.5.0 could store a summary ahead of older summaries, so look back further than one. This many cover a quiet
+    /// subscription's 90 days.
     /// </summary>
     private const int SummariesBeforeRange = 16;
 
     // compat: 0.5
-    /// <summary>One would do, but a summary of 0.5.0 can be followed by the record of an older, parked event.</summary>
+    /// <summary>
+    /// In version 0.5.0, a summary can be followed by the record of an older parked event, so read further than one.
+    /// </summary>
     private const int RecordsAfterRange = 2;
 
     private static readonly string[] Summaries = [JournalRecords.EventsSummarized];
@@ -29,11 +32,11 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
 
     private string Id => scope.SubscriptionId;
 
-    /// <summary>The record at which to start reading.</summary>
+    /// <summary>Finds the record at which to start reading.</summary>
     public async Task<long> FindStartAsync(CancellationToken cancellation)
     {
-        var first = await journal.FirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
-        // A summary stands in for later records too. Deliveries are stored in order, so an old delivery ends the search.
+        var first = await journal.FindFirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
+        // A summary also covers later records. Deliveries are stored in order, so an old delivery ends the search.
         var older = 0;
         while (older < SummariesBeforeRange
             && await journal.PageAsync(Id, scope.CreationRecord, first - 1, Summaries, descending: true, limit: 1, cancellation)
@@ -49,7 +52,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     /// <summary>Estimates the number of lines from the sequence numbers at both ends of the range.</summary>
     public async Task<long> EstimateCountAsync(long first, CancellationToken cancellation)
     {
-        var after = await journal.FirstSinceAsync(Id, first, scope.Until, cancellation);
+        var after = await journal.FindFirstSinceAsync(Id, first, scope.Until, cancellation);
         if (await FindAsync(first, long.MaxValue, descending: false, e => e.AcceptedAt >= scope.Since, cancellation)
             is not { } lowest)
         {
@@ -121,7 +124,10 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         }
     }
 
-    /// <summary>A queued or parked event can only have been delivered if it was replayed.</summary>
+    /// <summary>
+    /// Returns the undelivered lines for which a later record may contain a delivery. For a queued or parked event, that is
+    /// possible only if the event was replayed.
+    /// </summary>
     private async Task<HashSet<long>> MayBeDeliveredLaterAsync(
         List<StatementLine> lines, long first, CancellationToken cancellation)
     {
@@ -130,9 +136,9 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
         if (neverReplayed.Count > 0)
         {
-            await foreach (var row in journal.ReadRareAsync(Id, first, Replays, cancellation))
+            await foreach (var row in journal.ReadSparseAsync(Id, first, Replays, cancellation))
             {
-                foreach (var replayed in PartsOf(row).SelectMany(PayloadsIn))
+                foreach (var replayed in ReadParts(row).SelectMany(PayloadsIn))
                 {
                     neverReplayed.Remove(replayed.EventId);
                 }
@@ -143,7 +149,9 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         return numbers;
     }
 
-    /// <summary>In the first record that has matches, the lowest sequence number; the highest when reading backwards.</summary>
+    /// <summary>
+    /// Finds the first record with a match and returns its lowest-numbered match, or its highest when descending.
+    /// </summary>
     private async Task<EventSummary?> FindAsync(
         long from, long to, bool descending, Func<EventSummary, bool> matches, CancellationToken cancellation)
     {

@@ -8,8 +8,8 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 
 // compat: 0.3
 /// <summary>
-/// Fills in the last error of suspended subscriptions, which version 0.3 left out of their rows. It wakes each of them once,
-/// because a subscription that holds events writes its row when it wakes.
+/// Backfills the last error of suspended subscriptions, which version 0.3 did not store in the list. It wakes each such
+/// subscription once, because a subscription with events rewrites its row on recovery.
 /// </summary>
 internal sealed class SubscriptionListCompletion(
     SubscriptionListTable table,
@@ -19,13 +19,11 @@ internal sealed class SubscriptionListCompletion(
 ) : BackgroundService
 {
     private const int PageSize = 100;
-    private const int AtOnce = 4;
+    private const int MaxConcurrency = 4;
 
-    /// <summary>A start has more urgent work.</summary>
+    /// <summary>Keeps the backfill from competing with startup.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
 
-    /// <summary>Wakes those that there are.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var after = "";
@@ -33,13 +31,12 @@ internal sealed class SubscriptionListCompletion(
         {
             await Parallel.ForEachAsync(
                 ids,
-                new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
+                new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
                 async (id, cancellation) => await client.AskAsync(new GetSubscription(id), cancellation));
             after = ids[^1];
         }
     }
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await Task.Delay(Delay, clock, stoppingToken);

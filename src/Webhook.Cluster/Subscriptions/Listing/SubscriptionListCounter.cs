@@ -5,23 +5,18 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
-/// <summary>Counts the list of subscriptions, in one statement for all that metrics and pages show.</summary>
-/// <param name="table">The table.</param>
-/// <param name="delivery">Says how many events one may hold, and how long all retries take.</param>
-/// <param name="clock">Gives the time.</param>
+/// <summary>Computes all subscription totals for metrics and the dashboard in one query.</summary>
 public sealed class SubscriptionListCounter(SubscriptionListTable table, DeliveryOptions delivery, TimeProvider clock)
 {
-    /// <summary>From which part of what it may hold a subscription counts as nearly full.</summary>
-    private const double NearlyFull = 0.9;
+    /// <summary>The fraction of the queue limit at which a subscription is nearly full.</summary>
+    private const double NearlyFullFraction = 0.9;
 
-    /// <summary>An attempt may take a while, and the row is not written when it begins.</summary>
+    /// <summary>A grace period, because attempts take time and the row is not updated when an attempt starts.</summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromMinutes(1);
 
-    /// <summary>Counts now.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
     public async Task<SubscriptionTotals> CountAsync(CancellationToken cancellationToken = default)
     {
-        var nearlyFullFrom = (int)(delivery.OutboxLimit * NearlyFull);
+        var nearlyFullFrom = (int)(delivery.OutboxLimit * NearlyFullFraction);
         var now = clock.GetUtcNow();
         var dueBefore = now - OverdueAfter;
         var failingBefore = now - (delivery.Interval * delivery.Retries);
@@ -49,49 +44,47 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
     }
 }
 
-/// <summary>What the rows of one phase come to.</summary>
-/// <param name="Subscriptions">How many there are.</param>
-/// <param name="Undelivered">Their undelivered events.</param>
-/// <param name="Parked">Their parked events.</param>
-/// <param name="NearlyFull">Those that hold nearly as many events as they may.</param>
-/// <param name="Overdue">Those for which something was due a minute ago.</param>
-/// <param name="Failing">Those that have delivered nothing since an attempt failed.</param>
-/// <param name="FailingLong">Those that have queued events and have been failing for longer than all retries take.</param>
+/// <summary>Totals for the subscriptions in one phase.</summary>
+/// <param name="Subscriptions">The number of subscriptions.</param>
+/// <param name="Undelivered">The number of queued events.</param>
+/// <param name="Parked">The number of parked events.</param>
+/// <param name="NearlyFull">Subscriptions that are close to their queue limit.</param>
+/// <param name="Overdue">Subscriptions with work that is more than a minute overdue.</param>
+/// <param name="Failing">Subscriptions with no delivery since a failed attempt.</param>
+/// <param name="FailingLong">Subscriptions with queued events that have been failing for longer than the retry schedule.</param>
 public sealed record PhaseCount(
     int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0, int FailingLong = 0);
 
-/// <summary>What the list of subscriptions comes to.</summary>
-/// <param name="Phases">By the name of the phase; one without subscriptions is left out.</param>
-/// <param name="NearlyFullFrom">How many events a subscription holds that is nearly full.</param>
+/// <summary>Totals for all subscriptions.</summary>
+/// <param name="Phases">Totals by phase name. Phases without subscriptions are omitted.</param>
+/// <param name="NearlyFullFrom">The number of events at which a subscription is nearly full.</param>
 public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullFrom)
 {
-    /// <summary>Some of those that fail, the longest first, where they are asked for.</summary>
+    /// <summary>The subscriptions with the longest outages, longest first. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FailingLongest { get; init; } = [];
 
-    /// <summary>All subscriptions.</summary>
     public long Subscriptions => Phases.Values.Sum(p => (long)p.Subscriptions);
 
-    /// <summary>Undelivered events. What a cancelled subscription holds stays readable, and is nobody's backlog.</summary>
-    public long Undelivered => SumWithout(p => p.Undelivered, Phase.Cancelled);
+    /// <summary>Queued events, excluding those of cancelled subscriptions, which are readable but not a backlog.</summary>
+    public long Undelivered => SumExcluding(p => p.Undelivered, Phase.Cancelled);
 
-    /// <summary>Parked events, but for those of cancelled subscriptions.</summary>
-    public long Parked => SumWithout(p => p.Parked, Phase.Cancelled);
+    /// <summary>Parked events, excluding those of cancelled subscriptions.</summary>
+    public long Parked => SumExcluding(p => p.Parked, Phase.Cancelled);
 
-    /// <summary>Subscriptions that may soon turn events away.</summary>
-    public long NearlyFull => SumWithout(p => p.NearlyFull, Phase.Cancelled);
+    /// <summary>Subscriptions that may soon reject events because their queue is full.</summary>
+    public long NearlyFull => SumExcluding(p => p.NearlyFull, Phase.Cancelled);
 
-    /// <summary>Subscriptions whose retry should have been made.</summary>
+    /// <summary>Subscriptions whose retry is overdue.</summary>
     public int Overdue => Of(Phase.Waiting).Overdue;
 
-    /// <summary>Subscriptions that have delivered nothing since an attempt failed, and would if they could.</summary>
-    public long Failing => SumWithout(p => p.Failing, Phase.Paused, Phase.Cancelled);
+    /// <summary>Subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.</summary>
+    public long Failing => SumExcluding(p => p.Failing, Phase.Paused, Phase.Cancelled);
 
-    /// <summary>Those of them that have delivered nothing for as long as all retries take.</summary>
-    public long FailingLong => SumWithout(p => p.FailingLong, Phase.Paused, Phase.Cancelled);
+    /// <summary>Subscriptions that have been failing for longer than the retry schedule.</summary>
+    public long FailingLong => SumExcluding(p => p.FailingLong, Phase.Paused, Phase.Cancelled);
 
-    /// <summary>What the subscriptions of a phase come to.</summary>
     public PhaseCount Of(Phase phase) => Phases.GetValueOrDefault(phase.ToString()) ?? new PhaseCount(0, 0, 0);
 
-    private long SumWithout(Func<PhaseCount, long> count, params Phase[] phases) =>
+    private long SumExcluding(Func<PhaseCount, long> count, params Phase[] phases) =>
         Phases.Where(p => !phases.Any(phase => p.Key == phase.ToString())).Sum(p => count(p.Value));
 }

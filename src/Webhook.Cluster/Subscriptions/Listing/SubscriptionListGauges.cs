@@ -5,15 +5,15 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Subscriptions.Listing;
 
 /// <summary>
-/// Counts of the list of subscriptions, and how old it may be. The counts are the whole cluster's, the same on each node: take
-/// the maximum.
+/// Publishes subscription totals and the list's lag as gauges. Every node reports the same cluster-wide totals, so aggregate
+/// them with max, not sum.
 /// </summary>
 internal sealed class SubscriptionListGauges : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
-    /// <summary>Older counts are not shown: no figure is better than one that stands still while the database fails.</summary>
-    private static readonly TimeSpan Stale = TimeSpan.FromMinutes(1);
+    /// <summary>Older totals are not reported: during a database outage, a missing value is better than a frozen value.</summary>
+    private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
 
     private readonly SubscriptionListCounter _counter;
     private readonly TimeProvider _clock;
@@ -46,18 +46,17 @@ internal sealed class SubscriptionListGauges : BackgroundService
             "How old this node's rows in the list of subscriptions may be");
     }
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Period, _clock);
         do
         {
-            await LookAsync(stoppingToken);
+            await RefreshAsync(stoppingToken);
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    private async Task LookAsync(CancellationToken cancellation)
+    private async Task RefreshAsync(CancellationToken cancellation)
     {
         try
         {
@@ -70,7 +69,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
     }
 
     private SubscriptionTotals? Fresh() =>
-        _counts is { } counts && _clock.GetElapsedTime(counts.At) < Stale ? counts.Totals : null;
+        _counts is { } counts && _clock.GetElapsedTime(counts.At) < MaxAge ? counts.Totals : null;
 
     private IEnumerable<Measurement<long>> Subscriptions() =>
         Fresh() is { } totals

@@ -4,17 +4,13 @@ using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
-/// <summary>Reads the list of subscriptions page by page. The last page of 100,000 rows costs no more than the first.</summary>
-/// <param name="table">The table.</param>
+/// <summary>Queries the subscription list with keyset pagination, so the last page is as fast as the first.</summary>
 public sealed class SubscriptionListSearch(SubscriptionListTable table)
 {
-    /// <summary>A page of rows by id, in ordinal order: those after an id, or the last before one.</summary>
-    /// <param name="filter">Which rows.</param>
-    /// <param name="after">Only ids after this one.</param>
-    /// <param name="before">Only ids before this one; the page ends right there. Not together with
-    /// <paramref name="after"/>.</param>
-    /// <param name="limit">The most rows.</param>
-    /// <param name="cancellationToken">Gives up.</param>
+    /// <summary>
+    /// Returns a page of rows in ordinal id order: the first rows after <paramref name="after"/>, or the last rows before
+    /// <paramref name="before"/>. Pass at most one of the two.
+    /// </summary>
     public Task<IReadOnlyList<SubscriptionListRow>> PageAsync(
         SubscriptionListFilter filter,
         string? after,
@@ -25,7 +21,7 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table)
         table.ReadAsync<IReadOnlyList<SubscriptionListRow>>(
             async connection =>
             {
-                var rows = filter.Of(connection.GetTable<SubscriptionListRecord>());
+                var rows = filter.Apply(connection.GetTable<SubscriptionListRecord>());
                 if (before is not null)
                 {
                     var backwards = await rows.Where(r => r.Id.CompareTo(before) < 0).OrderByDescending(r => r.Id).Take(limit)
@@ -44,7 +40,7 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table)
             },
             cancellationToken);
 
-    /// <summary>Subscriptions that have failed longest, longest first.</summary>
+    /// <summary>Returns the subscriptions with the longest outages, longest first.</summary>
     public Task<IReadOnlyList<SubscriptionListRow>> FailingLongestAsync(
         int limit,
         CancellationToken cancellationToken = default
@@ -52,30 +48,30 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table)
         table.ReadAsync<IReadOnlyList<SubscriptionListRow>>(
             async connection =>
             {
-                var rows = new SubscriptionListFilter(Failing: true).Of(connection.GetTable<SubscriptionListRecord>());
+                var rows = new SubscriptionListFilter(Failing: true).Apply(connection.GetTable<SubscriptionListRecord>());
                 var found = await rows.OrderBy(r => r.FailingSince).ThenBy(r => r.Id).Take(limit).ToListAsync(cancellationToken);
                 return found.ConvertAll(r => r.ToRow());
             },
             cancellationToken);
 
-    /// <summary>How many rows there are.</summary>
     public Task<int> CountAsync(SubscriptionListFilter filter, CancellationToken cancellationToken = default) =>
         table.ReadAsync(
-            connection => filter.Of(connection.GetTable<SubscriptionListRecord>()).CountAsync(cancellationToken),
+            connection => filter.Apply(connection.GetTable<SubscriptionListRecord>()).CountAsync(cancellationToken),
             cancellationToken);
 }
 
-/// <summary>Which rows of the list are meant.</summary>
-/// <param name="Phase">Only this phase, as <see cref="PhaseNamed"/> gives it; null for all.</param>
-/// <param name="Text">Only where the id or the host has this in it, in whatever case; null or blank for all.</param>
-/// <param name="WithParked">Only those that hold parked events.</param>
-/// <param name="HeldFrom">Only those that hold so many events, or more, and still take some: a cancelled one takes none, whatever
-/// it holds.</param>
-/// <param name="Failing">Only those that have delivered nothing since an attempt failed, and would if they could.</param>
+/// <summary>Filters the subscription list.</summary>
+/// <param name="Phase">A phase as returned by <see cref="PhaseNamed"/>, or null for all phases.</param>
+/// <param name="Text">A case-insensitive substring of the id or host, or null or blank for no text filter.</param>
+/// <param name="WithParked">Only subscriptions with parked events.</param>
+/// <param name="HeldFrom">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
+/// <param name="Failing">
+/// Only subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.
+/// </param>
 public sealed record SubscriptionListFilter(
     string? Phase = null, string? Text = null, bool WithParked = false, int HeldFrom = 0, bool Failing = false)
 {
-    private static readonly string[] Live =
+    private static readonly string[] ActivePhases =
     [
         nameof(Domain.Phase.Idle),
         nameof(Domain.Phase.Waiting),
@@ -83,8 +79,8 @@ public sealed record SubscriptionListFilter(
     ];
 
     /// <summary>
-    /// The phase with this name, in whatever case, as the list has it; null for none. The list is not written for each event, so
-    /// both phases of a healthy subscription stand there as Idle. Enum.TryParse would also take numbers and lists of names.
+    /// Parses a phase name case-insensitively, or returns null. Delivering maps to Idle, because the list is not updated for
+    /// each event. <c>Enum.TryParse</c> would also accept numbers and comma-separated names.
     /// </summary>
     public static string? PhaseNamed(string name) =>
         Array.Find(Enum.GetNames<Phase>(), phase => phase.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } found
@@ -92,8 +88,7 @@ public sealed record SubscriptionListFilter(
         : found == nameof(Domain.Phase.Delivering) ? nameof(Domain.Phase.Idle)
         : found;
 
-    /// <summary>Those of <paramref name="rows"/> that are meant.</summary>
-    internal IQueryable<SubscriptionListRecord> Of(IQueryable<SubscriptionListRecord> rows)
+    internal IQueryable<SubscriptionListRecord> Apply(IQueryable<SubscriptionListRecord> rows)
     {
         if (Phase is not null)
         {
@@ -112,7 +107,7 @@ public sealed record SubscriptionListFilter(
 
         if (Failing)
         {
-            rows = rows.Where(r => r.FailingSince != null && Live.Contains(r.Phase));
+            rows = rows.Where(r => r.FailingSince != null && ActivePhases.Contains(r.Phase));
         }
 
         var text = Text?.Trim();

@@ -7,23 +7,20 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Subscriptions.Listing;
 
 /// <summary>
-/// One row for each subscription, so that lists and gauges need not wake it. Never the truth: a row may lag, and the table
-/// can be rebuilt from the journal.
+/// A read model with one row per subscription, so that lists and gauges need not wake any actor. Rows may lag by several
+/// seconds, and normal delivery does not depend on them. The table can be rebuilt from the journal.
 /// </summary>
-/// <param name="database">Where the table is.</param>
 public sealed class SubscriptionListTable(Database database)
 {
-    /// <summary>The table's name.</summary>
     public const string Name = "webhook_subscriptions";
 
     private const string HasContactType = "integer DEFAULT 0 NOT NULL";
 
-    /// <summary>Creates the table.</summary>
     public static readonly TableDefinition Definition = new(Name, ColumnsFor, AddColumnsAsync);
 
     /// <summary>
-    /// Every column, and what a row has there. MySQL sets one after the other, and the next sees it: so the two that decide
-    /// whether a row is replaced come last.
+    /// The columns and their values. MySQL evaluates assignments in order and later ones see earlier results, so the two
+    /// columns that decide whether a row is replaced must come last.
     /// </summary>
     private static readonly (string Name, Func<SubscriptionListRow, object?> ValueOf)[] Columns =
     [
@@ -42,14 +39,14 @@ public sealed class SubscriptionListTable(Database database)
     ];
 
     /// <summary>
-    /// Writes <paramref name="rows"/> in one statement; a row that is older than the one in the table is left out. One that is
-    /// newer than the journal is replaced: what it rests on was lost in a failover.
+    /// Upserts <paramref name="rows"/> in one statement, skipping rows that are older than the stored row. A stored row that is
+    /// ahead of the journal is always replaced, because its records were lost in a failover.
     /// </summary>
     public async Task UpsertAsync(IReadOnlyCollection<SubscriptionListRow> rows, CancellationToken cancellationToken = default)
     {
         await database.EnsureAsync(Definition, cancellationToken);
-        // One order for all nodes, so that two statements never wait for each other.
-        var (text, values) = SqlRows.Of(
+        // All nodes use the same order, to avoid deadlocks.
+        var (text, values) = SqlRows.Build(
             rows.OrderBy(r => r.Id, StringComparer.Ordinal).Select(r => Array.ConvertAll(Columns, c => c.ValueOf(r))));
         var names = string.Join(", ", Columns.Select(c => c.Name));
         var statement = $"INSERT INTO {Name} ({names}) VALUES {text} {UpdateFor(database.Provider)}";
@@ -57,14 +54,14 @@ public sealed class SubscriptionListTable(Database database)
             connection => connection.ExecuteAsync(statement, cancellationToken, values), cancellationToken);
     }
 
-    /// <summary>Returns what <paramref name="read"/> reads, after the table was created if need be.</summary>
+    /// <summary>Runs a query, creating the table first if necessary.</summary>
     internal async Task<T> ReadAsync<T>(Func<DataConnection, Task<T>> read, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         return await database.ReadAsync(read, cancellationToken);
     }
 
-    /// <summary>What an insertion does with a row that is there already.</summary>
+    /// <summary>Builds the upsert's conflict clause.</summary>
     private static string UpdateFor(string provider)
     {
         var isMySql = provider == DatabaseProvider.MySql;
@@ -81,9 +78,7 @@ public sealed class SubscriptionListTable(Database database)
     }
 
     // compat: 0.3
-    /// <summary>
-    /// Adds the columns that the table of version 0.3 lacks. Nodes of that version go on writing their rows without them.
-    /// </summary>
+    /// <summary>Adds the columns that version 0.3 lacks. Nodes on that version keep writing rows without them.</summary>
     private static async Task AddColumnsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
     {
         await TableDefinition.AddColumnAsync(connection, Name, "failing_since", $"{TimeFor(provider)} NULL", cancellationToken);
@@ -125,7 +120,7 @@ public sealed class SubscriptionListTable(Database database)
     }
 }
 
-/// <summary>A <see cref="SubscriptionListRow"/> as it stands in the table.</summary>
+/// <summary>The table mapping for <see cref="SubscriptionListRow"/>.</summary>
 [Table(SubscriptionListTable.Name)]
 internal sealed class SubscriptionListRecord
 {
@@ -156,7 +151,7 @@ internal sealed class SubscriptionListRecord
     [Column("failing_since")]
     public DateTimeOffset? FailingSince { get; set; }
 
-    /// <summary>1 for yes: not every database has a type for it.</summary>
+    /// <summary>0 or 1, because not every database has a boolean type.</summary>
     [Column("has_contact")]
     public int HasContact { get; set; }
 

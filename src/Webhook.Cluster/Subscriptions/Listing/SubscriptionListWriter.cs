@@ -6,35 +6,36 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Subscriptions.Listing;
 
 /// <summary>
-/// Writes the rows of this node's subscriptions to the list, many at a time. A row waits until it is written or a later one
-/// replaces it, so none is lost while the database fails.
+/// Writes this node's subscription list rows in batches. A row stays pending until it is written or superseded, so no update is
+/// lost during a database outage.
 /// </summary>
-/// <param name="write">Writes rows, all or none.</param>
+/// <param name="write">Writes rows atomically.</param>
 /// <param name="clock">Measures the time between writes.</param>
-/// <param name="log">Tells of failures.</param>
+/// <param name="log">Receives write failures.</param>
 public sealed class SubscriptionListWriter(
     Func<IReadOnlyCollection<SubscriptionListRow>, CancellationToken, Task> write, TimeProvider clock,
     ILogger<SubscriptionListWriter> log) : BackgroundService
 {
     private const int BatchSize = 500;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long a stop waits for the last rows. Lost ones are written when subscriptions next leave memory.</summary>
+    /// <summary>
+    /// How long shutdown waits for pending rows. A lost row is rewritten when its subscription next passivates.
+    /// </summary>
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<string, SubscriptionListRow> _waiting = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, SubscriptionListRow> _pending = new(StringComparer.Ordinal);
 
-    /// <summary>When the latest write began that left no row out.</summary>
-    private long _completeAt = clock.GetTimestamp();
+    /// <summary>The start time of the latest write that flushed all pending rows.</summary>
+    private long _flushedAt = clock.GetTimestamp();
 
-    /// <summary>For how long the oldest row that is not in the list may have been waiting.</summary>
-    public TimeSpan Lag => _waiting.IsEmpty ? TimeSpan.Zero : clock.GetElapsedTime(Volatile.Read(ref _completeAt));
+    /// <summary>An upper bound on the age of the oldest pending row.</summary>
+    public TimeSpan Lag => _pending.IsEmpty ? TimeSpan.Zero : clock.GetElapsedTime(Volatile.Read(ref _flushedAt));
 
-    /// <summary>Takes the newest row of a subscription.</summary>
-    public void Update(SubscriptionListRow row) => _waiting[row.Id] = row;
+    /// <summary>Queues a row, replacing any pending row of the same subscription.</summary>
+    public void Update(SubscriptionListRow row) => _pending[row.Id] = row;
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var end = new CancellationTokenSource();
@@ -51,9 +52,9 @@ public sealed class SubscriptionListWriter(
             }
             catch (Exception e)
             {
-                pause = pause * 2 < LongestPause ? pause * 2 : LongestPause;
+                pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
                 log.LogWarning(
-                    "The list of subscriptions could not be written, and lacks {Rows} rows: {Fault}.", _waiting.Count,
+                    "The list of subscriptions could not be written, and lacks {Rows} rows: {Fault}.", _pending.Count,
                     DatabaseFault.TextOf(e));
             }
         }
@@ -61,22 +62,22 @@ public sealed class SubscriptionListWriter(
 
     private async Task WriteAsync(CancellationToken cancellationToken)
     {
-        var begin = clock.GetTimestamp();
-        foreach (var rows in _waiting.Values.Chunk(BatchSize))
+        var startedAt = clock.GetTimestamp();
+        foreach (var rows in _pending.Values.Chunk(BatchSize))
         {
-            await BatchHalving.RunAsync(rows, some => write(some, cancellationToken), Database.IsCausedByRow, LeaveOut);
+            await BatchBisector.RunAsync(rows, batch => write(batch, cancellationToken), Database.IsCausedByRow, SkipRow);
             foreach (var row in rows)
             {
-                // A later one stays.
-                _waiting.TryRemove(KeyValuePair.Create(row.Id, row));
+                // Keep a newer row that arrived during the write.
+                _pending.TryRemove(KeyValuePair.Create(row.Id, row));
             }
         }
 
-        Volatile.Write(ref _completeAt, begin);
+        Volatile.Write(ref _flushedAt, startedAt);
     }
 
-    /// <summary>A row that the database cannot take must not keep the others from the list.</summary>
-    private void LeaveOut(IReadOnlyList<SubscriptionListRow> rows, Exception failure)
+    /// <summary>Skips a row that the database rejects, so that it does not block the other rows.</summary>
+    private void SkipRow(IReadOnlyList<SubscriptionListRow> rows, Exception failure)
     {
         if (!Database.IsCausedByRow(failure))
         {

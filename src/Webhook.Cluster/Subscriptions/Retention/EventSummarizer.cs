@@ -6,21 +6,28 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
-/// <summary>Summarizes records that are about to be deleted, so that delivery statements stay the same.</summary>
-/// <param name="journal">Reads the records.</param>
-/// <param name="deletion">What is being deleted.</param>
-/// <param name="held">The queued and parked events by the record that has their payload. These records stay.</param>
-/// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
+/// <summary>
+/// Summarizes records before they are deleted, so that delivery statements do not change. A summary keeps each event's sequence
+/// number, id and times, in delivery order.
+/// </summary>
+/// <remarks>
+/// Every acceptance stays in the journal in one of three forms: its own record (recent, queued or parked events), a tombstone
+/// (dropped or erased events), or an entry in a summary (all other events).
+/// </remarks>
+/// <param name="journal">The journal reader.</param>
+/// <param name="deletion">The deletion in progress.</param>
+/// <param name="held">The queued and parked events, by the record that contains their payload. These records are kept.</param>
+/// <param name="erased">Ids to redact, each with the record that dropped or erased the event.</param>
 internal sealed class EventSummarizer(
     JournalReader journal, PayloadDeletion deletion, ILookup<long, QueuedEvent> held, IReadOnlyDictionary<string, long> erased)
 {
     /// <summary>A quiet subscription's summaries are merged until they have this many events or cover a week.</summary>
     private const int MaxMergedEvents = 1_000;
 
-    /// <summary>The summary of a range of records, or null if none is needed. No other summary may lie in the range.</summary>
-    /// <param name="records">Their positions in the journal, oldest first.</param>
+    /// <summary>Summarizes a range of records that contains no other summary. Returns null if no summary is needed.</summary>
+    /// <param name="records">The records' sequence numbers, oldest first.</param>
     /// <param name="firstWrittenAt">When the first record was written.</param>
-    /// <param name="summariesBefore">Summaries from before this time have expired.</param>
+    /// <param name="summariesBefore">Summaries older than this have expired.</param>
     public async Task<StoredSummary?> SummarizeAsync(
         IReadOnlyList<long> records, DateTimeOffset firstWrittenAt, DateTimeOffset summariesBefore)
     {
@@ -45,13 +52,13 @@ internal sealed class EventSummarizer(
 
         if (entries.Count == 0)
         {
-            // An empty summary in place of the creation record tells statements that no event has expired yet.
+            // An empty summary in place of the creation record shows delivery statements that no event has expired yet.
             return records[0] == deletion.CreationRecord && firstWrittenAt >= summariesBefore
                 ? new StoredSummary(records[0], new EventsSummarized([], firstWrittenAt))
                 : null;
         }
 
-        // If all these records stay, the summary needs an earlier position: a deleted record's, or the previous summary's.
+        // If all these records are kept, the summary needs an earlier position: a deleted record's, or the previous summary's.
         var position = records.FirstOrDefault(number => !held.Contains(number), records[0]);
         while (held.Contains(position))
         {
@@ -60,7 +67,7 @@ internal sealed class EventSummarizer(
 
         var page = await journal.PageAsync(
             id, deletion.CreationRecord, records[0] - 1, [JournalRecords.EventsSummarized], descending: true, limit: 1);
-        if (page is [var previous] && PartsOf(previous) is [EventsSummarized earlier])
+        if (page is [var previous] && ReadParts(previous) is [EventsSummarized earlier])
         {
             var merged = EventSummary.Merge(earlier.Events.Concat(entries));
             if (previous.SequenceNumber == position
@@ -74,7 +81,7 @@ internal sealed class EventSummarizer(
     }
 }
 
-/// <summary>A summary that takes the place of records.</summary>
-/// <param name="Position">The journal record that it is stored as.</param>
+/// <summary>A summary that replaces a range of records.</summary>
+/// <param name="Position">The journal sequence number under which the summary is stored.</param>
 /// <param name="Record">The summary.</param>
 internal sealed record StoredSummary(long Position, EventsSummarized Record);

@@ -12,25 +12,30 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Cluster.Subscriptions.Retention;
 
 /// <summary>
-/// Deletes payloads from the journal. Each step is a transaction of its own and can be repeated, so that a node may die in the
-/// middle, and a recovery meanwhile reads what it needs: the snapshot and the records behind it. What was dropped is gone from
-/// the files too when it ends; for the rest <see cref="RetentionSweep"/> sees to that once for all.
+/// Deletes payloads from journal records that a snapshot covers. Each step is a separate idempotent transaction, so a crash is
+/// harmless, and a concurrent recovery still finds the snapshot and the records after it.
 /// </summary>
+/// <remarks>
+/// Expired records are replaced by summaries. A record with queued or parked events is rewritten to keep only their payloads.
+/// Dropped payloads are wiped from SQLite's files immediately; <see cref="RetentionSweep"/> wipes expired payloads once per
+/// sweep.
+/// </remarks>
 public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IDisposable
 {
-    private const int RecordsAtOnce = 500;
+    private const int PageSize = 500;
 
-    /// <summary>Deletions at a time on a node: the journal needs the database more.</summary>
-    private readonly SemaphoreSlim _turns = new(2);
+    /// <summary>Limits concurrent deletions per node, so that journal writes keep priority.</summary>
+    private readonly SemaphoreSlim _slots = new(2);
 
     private readonly JournalReader _journal = new(database);
 
-    /// <summary>Deletes what <paramref name="deletion"/> says.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer; a part may be deleted.</exception>
-    /// <exception cref="InvalidOperationException">The records are needed: no snapshot stands for them.</exception>
+    /// <exception cref="System.Data.Common.DbException">
+    /// The database is unavailable. Some records may have been deleted.
+    /// </exception>
+    /// <exception cref="InvalidOperationException">No snapshot covers the records, so they are still needed.</exception>
     public async Task RunAsync(PayloadDeletion deletion)
     {
-        await _turns.WaitAsync();
+        await _slots.WaitAsync();
         try
         {
             await CheckSnapshotAsync(deletion);
@@ -42,7 +47,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         }
         finally
         {
-            _turns.Release();
+            _slots.Release();
         }
 
         if (deletion.Discarded.Count > 0)
@@ -51,10 +56,9 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         }
     }
 
-    /// <inheritdoc />
-    public void Dispose() => _turns.Dispose();
+    public void Dispose() => _slots.Dispose();
 
-    /// <summary>After a failover, a standby may lack a snapshot that was stored.</summary>
+    /// <summary>Verifies that the snapshot exists, because a promoted standby may lack it.</summary>
     private async Task CheckSnapshotAsync(PayloadDeletion deletion)
     {
         var found = await database
@@ -77,11 +81,11 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         EventSummarizer? summarizer = null;
         while (true)
         {
-            var page = await HeadsAsync(deletion.SubscriptionId, last + 1, deletion.UpTo, summariesBefore.UtcTicks);
+            var page = await ReadHeadersAsync(deletion.SubscriptionId, last + 1, deletion.UpTo, summariesBefore.UtcTicks);
             var expired = page.TakeWhile(r => r.IsRetainedSummary || r.Created < writtenBefore.UtcTicks).ToList();
             foreach (var run in SplitIntoRuns(expired, deletion.CreationRecord))
             {
-                // Once: it takes a look at all records that follow.
+                // Create the summarizer only once, because finding dropped events scans all later records.
                 summarizer ??= new EventSummarizer(
                     _journal, deletion, held,
                     await new EventHistory(_journal)
@@ -91,7 +95,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
                 await database.WriteAsync(connection => DeleteAsync(connection, deletion, run, held, summary));
             }
 
-            if (expired.Count < RecordsAtOnce)
+            if (expired.Count < PageSize)
             {
                 return;
             }
@@ -102,25 +106,25 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
 
     /// <summary>
     /// Groups records that can share a summary. A run ends at an existing summary, so that deliveries stay in order; where the
-    /// subscription got a new owner; and after a week, because a summary expires by its oldest record.
+    /// subscription got a new owner; and after a week, because a summary expires with its oldest record.
     /// </summary>
-    private static IEnumerable<List<Head>> SplitIntoRuns(List<Head> expired, long creationRecord)
+    private static IEnumerable<List<RecordHeader>> SplitIntoRuns(List<RecordHeader> expired, long creationRecord)
     {
-        var run = new List<Head>();
-        foreach (var head in expired)
+        var run = new List<RecordHeader>();
+        foreach (var header in expired)
         {
             if (run is [var first, ..]
-                && (head.IsRetainedSummary
-                    || (first.SequenceNumber < creationRecord && head.SequenceNumber >= creationRecord)
-                    || head.Created - first.Created >= DeliveryPolicy.LongestSummary.Ticks))
+                && (header.IsRetainedSummary
+                    || (first.SequenceNumber < creationRecord && header.SequenceNumber >= creationRecord)
+                    || header.Created - first.Created >= DeliveryPolicy.LongestSummary.Ticks))
             {
                 yield return run;
                 run = [];
             }
 
-            if (!head.IsRetainedSummary)
+            if (!header.IsRetainedSummary)
             {
-                run.Add(head);
+                run.Add(header);
             }
         }
 
@@ -130,30 +134,31 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         }
     }
 
-    private async Task<List<Head>> HeadsAsync(string subscriptionId, long from, long to, long summariesBefore)
+    private async Task<List<RecordHeader>> ReadHeadersAsync(string subscriptionId, long from, long to, long summariesBefore)
     {
         await using var connection = database.Connect();
         var rows = await JournalReader.RecordsOf(connection, subscriptionId)
             .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to)
             .OrderBy(r => r.SequenceNumber)
-            .Take(RecordsAtOnce)
+            .Take(PageSize)
             .Select(r => new { r.SequenceNumber, r.Created, r.Manifest })
             .ToListAsync();
         return rows.ConvertAll(r =>
-            new Head(r.SequenceNumber, r.Created, r.Manifest == JournalRecords.EventsSummarized && r.Created >= summariesBefore));
+            new RecordHeader(
+                r.SequenceNumber, r.Created, r.Manifest == JournalRecords.EventsSummarized && r.Created >= summariesBefore));
     }
 
     private static async Task DeleteAsync(
-        DataConnection connection, PayloadDeletion deletion, List<Head> expired, ILookup<long, QueuedEvent> held,
+        DataConnection connection, PayloadDeletion deletion, List<RecordHeader> expired, ILookup<long, QueuedEvent> held,
         StoredSummary? summary)
     {
         var records = JournalReader.RecordsOf(connection, deletion.SubscriptionId);
-        var place = summary?.Position ?? 0;
-        // What came before this page was looked at: what is left there is still needed.
+        var summaryPosition = summary?.Position ?? 0;
+        // Records before this page have already been processed; any that remain are still needed.
         var first = expired[0].SequenceNumber;
-        foreach (var head in expired)
+        foreach (var header in expired)
         {
-            var number = head.SequenceNumber;
+            var number = header.SequenceNumber;
             if (held.Contains(number))
             {
                 await DeleteBetweenAsync(first, number - 1);
@@ -171,7 +176,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             await StoreAsync(connection, deletion.SubscriptionId, summary);
         }
 
-        if (last == deletion.UpTo && last != place && !held.Contains(last))
+        if (last == deletion.UpTo && last != summaryPosition && !held.Contains(last))
         {
             await records.Where(r => r.SequenceNumber == last)
                 .Set(r => r.Manifest, JournalRecords.Deleted)
@@ -182,7 +187,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         Task DeleteBetweenAsync(long from, long to) =>
             from > to
                 ? Task.CompletedTask
-                : records.Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && r.SequenceNumber != place)
+                : records.Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && r.SequenceNumber != summaryPosition)
                     .DeleteAsync();
     }
 
@@ -190,7 +195,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     {
         var (created, message) = (summary.Record.At.UtcTicks, JournalRecords.Table.Write(summary.Record));
         var updated = await JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == summary.Position)
-            // The record may be one that was emptied long ago.
+            // Set the time too, because the row may be an old emptied record.
             .Set(r => r.Created, created)
             .Set(r => r.Manifest, JournalRecords.EventsSummarized)
             .Set(r => r.Message, message)
@@ -230,7 +235,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
                     return PayloadRemoval.Apply(stored, id => !ids.Contains(id), keepsDeliveries: true);
                 }
 
-                // The payload stands in earlier records too. Only this one tells so, and therefore loses it last.
+                // Earlier records contain the payload too. This replay record is the only sign of that, so clear it last.
                 everywhere.UnionWith(ids);
                 return stored;
             }));
@@ -243,8 +248,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     }
 
     /// <summary>
-    /// Looks through all records that no recovery reads any more, oldest first: any of them may have a copy, or an answer that
-    /// repeats the payload.
+    /// Erases events from all records that the snapshot covers, oldest first. Any record may contain a copy of the payload, or
+    /// a response that echoes it.
     /// </summary>
     private async Task EraseAsync(PayloadDeletion deletion, HashSet<string> ids)
     {
@@ -252,21 +257,22 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             _journal.ReadAsync(deletion.SubscriptionId, to: deletion.UpTo, manifests: JournalRecords.WithPersonalData))
         {
             var record = (SubscriptionEvent)JournalRecords.Table.Read(row.Message, row.Manifest);
-            if (!ReferenceEquals(Left(record), record))
+            if (!ReferenceEquals(Redact(record), record))
             {
                 await database
-                    .WriteAsync(connection => RewriteAsync(connection, deletion.SubscriptionId, row.SequenceNumber, Left));
+                    .WriteAsync(connection => RewriteAsync(connection, deletion.SubscriptionId, row.SequenceNumber, Redact));
             }
 
-            // An event that is held was accepted again since. Its record may also be the one that the next record must follow.
-            SubscriptionEvent? Left(SubscriptionEvent record) => PayloadRemoval.Erase(
+            // Spare an event that has since been accepted again. Its record may also be the required predecessor of the next
+            // write.
+            SubscriptionEvent? Redact(SubscriptionEvent record) => PayloadRemoval.Erase(
                 record, id => ids.Contains(id) && deletion.Held.Find(id)?.PayloadRecord != row.SequenceNumber);
         }
     }
 
-    /// <summary>Stores what <paramref name="leave"/> leaves of a record, if it is there.</summary>
+    /// <summary>Replaces a record with the result of <paramref name="rewrite"/>, or deletes it if the result is null.</summary>
     private static async Task RewriteAsync(
-        DataConnection connection, string subscriptionId, long number, Func<SubscriptionEvent, SubscriptionEvent?> leave)
+        DataConnection connection, string subscriptionId, long number, Func<SubscriptionEvent, SubscriptionEvent?> rewrite)
     {
         while (true)
         {
@@ -278,15 +284,14 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             }
 
             var record = (SubscriptionEvent)JournalRecords.Table.Read(stored.Message, stored.Manifest);
-            var left = leave(record);
-            // Another deletion may have changed the record since it was read. Then it is read again, or that payload would come
-            // back.
-            var same = row.Where(r => r.Message == stored.Message);
+            var rewritten = rewrite(record);
+            // Compare and swap: overwriting a concurrent deletion's change would restore the payload that it removed.
+            var unchanged = row.Where(r => r.Message == stored.Message);
             var changed =
-                ReferenceEquals(left, record) ? 1
-                : left is null ? await same.DeleteAsync()
-                : await same.Set(r => r.Manifest, JournalRecords.Table.ManifestOf(left))
-                    .Set(r => r.Message, JournalRecords.Table.Write(left)).UpdateAsync();
+                ReferenceEquals(rewritten, record) ? 1
+                : rewritten is null ? await unchanged.DeleteAsync()
+                : await unchanged.Set(r => r.Manifest, JournalRecords.Table.ManifestOf(rewritten))
+                    .Set(r => r.Message, JournalRecords.Table.Write(rewritten)).UpdateAsync();
             if (changed > 0)
             {
                 return;
@@ -294,6 +299,6 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
         }
     }
 
-    /// <summary>A record without what it says.</summary>
-    private sealed record Head(long SequenceNumber, long Created, bool IsRetainedSummary);
+    /// <summary>A record's metadata, without its contents.</summary>
+    private sealed record RecordHeader(long SequenceNumber, long Created, bool IsRetainedSummary);
 }

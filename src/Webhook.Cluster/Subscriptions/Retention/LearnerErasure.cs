@@ -12,51 +12,52 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 
 // compat: 0.3
 /// <summary>
-/// Finds every event of a learner, and has the subscriptions erase them. The journal tells of all that was accepted and is not
-/// deleted yet. Only parked events of version 0.3.0 may be held without a record: their subscriptions are asked.
+/// Handles an erasure request: scans the whole journal for a learner's events and has their subscriptions erase them. Version
+/// 0.3.0 kept no record for some parked events, so subscriptions with parked events are queried too.
 /// </summary>
 public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch list, SubscriptionClient client)
 {
-    /// <summary>Ids in one message: of the longest ones as many as pass between nodes.</summary>
-    private const int ErasedAtOnce = 1_000;
+    /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
+    private const int EraseBatchSize = 1_000;
 
     private const int PageSize = 1_000;
 
-    /// <summary>After this time a call ends, and says where the next one goes on.</summary>
+    /// <summary>After this time, a call returns a cursor from which the next call resumes.</summary>
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>A subscription looks through all its records.</summary>
+    /// <summary>Long, because the subscription scans all of its records.</summary>
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Erases, or with <paramref name="isDryRun"/> only lists.</summary>
-    /// <param name="learner">Whose events.</param>
-    /// <param name="after">Where to begin: what the call before gave as <see cref="Erasure.Next"/>. Null for the start.</param>
-    /// <param name="isDryRun">Whether everything stays.</param>
-    /// <param name="cancellation">Ends the search; what was erased by then stays so.</param>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <summary>Finds and erases a learner's events.</summary>
+    /// <param name="learner">The learner.</param>
+    /// <param name="after">The previous call's <see cref="Erasure.Next"/>, or null to start.</param>
+    /// <param name="isDryRun">Whether to list the events without erasing them.</param>
+    /// <param name="cancellation">Cancels the search. Completed erasures are not undone.</param>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<Erasure> RunAsync(LearnerKey learner, ErasurePosition? after, bool isDryRun, CancellationToken cancellation)
     {
-        var began = Stopwatch.GetTimestamp();
+        var startedAt = Stopwatch.GetTimestamp();
         var events = new List<ErasedEvent>();
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var withParked = await WithParkedAsync(cancellation);
-        var at = after ?? new ErasurePosition("", 0);
+        var position = after ?? new ErasurePosition("", 0);
         while (
-            (at.Record > 0 ? at.SubscriptionId : await journal.NextSubscriptionAsync(at.SubscriptionId, cancellation)) is { } id)
+            (position.Record > 0 ? position.SubscriptionId
+                : await journal.NextSubscriptionAsync(position.SubscriptionId, cancellation)) is { } id)
         {
-            var (found, reached) = await FindAsync(id, at.Record, learner, unanswered, began, cancellation);
+            var (found, reached) = await FindAsync(id, position.Record, learner, unanswered, startedAt, cancellation);
             if ((found.Count > 0 || withParked.Contains(id))
                 && await EraseAsync(id, learner, found, isDryRun, cancellation) is not null)
             {
-                // They may have been erased anyway. Report them now, because no later call finds them.
+                // The events may have been erased anyway. Report them now, because a later call would not find them.
                 unanswered.Add(id);
             }
 
             events.AddRange(found.Values);
-            at = new ErasurePosition(id, reached ?? 0);
-            if (Stopwatch.GetElapsedTime(began) > SearchTimeout)
+            position = new ErasurePosition(id, reached ?? 0);
+            if (Stopwatch.GetElapsedTime(startedAt) > SearchTimeout)
             {
-                return new Erasure(events, [.. unanswered], at.ToString());
+                return new Erasure(events, [.. unanswered], position.ToString());
             }
         }
 
@@ -64,18 +65,18 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
     }
 
     /// <summary>
-    /// Has a subscription erase <paramref name="found"/>, and what else it holds of the learner, which is added there. Returns
-    /// the rejection, or null.
+    /// Adds the learner's queued and parked events to <paramref name="found"/>, then has the subscription erase them all.
+    /// Returns the rejection, or null on success.
     /// </summary>
     private async Task<CommandRejected?> EraseAsync(
         string id, LearnerKey learner, Dictionary<string, ErasedEvent> found, bool isDryRun, CancellationToken cancellation)
     {
-        if (await AddHeldAsync(id, learner, found, cancellation) is { } fault)
+        if (await AddHeldAsync(id, learner, found, cancellation) is { } rejection)
         {
-            return fault;
+            return rejection;
         }
 
-        foreach (var ids in isDryRun ? [] : found.Keys.Chunk(ErasedAtOnce))
+        foreach (var ids in isDryRun ? [] : found.Keys.Chunk(EraseBatchSize))
         {
             if (await client.AskAsync(new EraseEvents(id, ids), cancellation, DeletionTimeout) is CommandRejected rejected)
             {
@@ -87,25 +88,26 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
     }
 
     /// <summary>
-    /// What the journal tells of a subscription's events behind the record <paramref name="after"/>, by id, and the last record
-    /// that was read if there was no time for all.
+    /// Scans a subscription's records after <paramref name="after"/> for the learner's events. If time runs out, also returns
+    /// the last record read.
     /// </summary>
     private async Task<(Dictionary<string, ErasedEvent> Found, long? Reached)> FindAsync(
-        string id, long after, LearnerKey learner, HashSet<string> unanswered, long began, CancellationToken cancellation)
+        string id, long after, LearnerKey learner, HashSet<string> unanswered, long startedAt, CancellationToken cancellation)
     {
         var found = new Dictionary<string, ErasedEvent>(StringComparer.Ordinal);
         var mark = LearnerMark.Of(learner);
         await foreach (var row in journal.ReadAsync(
                 id, after + 1, manifests: JournalRecords.WithPersonalData, cancellationToken: cancellation))
         {
-            foreach (var part in PartsOf(row))
+            foreach (var part in ReadParts(row))
             {
                 foreach (var accepted in PayloadsIn(part).Where(e => learner.IsIn(e.Payload)))
                 {
                     found.TryAdd(accepted.EventId, new ErasedEvent(id, accepted.EventId, EventFilter.Delivered, accepted.At));
                 }
 
-                // Their payloads are gone, and their ids are not.
+                // Summaries have no payloads but still contain event ids. They are matched by a 32-bit hash, so a rare
+                // collision also blanks the id of another learner's old event.
                 foreach (var e in ((part as EventsSummarized)?.Events ?? []).Where(e => e.Learner.Fits(mark)))
                 {
                     found.TryAdd(e.EventId, new ErasedEvent(id, e.EventId, EventFilter.Delivered, e.AcceptedAt ?? part.At));
@@ -114,8 +116,8 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
                 foreach (var attempt in
                     AttemptsIn(part).Where(a => learner.IsMentioned(a.Excerpt) && !found.ContainsKey(a.EventId)))
                 {
-                    // Another learner's event may be answered with this address, too. One that was dropped has no payload any
-                    // more that could tell.
+                    // A response that mentions the learner may belong to another learner's event. Match it only if the event
+                    // was dropped, since then no payload is left to check.
                     if (await IsDroppedAsync(id, attempt, unanswered, cancellation))
                     {
                         found[attempt.EventId] = new ErasedEvent(id, attempt.EventId, ErasedEvent.Dropped, attempt.StartedAt);
@@ -123,7 +125,7 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
                 }
             }
 
-            if (Stopwatch.GetElapsedTime(began) > SearchTimeout)
+            if (Stopwatch.GetElapsedTime(startedAt) > SearchTimeout)
             {
                 return (found, row.SequenceNumber);
             }
@@ -138,7 +140,7 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
         var accepted = await journal.PageAsync(
             id, attempt.PayloadRecord, attempt.PayloadRecord, JournalRecords.WithPayloads, descending: false, limit: 1,
             cancellation);
-        if (accepted.Any(row => PayloadIn(PartsOf(row), attempt.EventId) is not null))
+        if (accepted.Any(row => FindPayload(ReadParts(row), attempt.EventId) is not null))
         {
             return false;
         }
@@ -152,19 +154,17 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
         return false;
     }
 
-    /// <summary>
-    /// Adds the learner's events that the subscription holds to <paramref name="found"/>, or corrects their state.
-    /// </summary>
+    /// <summary>Adds the learner's queued and parked events to <paramref name="found"/>, or updates their state.</summary>
     private async Task<CommandRejected?> AddHeldAsync(
         string id, LearnerKey learner, Dictionary<string, ErasedEvent> found, CancellationToken cancellation)
     {
         foreach (var isParked in new[] { false, true })
         {
-            var answer = await client.AskForHeldAsync(
+            var reply = await client.GetHeldEventsAsync(
                 new GetHeldEvents(id, isParked, After: 0, int.MaxValue) { Learner = learner }, cancellation);
-            if (answer is not EventList held)
+            if (reply is not EventList held)
             {
-                return (CommandRejected)answer;
+                return (CommandRejected)reply;
             }
 
             foreach (var e in held.Events)
@@ -191,39 +191,38 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
     }
 }
 
-/// <summary>What was erased.</summary>
-/// <param name="Events">The events.</param>
-/// <param name="Unanswered">Subscriptions that did not say in time that nothing is left there: for them, the call must be
-/// repeated.</param>
-/// <param name="Next">Where the next call goes on; null when all were looked at.</param>
+/// <summary>The result of an erasure request.</summary>
+/// <param name="Events">The erased events.</param>
+/// <param name="Unanswered">Subscriptions that did not confirm the erasure in time. If there are any, repeat the request.</param>
+/// <param name="Next">The cursor for the next request, or null if the search is complete.</param>
 public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<string> Unanswered, string? Next);
 
-/// <summary>An event that was erased.</summary>
-/// <param name="Subscription">The subscription's id.</param>
-/// <param name="EventId">The event's id.</param>
-/// <param name="State">What had become of it: <c>undelivered</c>, <c>parked</c>, <c>delivered</c>, or
-/// <see cref="Dropped"/>.</param>
-/// <param name="At">When it was accepted, UTC; of a dropped one, when it was tried.</param>
+/// <summary>An erased event.</summary>
+/// <param name="Subscription">The subscription id.</param>
+/// <param name="EventId">The event id.</param>
+/// <param name="State">
+/// The state before erasure: <c>undelivered</c>, <c>parked</c>, <c>delivered</c> or <see cref="Dropped"/>.
+/// </param>
+/// <param name="At">When the event was accepted (UTC), or when it was attempted if it was dropped.</param>
 public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At)
 {
-    /// <summary>Dropped before: only what the endpoint had answered was left.</summary>
+    /// <summary>The event had already been dropped, and only the endpoint's response remained.</summary>
     public const string Dropped = "dropped";
 }
 
-/// <summary>Where a search ended that had no time for all.</summary>
-/// <param name="SubscriptionId">The last subscription that was looked at.</param>
-/// <param name="Record">The last of its records that was; 0 for all of them.</param>
+/// <summary>The cursor of an erasure search that ran out of time.</summary>
+/// <param name="SubscriptionId">The last subscription scanned.</param>
+/// <param name="Record">The last record scanned, or 0 if that subscription is complete.</param>
 public sealed record ErasurePosition(string SubscriptionId, long Record)
 {
     private const char Separator = ':';
 
-    /// <summary>The position that <see cref="ToString"/> wrote; null for any other text.</summary>
+    /// <summary>Parses the output of <see cref="ToString"/>. Returns null for invalid text.</summary>
     public static ErasurePosition? Parse(string text) =>
         text.Split(Separator) is [var id, var number]
         && long.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var record)
             ? new ErasurePosition(id, record)
             : null;
 
-    /// <inheritdoc />
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{SubscriptionId}{Separator}{Record}");
 }

@@ -3,13 +3,13 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
-/// <summary>What is left of a record without some of its payloads. Only for records that no recovery reads any more.</summary>
+/// <summary>Removes payloads from journal records. Use only on records that a snapshot covers.</summary>
 internal static class PayloadRemoval
 {
-    /// <summary>The record as it is to be stored; the same where nothing changes, null where nothing is left.</summary>
-    /// <param name="record">The record.</param>
-    /// <param name="keeps">Whether it keeps the payload of the event with this id.</param>
-    /// <param name="keepsDeliveries">Whether it keeps deliveries, replays and tombstones; false once summarized.</param>
+    /// <summary>Returns the rewritten record: the same instance if nothing changes, or null if nothing remains.</summary>
+    /// <param name="record">The stored record.</param>
+    /// <param name="keeps">Whether to keep the payload of the event with a given id.</param>
+    /// <param name="keepsDeliveries">Whether to keep deliveries, replays and tombstones. False once they are summarized.</param>
     public static SubscriptionEvent? Apply(SubscriptionEvent record, Func<string, bool> keeps, bool keepsDeliveries)
     {
         switch (record)
@@ -37,29 +37,26 @@ internal static class PayloadRemoval
             : new EventsAccepted(delivered, kept);
     }
 
-    /// <summary>
-    /// The record without the payloads of the events that <paramref name="isErased"/> names, and without what endpoints answered
-    /// to them.
-    /// </summary>
+    /// <summary>Removes the payloads of erased events, and the endpoint's responses to them.</summary>
     public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<string, bool> isErased) =>
         Apply(record, id => !isErased(id), keepsDeliveries: true) switch
         {
-            EventRefused e when Answers(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
-            TransformationFailed e when Answers(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
-            AttemptFailed e when Answers(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
-            EventsDelivered e when Answers(e, isErased) => WithoutAnswers(e, isErased),
-            EventsAccepted { Delivered: { } delivered } e when Answers(delivered, isErased) => e with
+            EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
+            TransformationFailed e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
+            AttemptFailed e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
+            EventsDelivered e when HasErasedResponse(e, isErased) => WithoutResponses(e, isErased),
+            EventsAccepted { Delivered: { } delivered } e when HasErasedResponse(delivered, isErased) => e with
             {
-                Delivered = WithoutAnswers(delivered, isErased),
+                Delivered = WithoutResponses(delivered, isErased),
             },
             EventsSummarized e when e.Events.Any(s => isErased(s.EventId)) => e with
             {
                 Events = [.. e.Events.Select(s => isErased(s.EventId) ? s.Erased() : s)],
             },
-            var left => left,
+            var remaining => remaining,
         };
 
-    /// <summary>Only the sequence number and the time, which place the event in a delivery statement.</summary>
+    /// <summary>Keeps only the sequence number and the time, which place the event in a delivery statement.</summary>
     private static EventAccepted? TombstoneOf(EventAccepted accepted) => accepted switch
     {
         { Number: 0 } => null,
@@ -67,30 +64,30 @@ internal static class PayloadRemoval
         _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty) { Number = accepted.Number },
     };
 
-    private static bool Answers(AttemptRecord attempt, Func<string, bool> isErased) =>
+    private static bool HasErasedResponse(AttemptRecord attempt, Func<string, bool> isErased) =>
         !ReferenceEquals(attempt.WithoutAnswer(), attempt) && isErased(attempt.EventId);
 
-    private static bool Answers(EventsDelivered delivered, Func<string, bool> isErased) =>
-        delivered.Deliveries.Any(d => Answers(d.Attempt, isErased));
+    private static bool HasErasedResponse(EventsDelivered delivered, Func<string, bool> isErased) =>
+        delivered.Deliveries.Any(d => HasErasedResponse(d.Attempt, isErased));
 
-    private static EventsDelivered WithoutAnswers(EventsDelivered delivered, Func<string, bool> isErased) =>
+    private static EventsDelivered WithoutResponses(EventsDelivered delivered, Func<string, bool> isErased) =>
         delivered with
         {
             Deliveries =
             [
                 .. delivered.Deliveries.Select(d =>
-                    Answers(d.Attempt, isErased) ? d with { Attempt = d.Attempt.WithoutAnswer() } : d),
+                    HasErasedResponse(d.Attempt, isErased) ? d with { Attempt = d.Attempt.WithoutAnswer() } : d),
             ],
         };
 
     private static EventsDelivered WithoutCopies(EventsDelivered delivered, Func<string, bool> keeps) =>
-        delivered.Deliveries.All(d => Stays(d, keeps))
+        delivered.Deliveries.All(d => IsUnchanged(d, keeps))
             ? delivered
             : delivered with
             {
-                Deliveries = [.. delivered.Deliveries.Select(d => Stays(d, keeps) ? d : d with { Late = null })],
+                Deliveries = [.. delivered.Deliveries.Select(d => IsUnchanged(d, keeps) ? d : d with { Late = null })],
             };
 
-    private static bool Stays(EventDelivered delivery, Func<string, bool> keeps) =>
+    private static bool IsUnchanged(EventDelivered delivery, Func<string, bool> keeps) =>
         delivery.Late is null || keeps(delivery.Attempt.EventId);
 }

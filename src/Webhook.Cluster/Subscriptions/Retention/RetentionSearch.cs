@@ -10,18 +10,19 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
-/// <summary>Finds in the journal what has had its time.</summary>
-/// <param name="database">The journal's database.</param>
-/// <param name="policy">Says how long summaries are kept.</param>
+/// <summary>
+/// Finds subscriptions with expired journal records. It goes by record age, because a table of delivery times would cost a
+/// write per event.
+/// </summary>
 public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
 {
-    private const int RecordsAtOnce = 100;
+    private const int PageSize = 100;
     private static readonly string IdPrefix = SubscriptionActor.PersistenceIdOf("");
 
     // compat: 0.3
     /// <summary>
-    /// Overwrites what version 0.3.0 deleted from an SQLite file, since it did not do so itself. Such a file is known by the
-    /// absence of <see cref="SweepTable"/>, so call this before that is created.
+    /// Vacuums a SQLite file from version 0.3.0, which did not overwrite deleted data. Such a file is recognized by the absence
+    /// of <see cref="SweepTable"/>, so call this before creating that table.
     /// </summary>
     /// <exception cref="System.Data.Common.DbException">The file cannot be written.</exception>
     public static async Task RewriteFileOfVersion030Async(Database database, CancellationToken cancellationToken)
@@ -43,14 +44,14 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     }
 
     /// <summary>
-    /// Looks for subscriptions with records from before <paramref name="writtenBefore"/>. One whose records were all deleted has
-    /// a single row that says so; a hundred of those are passed at a time.
+    /// Finds subscriptions with records older than <paramref name="writtenBefore"/>. A fully pruned subscription has a single
+    /// marker row, so one page skips up to 100 of those.
     /// </summary>
-    /// <param name="after">Goes on behind this id of the journal.</param>
-    /// <param name="writtenBefore">The age that matters.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <returns>Their ids, and where to go on; null at the end.</returns>
-    /// <exception cref="System.Data.Common.DbException">The database does not answer.</exception>
+    /// <param name="after">The persistence id to resume after.</param>
+    /// <param name="writtenBefore">The expiry cutoff.</param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <returns>The subscription ids and the next cursor, which is null at the end.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<(IReadOnlyList<string> SubscriptionIds, string? Next)> PageAsync(
         string after, DateTimeOffset writtenBefore, CancellationToken cancellationToken)
     {
@@ -61,7 +62,7 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
             .Where(r => r.Manifest != JournalRecords.EventsSummarized || r.Created < summariesBefore)
             .OrderBy(r => r.PersistenceId)
             .ThenBy(r => r.SequenceNumber)
-            .Take(RecordsAtOnce)
+            .Take(PageSize)
             .Select(r => new { r.PersistenceId, r.Created, r.Manifest })
             .ToListAsync(cancellationToken);
         var oldest = page.Where(r => r.Manifest != JournalRecords.Deleted).DistinctBy(r => r.PersistenceId).ToList();
@@ -69,12 +70,12 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
             .Where(r => r.Created < writtenBefore.UtcTicks && r.PersistenceId.StartsWith(IdPrefix, StringComparison.Ordinal))
             .Select(r => r.PersistenceId[IdPrefix.Length..])
             .ToList();
-        if (page.Count < RecordsAtOnce)
+        if (page.Count < PageSize)
         {
             return (ids, null);
         }
 
-        // Of the last one, the record that matters may be on the next page.
+        // The last subscription's oldest unpruned record may be on the next page.
         var last = page[^1].PersistenceId;
         return (ids, oldest.Exists(r => r.PersistenceId == last) ? last : page.Last(r => r.PersistenceId != last).PersistenceId);
     }

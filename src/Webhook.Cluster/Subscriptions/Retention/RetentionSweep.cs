@@ -9,8 +9,8 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Subscriptions.Retention;
 
 /// <summary>
-/// Looks through the journal every few hours and has each subscription with records that have had their time delete them, asleep
-/// or not. The nodes share the work by way of <see cref="SweepTable"/>; what one leaves undone as it dies is found the next time.
+/// Scans the journal every six hours and has subscriptions delete their expired records, waking them if necessary. The nodes
+/// share the work through <see cref="SweepTable"/>. The next sweep picks up anything that a crashed node left undone.
 /// </summary>
 public sealed partial class RetentionSweep(
     Database database,
@@ -20,23 +20,24 @@ public sealed partial class RetentionSweep(
     DeliveryPolicy policy,
     TimeProvider clock,
     ILogger<RetentionSweep> log
-) : SweepService(Pause, clock)
+) : SweepService(PollInterval, clock)
 {
     /// <summary>
-    /// Time from the end of one search to the next. Payloads are deleted within a day after their retention ends, even if one
-    /// search fails.
+    /// The time from the end of one sweep to the start of the next. Payloads are deleted within a day of expiry, even if one
+    /// sweep fails.
     /// </summary>
     internal static readonly TimeSpan Interval = TimeSpan.FromHours(6);
 
-    /// <summary>How often a node looks whether there is something to do.</summary>
-    private static readonly TimeSpan Pause = TimeSpan.FromMinutes(1);
+    /// <summary>How often a node checks whether a sweep is due.</summary>
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
 
-    /// <summary>For one subscription; a busy one has millions of records to delete, and goes on by itself.</summary>
+    /// <summary>
+    /// Per subscription. A busy subscription may have millions of records to delete, and continues after this timeout.
+    /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
-    private const int AtOnce = 4;
+    private const int MaxConcurrency = 4;
 
-    /// <inheritdoc />
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var progress = await sweeps.ReadAsync(Sweep.Retention, cancellationToken);
@@ -44,8 +45,8 @@ public sealed partial class RetentionSweep(
         var writtenBefore = endedBefore - RetentionRules.LateAfter;
         var hasDeleted = progress.DoneUpTo.Length > 0;
         // compat: 0.3
-        // An earlier version did not keep the payloads of late deliveries, so all that it left counts from when a newer node
-        // first came.
+        // Version 0.3 did not copy the payloads of late deliveries, so retention for its records starts when a newer node first
+        // opens the database.
         while (writtenBefore >= progress.OpenedAt && progress.IsDue(Clock.GetUtcNow()))
         {
             var (ids, next) = await search.PageAsync(progress.DoneUpTo, writtenBefore, cancellationToken);
@@ -63,7 +64,7 @@ public sealed partial class RetentionSweep(
             await Parallel
                 .ForEachAsync(
                     ids,
-                    new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = cancellationToken },
+                    new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
                     async (id, cancellation) =>
                         await AskAsync(shards, new DeleteExpired(id, endedBefore), cancellation));
             progress = moved;
@@ -83,7 +84,7 @@ public sealed partial class RetentionSweep(
         }
         catch (AskTimeoutException)
         {
-            LogSlow(command.SubscriptionId);
+            LogTimedOut(command.SubscriptionId);
         }
     }
 
@@ -97,5 +98,5 @@ public sealed partial class RetentionSweep(
         LogLevel.Warning,
         "Subscription {Id} did not say within a minute that its old payloads are deleted; it is asked again in a few hours."
     )]
-    private partial void LogSlow(string id);
+    private partial void LogTimedOut(string id);
 }

@@ -10,8 +10,8 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Subscriptions.History;
 
 /// <summary>
-/// What is found of events that share records: event 2 was accepted in the record that tells of event 1's delivery, events 3 and 4 in one after
-/// event 2's, events 5 and 6 in one of their own.
+/// History of events that share records: event 2 was accepted in the record of event 1's delivery, events 3 and 4 in the record of
+/// event 2's delivery, and events 5 and 6 in a separate record.
 /// </summary>
 public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
 {
@@ -37,21 +37,21 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             Delivered("event-4", 3, second: 5),
             new EventsAccepted(null, [Accepted("event-5", second: 6), Accepted("event-6", second: 6)]),
             Delivered("event-6", 5, second: 7),
-            // Event 7 was accepted so long ago that its record is gone, was parked and sent again; event 8 was delivered, sent again and dropped.
+            // Event 7 was parked and replayed, and its acceptance record has expired. Event 8 was delivered, replayed and dropped.
             new ParkedEventReplayed("event-7", At.AddSeconds(8), "7"u8.ToArray()),
             Delivered("event-7", 7, second: 9),
             Accepted("event-8", second: 10),
             Delivered("event-8", 9, second: 11),
             new DeliveredEventReplayed("event-8", At.AddSeconds(12), "8"u8.ToArray()),
             new EventDropped("event-8", At.AddSeconds(13)),
-            // Its POST was under way, and ended well.
+            // Its POST was in flight during the drop, and succeeded.
             Delivered("event-8", 11, second: 14),
-            // Event 9 was dropped, and is another one since.
+            // Event 9 was dropped, and its id was then reused.
             new EventAccepted("event-9", At.AddSeconds(15), "8"u8.ToArray()),
             new EventDropped("event-9", At.AddSeconds(16)),
             Accepted("event-9", second: 17),
             Delivered("event-9", 16, second: 18),
-            // Event 10 was delivered so late that the record that accepted it is gone.
+            // Event 10 was delivered so late that its acceptance record has expired.
             new EventsDelivered([Delivered("event-10", 1, second: 19).Deliveries[0] with { Late = new LatePayload(At.AddDays(-4), "10"u8.ToArray()) }], At.AddSeconds(19)));
         _journal = new JournalReader(_database);
         _history = new EventHistory(_journal);
@@ -62,7 +62,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task They_are_listed_as_delivered_page_by_page()
+    public async Task Delivered_events_are_listed_page_by_page()
     {
         var newest = await _history.DeliveredAsync("a", 1, Everything, null, limit: 1, CancellationToken.None);
         Assert.Equal(["event-10"], newest.Events.Select(e => e.EventId));
@@ -74,7 +74,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task One_that_was_sent_again_is_listed_once_by_its_latest_delivery_with_the_time_of_its_first_acceptance(bool isOtherNodeForEachPage)
+    public async Task Replayed_event_is_listed_once_by_its_latest_delivery_with_its_original_acceptance_time(bool isOtherNodeForEachPage)
     {
         await WriteAsync(
             "b",
@@ -86,13 +86,13 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
             Delivered("event-4", 1, second: 4),
             new DeliveredEventReplayed("event-1", At.AddSeconds(5), "1"u8.ToArray()) { AcceptedAt = At },
             Delivered("event-1", 6, second: 6),
-            // Version 0.3.0 did not say when it was accepted.
+            // Version 0.3.0 did not store the acceptance time.
             new DeliveredEventReplayed("event-2", At.AddSeconds(7), "2"u8.ToArray()),
             Delivered("event-2", 8, second: 8),
             // Its learner was erased.
             new DeliveredEventReplayed("event-3", At.AddSeconds(9), ReadOnlyMemory<byte>.Empty) { AcceptedAt = At },
             Delivered("event-3", 10, second: 10),
-            // It waits for its delivery.
+            // This event is still queued.
             new DeliveredEventReplayed("event-4", At.AddSeconds(11), "4"u8.ToArray()) { AcceptedAt = At });
         Assert.Equal(["event-3 - +10", "event-2 - +8", "event-1 +0 +6"], await ListAsync(Everything));
         Assert.Empty(await ListAsync(Everything with { Until = At.AddSeconds(5) }));
@@ -119,9 +119,9 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_search_that_reads_as_much_as_it_may_says_how_far_back_it_looked_and_goes_on_from_there()
+    public async Task Search_that_hits_its_limit_reports_how_far_it_got_and_resumes_there()
     {
-        var history = new EventHistory(_journal, recordsAtMost: 1);
+        var history = new EventHistory(_journal, maxScannedRecords: 1);
         var page = await history.DeliveredAsync("a", 1, Everything with { Until = At.AddSeconds(2) }, null, limit: 1, CancellationToken.None);
         Assert.Equal((0, At.AddSeconds(19)), (page.Events.Count, page.SearchedBackTo));
         for (var pages = 1; page.Events.Count == 0; pages++)
@@ -141,14 +141,14 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [InlineData("event-7", "7")]
     [InlineData("event-9", "9")]
     [InlineData("event-10", "10")]
-    public async Task Each_is_found_with_its_own_payload(string eventId, string payload)
+    public async Task Each_event_is_found_with_its_own_payload(string eventId, string payload)
     {
         var found = await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { [eventId] = 1 }, CancellationToken.None).SingleAsync();
         Assert.Equal((eventId, payload), (found.EventId, System.Text.Encoding.UTF8.GetString(found.Payload.Span)));
     }
 
     [Fact]
-    public async Task A_time_range_holds_what_was_delivered_in_it()
+    public async Task Time_range_contains_the_events_delivered_in_it()
     {
         var all = await _history.DeliveredBetweenAsync("a", 1, At, At.AddMinutes(1), CancellationToken.None).Select(e => e.EventId).ToListAsync();
         Assert.Equal(["event-1", "event-2", "event-4", "event-6", "event-7", "event-9", "event-10"], all);
@@ -163,7 +163,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [InlineData("event-6", 5, 6, 7)]
     [InlineData("event-7", 1, 8, 9)]
     [InlineData("event-9", 14, 17, 18)]
-    public async Task Each_tells_when_it_was_accepted_and_delivered(string eventId, long payloadRecord, int acceptedSecond, int deliveredSecond)
+    public async Task Event_details_include_acceptance_and_delivery_times(string eventId, long payloadRecord, int acceptedSecond, int deliveredSecond)
     {
         var found = new EventFound(null, payloadRecord, "https://example.com/hook", false, ReadOnlyMemory<byte>.Empty);
         var detail = await _history.DetailAsync("a", eventId, found, CancellationToken.None);
@@ -172,7 +172,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_was_dropped_for_good_is_neither_shown_nor_sent_again_though_it_was_delivered_before()
+    public async Task Dropped_event_is_neither_shown_nor_replayed_even_if_it_was_delivered_earlier()
     {
         var dropped = await _history.DroppedAsync("a", 1, CancellationToken.None);
         Assert.Equal([("event-8", 12), ("event-9", 15)], dropped.Select(d => (d.Key, d.Value)));

@@ -35,7 +35,7 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
     }
 
     [Fact]
-    public async Task A_page_holds_no_more_than_asked_for()
+    public async Task Page_does_not_exceed_its_limit()
     {
         var page = await new JournalReader(_database).PageAsync("a", 1, long.MaxValue, ["even", "odd"], descending: true, limit: 3);
         Assert.Equal([(10L, "even"), (9L, "odd"), (8L, "even")], page.Select(r => (r.SequenceNumber, r.Manifest)));
@@ -50,28 +50,28 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
     [InlineData(1, 4, 3)]
     [InlineData(5, 4, 5)]
     [InlineData(1, 99, 10)]
-    public async Task What_was_written_since_a_time_is_found_without_reading_what_was_before_and_clocks_may_differ_by_an_hour(long from, int hour, long first)
+    public async Task Search_by_time_skips_older_records_and_tolerates_an_hour_of_clock_skew(long from, int hour, long first)
     {
-        // Record n was written at hour n. Between the last bounds of the bisection there is a page.
-        var found = await new JournalReader(_database, pageSize: 1).FirstSinceAsync("a", from, Journal.Begin.AddHours(hour));
+        // Record n was written at hour n. The binary search stops within one page of the target.
+        var found = await new JournalReader(_database, pageSize: 1).FindFirstSinceAsync("a", from, Journal.Begin.AddHours(hour));
         Assert.Equal(first, found);
     }
 
     [Fact]
-    public async Task A_journal_that_does_not_say_when_it_was_written_is_read_from_its_begin() =>
-        Assert.Equal(1, await new JournalReader(_database, pageSize: 1).FirstSinceAsync("c", 1, Journal.Begin.AddHours(99)));
+    public async Task Journal_without_timestamps_is_read_from_the_start() =>
+        Assert.Equal(1, await new JournalReader(_database, pageSize: 1).FindFirstSinceAsync("c", 1, Journal.Begin.AddHours(99)));
 
     [Fact]
-    public async Task Rare_records_are_found_wherever_they_are()
+    public async Task Sparse_records_are_found_in_any_window()
     {
-        var numbers = await new JournalReader(_database, pageSize: 2).ReadRareAsync("a", 3, ["even"]).Select(r => r.SequenceNumber).ToListAsync();
+        var numbers = await new JournalReader(_database, pageSize: 2).ReadSparseAsync("a", 3, ["even"]).Select(r => r.SequenceNumber).ToListAsync();
         Assert.Equal([4, 6, 8, 10], numbers);
-        Assert.Empty(await new JournalReader(_database).ReadRareAsync("nobody", 1, ["even"]).ToListAsync());
-        // Far above all windows that hold nothing.
-        Assert.Equal([45_000], await new JournalReader(_database).ReadRareAsync("far", 1, ["even"]).Select(r => r.SequenceNumber).ToListAsync());
+        Assert.Empty(await new JournalReader(_database).ReadSparseAsync("nobody", 1, ["even"]).ToListAsync());
+        // Far beyond many empty windows.
+        Assert.Equal([45_000], await new JournalReader(_database).ReadSparseAsync("far", 1, ["even"]).Select(r => r.SequenceNumber).ToListAsync());
     }
 
-    /// <summary>A journal that is only read.</summary>
+    /// <summary>A read-only journal.</summary>
     public sealed class Journal : IAsyncLifetime, IDisposable
     {
         public static readonly DateTimeOffset Begin = new(2026, 1, 2, 0, 0, 0, TimeSpan.Zero);

@@ -9,7 +9,7 @@ public sealed class ReplayerTests
     private const int Events = 300;
 
     [Fact]
-    public async Task A_long_replay_is_answered_before_its_end_and_sends_every_event_once_more_in_order()
+    public async Task Long_replay_continues_in_the_background_and_redelivers_every_event_in_order()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync();
@@ -18,7 +18,7 @@ public sealed class ReplayerTests
         await Parallel.ForAsync(0, Events, async (i, _) => await node.SendAsync("customer-1", $"event-{i}"));
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == Events, "all are delivered");
 
-        node.Services.GetRequiredService<Replayer>().LongestCall = TimeSpan.Zero;
+        node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.Zero;
         var answer = await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", JsonSerializer.Serialize(new { since = begin }));
         Assert.InRange(answer.GetProperty("queued").GetInt32(), 0, Events - 1);
         Assert.Contains("the rest follows in the background", answer.GetProperty("detail").GetString(), StringComparison.Ordinal);
@@ -29,7 +29,7 @@ public sealed class ReplayerTests
     }
 
     [Fact]
-    public async Task A_replay_of_more_than_a_subscription_may_hold_ends_with_all_of_it_sent_and_leaves_room_for_new_events()
+    public async Task Replay_larger_than_the_queue_limit_completes_and_leaves_room_for_new_events()
     {
         const int limit = 40;
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -52,7 +52,7 @@ public sealed class ReplayerTests
             answers.Wait();
             return 200;
         };
-        node.Services.GetRequiredService<Replayer>().LongestCall = TimeSpan.Zero;
+        node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.Zero;
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", JsonSerializer.Serialize(new { since = begin }));
         await node.AwaitAsync("customer-1", view => view.GetProperty("undelivered").GetInt32() > limit / 2, "the replay waits for room");
         await node.SendAsync("customer-1", "new");

@@ -32,7 +32,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Pages_go_forth_and_back_in_the_same_order()
+    public async Task Paging_forwards_and_backwards_gives_the_same_order()
     {
         await _table.UpsertAsync([.. Enumerable.Range(0, 9).Select(i => Row($"id-{i}"))]);
         var second = await _search.PageAsync(new SubscriptionListFilter(), after: "id-2", before: null, 3);
@@ -43,7 +43,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Those_without_data_for_longest_come_first_and_who_may_not_be_sent_anything_is_left_out()
+    public async Task Longest_outages_come_first_and_exclude_inactive_subscriptions()
     {
         await _table.UpsertAsync(
         [
@@ -71,7 +71,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     [InlineData("50%", "")]
     [InlineData("_", "a_1")]
     [InlineData("", "Acme-1,a_1,globex-1")]
-    public async Task A_search_finds_any_part_of_id_or_host_in_whatever_case_and_takes_no_sign_for_another(string text, string found)
+    public async Task Search_matches_substrings_of_id_or_host_case_insensitively_without_wildcards(string text, string found)
     {
         await _table.UpsertAsync([Row("Acme-1"), Row("globex-1", host: "hooks.acme.example"), Row("a_1")]);
         var filter = new SubscriptionListFilter(Text: text);
@@ -80,7 +80,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Filters_add_up()
+    public async Task Filters_are_combined()
     {
         await _table.UpsertAsync([Row("a", "Suspended", 5, 0), Row("b", "Suspended", 5, 1), Row("c", "Idle", 9, 1), Row("d", "Suspended", 0, 1)]);
         Assert.Equal(2, await _search.CountAsync(new SubscriptionListFilter("Suspended", WithParked: true)));
@@ -88,7 +88,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task What_a_cancelled_one_holds_is_neither_nearly_full_nor_a_backlog()
+    public async Task Cancelled_subscription_counts_as_neither_nearly_full_nor_backlog()
     {
         await _table.UpsertAsync([Row("a", "Cancelled", 9_999, 1), Row("b", "Idle", 9_000, 2)]);
         Assert.Equal(["b"], (await _search.PageAsync(new SubscriptionListFilter(HeldFrom: 9_000), null, null, 10)).Select(r => r.Id));
@@ -97,7 +97,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Nearly_full_and_overdue_ones_are_counted()
+    public async Task Nearly_full_and_overdue_subscriptions_are_counted()
     {
         await _table.UpsertAsync(
         [
@@ -112,7 +112,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_change_to_all_reaches_each_once_and_tells_why_some_refused()
+    public async Task Bulk_action_reaches_each_subscription_once_and_reports_rejections()
     {
         await _table.UpsertAsync([.. Enumerable.Range(0, 610).Select(i => Row($"id-{i}", i < 600 ? "Idle" : "Paused"))]);
         var reached = new ConcurrentBag<string>();
@@ -127,7 +127,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_change_to_all_that_is_stopped_leaves_the_rest_as_it_is()
+    public async Task Stopped_bulk_action_leaves_the_remaining_subscriptions_unchanged()
     {
         await _table.UpsertAsync([.. Enumerable.Range(0, 100).Select(i => Row($"id-{i:000}"))]);
         using var stop = new CancellationTokenSource();

@@ -20,7 +20,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task What_was_written_is_read_back_exactly()
+    public async Task Rows_round_trip_exactly()
     {
         var row = Row("A.b-1", 2, 7, "Waiting") with { DueAt = new DateTimeOffset(2026, 1, 2, 3, 4, 5, 678, TimeSpan.FromHours(2)), LastError = "The endpoint answered 500." };
         var table = new SubscriptionListTable(_database);
@@ -48,7 +48,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task An_older_row_never_replaces_a_newer_one_in_whatever_order_and_batches_they_come()
+    public async Task Older_row_never_replaces_a_newer_row_regardless_of_order_and_batching()
     {
         var rows = Gen.Select(Gen.Int[0, 2], Gen.Int[1, 3], Gen.Long[1, 4], Gen.Int[0, 1000])
             .Select(t => Row($"id-{t.Item1}", t.Item2, t.Item3, "Idle") with { Undelivered = t.Item4 });
@@ -77,7 +77,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task Nodes_that_create_the_table_and_write_at_once_do_not_disturb_each_other()
+    public async Task Concurrent_table_creation_and_writes_succeed()
     {
         var writers = Enumerable.Range(0, 8).Select(writer => Task.Run(async () =>
         {

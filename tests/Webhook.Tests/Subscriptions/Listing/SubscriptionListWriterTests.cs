@@ -12,7 +12,7 @@ public sealed class SubscriptionListWriterTests
     private readonly ConcurrentQueue<SubscriptionListRow[]> _batches = new();
 
     [Fact]
-    public async Task Of_each_subscription_the_newest_row_is_written_once()
+    public async Task Only_the_newest_row_of_each_subscription_is_written()
     {
         using var writer = Writer(Write);
         writer.Update(Row("a", 1, 1, "Paused"));
@@ -39,7 +39,7 @@ public sealed class SubscriptionListWriterTests
     }
 
     [Fact]
-    public async Task Rows_are_kept_while_the_database_fails_and_a_newer_one_is_not_undone()
+    public async Task Rows_are_kept_during_an_outage_without_overwriting_newer_rows()
     {
         var fails = 1;
         using var writer = Writer(rows => Interlocked.Decrement(ref fails) >= 0 ? Task.FromException(new IOException("The disk is full.")) : Write(rows));
@@ -54,7 +54,7 @@ public sealed class SubscriptionListWriterTests
     }
 
     [Fact]
-    public async Task A_row_that_comes_while_an_earlier_one_is_being_written_is_written_too()
+    public async Task Row_updated_during_a_write_is_written_afterwards()
     {
         var gate = new TaskCompletionSource();
         using var writer = Writer(async rows =>
@@ -73,7 +73,7 @@ public sealed class SubscriptionListWriterTests
     }
 
     [Fact]
-    public async Task A_row_that_the_database_cannot_hold_keeps_no_other_from_the_list()
+    public async Task Rejected_row_does_not_block_other_rows()
     {
         using var writer = Writer(rows => rows.Any(r => r.Id == "bad") ? Task.FromException(new SqliteException("string or blob too big", 18)) : Write(rows));
         await writer.StartAsync(CancellationToken.None);
@@ -84,7 +84,7 @@ public sealed class SubscriptionListWriterTests
     }
 
     [Fact]
-    public async Task What_waits_is_written_when_the_node_stops()
+    public async Task Pending_rows_are_flushed_on_shutdown()
     {
         using var writer = Writer(Write);
         await writer.StartAsync(CancellationToken.None);

@@ -17,11 +17,11 @@ public sealed class JournalPrunerTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Records_that_stay_cost_little_however_many_go()
+    public async Task Retained_records_are_scanned_once_regardless_of_how_many_expire()
     {
         var alone = await DeleteAsync("alone", staying: 1);
         var busy = await DeleteAsync("busy", staying: 50_000);
-        // Five more statements look through those that stay; once for each page of deleted ones would be thirty.
+        // Five extra statements scan the retained records; scanning once per deleted page would take thirty.
         Assert.InRange(busy - alone, 0, 10);
     }
 

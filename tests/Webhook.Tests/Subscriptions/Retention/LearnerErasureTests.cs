@@ -12,7 +12,7 @@ public sealed class LearnerErasureTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_subscription_that_cannot_be_read_is_named_and_the_others_are_erased()
+    public async Task Unreadable_subscription_is_reported_and_the_others_are_erased()
     {
         await using (var node = await ApiNode.StartAsync(_folder))
         {

@@ -14,7 +14,7 @@ public sealed class PayloadRemovalTests
         [new EventDelivered(new AttemptRecord("late", 1, At, 0, Outcome.Delivered, 200, null, null, false), false) { Late = new LatePayload(At, "{}"u8.ToArray()) }], At);
 
     [Fact]
-    public void A_shared_record_keeps_the_events_that_are_held_and_no_more()
+    public void Shared_record_keeps_only_queued_and_parked_events()
     {
         var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a"), Accepted("b"), Accepted("c")]), id => id == "b", keepsDeliveries: false);
         Assert.Equal(["b"], Assert.IsType<EventsAccepted>(left).Accepted.Select(e => e.EventId));
@@ -23,7 +23,7 @@ public sealed class PayloadRemovalTests
     }
 
     [Fact]
-    public void What_a_record_tells_of_deliveries_stays_where_an_event_is_dropped()
+    public void Dropping_an_event_keeps_the_deliveries_in_its_record()
     {
         var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a")]), id => id != "a", keepsDeliveries: true);
         Assert.Same(Late, left);
@@ -41,7 +41,7 @@ public sealed class PayloadRemovalTests
     }
 
     [Fact]
-    public void That_a_delivered_event_was_sent_again_is_told_for_as_long_as_its_deliveries_are()
+    public void Replay_record_is_kept_as_long_as_deliveries_are_kept()
     {
         var replayed = new DeliveredEventReplayed("a", At, "{}"u8.ToArray()) { AcceptedAt = At };
         var left = PayloadRemoval.Apply(replayed, id => id != "a", keepsDeliveries: true)!;
@@ -53,7 +53,7 @@ public sealed class PayloadRemovalTests
     }
 
     [Fact]
-    public void The_copy_that_a_late_delivery_keeps_goes_with_its_event()
+    public void Payload_copy_in_a_late_delivery_is_removed_with_its_event()
     {
         var left = Assert.IsType<EventsDelivered>(PayloadRemoval.Apply(Late, id => id != "late", keepsDeliveries: true));
         Assert.Null(Assert.Single(left.Deliveries).Late);
@@ -61,7 +61,7 @@ public sealed class PayloadRemovalTests
     }
 
     [Fact]
-    public void What_endpoints_answered_to_an_erased_event_goes_from_every_kind_of_record()
+    public void Responses_to_an_erased_event_are_removed_from_every_record_type()
     {
         var attempt = new AttemptRecord("a", 1, At, 0, Outcome.Refused, 422, null, "Ann is unknown", false);
         var delivered = new EventsDelivered([new EventDelivered(attempt, false), new EventDelivered(attempt with { EventId = "b", Excerpt = "Ben" }, false)], At);

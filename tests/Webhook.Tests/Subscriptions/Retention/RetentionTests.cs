@@ -16,7 +16,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.Retention;
 
-/// <summary>Learners' names are planted in payloads, and looked for where the database keeps its data.</summary>
+/// <summary>Plants learners' names in payloads, then searches the database's tables and files for them.</summary>
 public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private static readonly TimeSpan Retention = TimeSpan.FromDays(3);
@@ -30,7 +30,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
-    public async Task Payloads_go_a_day_after_their_retention_at_the_latest_and_only_those_of_events_that_are_done(string provider)
+    public async Task Only_finished_events_payloads_are_deleted_within_a_day_of_expiry(string provider)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId.StartsWith("stuck", StringComparison.Ordinal) ? 422 : 200);
         await using (var node = await StartAsync(provider, "--Webhook:Delivery:Interval=00:00:00.2", "--Webhook:Delivery:Retries=1", "--Webhook:Cluster:PassivateAfter=00:00:01"))
@@ -41,7 +41,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             }
 
             await SendAsync(node, "quiet", "one");
-            // Those that come in together share records.
+            // Events that arrive together share records.
             await Task.WhenAll(Enumerable.Range(0, 200).Select(i => SendAsync(node, "shared", i == 100 ? "stuck" : $"many-{i}")));
             await node.AwaitAsync("shared", v => v.GetProperty("parked").GetInt32() == 1 && v.GetProperty("undelivered").GetInt32() == 0, "one is parked and the others delivered");
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/cancelled/pause");
@@ -64,7 +64,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         Assert.Equal(HttpStatusCode.NotFound, status);
         Assert.Contains("payload has been deleted", gone.GetProperty("detail").GetString(), StringComparison.Ordinal);
         Assert.Contains("payload has been deleted", (await ReplayAsync(next, "quiet", "one")).GetProperty("detail").GetString(), StringComparison.Ordinal);
-        // By its hash it is known all the same.
+        // The event is still deduplicated by its hash.
         Assert.Equal("duplicate", (await SendAsync(next, "quiet", "one")).GetProperty("receipt").GetString(), ignoreCase: true);
         endpoint.Answer = _ => 200;
         Assert.Equal(1, (await ReplayAsync(next, "shared", "stuck")).GetProperty("queued").GetInt32());
@@ -79,7 +79,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
-    public async Task A_dropped_payload_goes_at_once_with_its_copies_and_no_other(string provider)
+    public async Task Dropping_an_event_immediately_deletes_only_its_payload_and_copies(string provider)
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await StartAsync(provider);
@@ -102,7 +102,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Fact]
-    public async Task An_event_that_comes_again_after_it_was_discarded_stays_though_its_old_payload_is_deleted_late()
+    public async Task Event_accepted_again_after_a_discard_survives_the_late_deletion_of_its_old_payload()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await StartAsync(DatabaseProvider.Sqlite);
@@ -114,7 +114,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         await SendAsync(node, "a", "dropped");
         await using (var connection = new SqliteConnection($"Data Source={_folder.File}"))
         {
-            // While something reads, the first deletion does not end, and the next one waits for it.
+            // An open read blocks the first deletion, and the next deletion waits behind it.
             await connection.OpenAsync();
             await using var reading = connection.BeginTransaction(deferred: true);
             await using var command = connection.CreateCommand();
@@ -136,7 +136,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Fact]
-    public async Task A_dropped_payload_goes_though_the_node_dies_between_its_snapshot_and_the_deletion()
+    public async Task Dropped_payload_is_deleted_despite_a_crash_between_snapshot_and_deletion()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         using var node = new NodeProcess(new NodeSetup { Database = NodeDatabase.Sqlite(_folder.File) });
@@ -145,7 +145,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         await CallAsync(node, HttpMethod.Post, "/pause");
         await CallAsync(node, HttpMethod.Post, "/events", PayloadOf("a", "kept"), "kept");
         await CallAsync(node, HttpMethod.Post, "/events", PayloadOf("a", "dropped"), "dropped");
-        // The node may die before its answer is out.
+        // The node may die before it responds.
         await Record.ExceptionAsync(() => CallAsync(node, HttpMethod.Delete, "/events/dropped"));
         await node.ExitedAsync();
         Assert.Equal(["Learner a dropped", "Learner a kept"], await NamesAsync());
@@ -160,9 +160,9 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
-    public async Task A_learner_who_is_erased_is_nowhere_in_the_database_and_the_others_get_what_is_theirs(string provider)
+    public async Task Erased_learner_is_gone_from_the_database_and_other_learners_are_unaffected(string provider)
     {
-        // It repeats what it got, so that the payload is in the attempt, too.
+        // The endpoint echoes the request, so that the attempt contains the payload too.
         await using var endpoint = await ScriptedEndpoint.StartAsync(
             r => new Reply(r.WebhookId.StartsWith("stuck", StringComparison.Ordinal) ? 422 : 200, Encoding.UTF8.GetString(r.Body)));
         await using (var node = await StartAsync(provider, "--Webhook:Delivery:Interval=00:00:01", "--Webhook:Delivery:Retries=1"))
@@ -195,7 +195,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Fact]
-    public async Task An_event_that_waits_is_found_for_an_erasure_however_many_came_after_it_long_ago()
+    public async Task Erasure_finds_an_old_queued_event_regardless_of_how_many_events_followed_it()
     {
         await using var node = await StartAsync(DatabaseProvider.Sqlite);
         await node.CreateAsync("a", "https://example.com/hook");
@@ -210,7 +210,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         Assert.Equal(["a first undelivered"], await EraseAsync(node, new { email = "ann@example.com", dry_run = true }));
     }
 
-    /// <summary>What the answer lists, as <c>subscription event state</c>.</summary>
+    /// <summary>The events in the response, formatted as <c>subscription event state</c>.</summary>
     private static async Task<IEnumerable<string>> EraseAsync(ApiNode node, object learner)
     {
         var answer = await node.OkAsync(HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(learner));
@@ -242,7 +242,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             : await ApiNode.StartAsync(_folder, [$"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_server.ConnectionString}", .. settings]);
     }
 
-    /// <summary>What a node does when so much time has passed.</summary>
+    /// <summary>Runs the retention sweep as if the given time had passed.</summary>
     internal static async Task SweepAsync(ApiNode node, TimeSpan later)
     {
         using var warnings = new LogLines();
@@ -274,7 +274,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     private static Task<JsonElement> ReplayAsync(ApiNode node, string id, string eventId) =>
         node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/replay", JsonSerializer.Serialize(new { events = new[] { eventId } }));
 
-    /// <summary>The names that the tables hold, and those that can be read in the files of SQLite.</summary>
+    /// <summary>The names found in the tables and in SQLite's files.</summary>
     private async Task<IReadOnlyList<string>> NamesAsync()
     {
         var text = new StringBuilder();
@@ -288,7 +288,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
 
         if (_server is null)
         {
-            // By another process: one that closes the file loses its locks on it.
+            // Read in another process, because closing the file would release this process's locks on it.
             var copy = Directory.CreateDirectory(Path.Combine(_folder.Path, "copy")).FullName;
             using var copying = Process.Start("cp", [.. Directory.GetFiles(_folder.Path, "*.db*"), copy]);
             await copying.WaitForExitAsync();

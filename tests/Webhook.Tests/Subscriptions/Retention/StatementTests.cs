@@ -4,7 +4,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Subscriptions.Retention;
 
-/// <summary>What became of each event, as a customer reads it in a spreadsheet: from records, and from what is left of them.</summary>
+/// <summary>Delivery statements, built from both records and summaries.</summary>
 public sealed class StatementTests : IAsyncLifetime, IDisposable
 {
     private const string Id = "shop-1";
@@ -31,7 +31,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task It_tells_of_each_event_by_its_number_also_when_the_payloads_are_gone_and_of_erased_learners_only_numbers()
+    public async Task Statement_lists_every_event_after_payloads_expire_and_only_numbers_for_erased_learners()
     {
         foreach (var (eventId, learner) in new[] { ("0012", "ann"), ("bad-1", "ben"), ("mar-12", "ben"), ("gone", "ben"), ("1E5", "ann") })
         {
@@ -65,7 +65,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         Assert.Equal(expected, await LinesAsync());
         Assert.Equal(times.Split('\n').Order(StringComparer.Ordinal), (await ReadAsync()).Split('\n').Order(StringComparer.Ordinal));
 
-        // Later ones are added to the same record, while there are few.
+        // Later events are merged into the same summary while it is small.
         await SendAsync("more", "ben");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 4, "one more is delivered");
         await RetentionTests.SweepAsync(_node, Later + TimeSpan.FromDays(1));
@@ -77,13 +77,13 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         (expected[0], expected[4]) = ("1,,delivered", "5,,delivered");
         Assert.Equal(expected, await LinesAsync());
 
-        // The parked one is held, so its own record tells.
+        // The parked event keeps its own record.
         await RetentionTests.SweepAsync(_node, TimeSpan.FromDays(100));
         Assert.Equal(["2,=\"bad-1\",parked"], await LinesAsync());
     }
 
     [Fact]
-    public async Task It_opens_in_a_spreadsheet_by_page_API_and_command_and_a_wrong_time_is_named()
+    public async Task Statement_CSV_is_available_from_dashboard_API_and_CLI_and_invalid_times_are_rejected()
     {
         await SendAsync("-1", "ann");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 1, "it is delivered");

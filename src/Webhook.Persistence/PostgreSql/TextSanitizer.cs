@@ -7,18 +7,18 @@ using Npgsql;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// Changes text that a database cannot hold, since its encoding lacks a letter. The server would refuse the statement, and with
-/// it all other rows. Databases in UTF8 hold everything.
+/// Replaces characters that a non-UTF-8 database cannot store. The server would otherwise reject the whole statement, including
+/// all other rows.
 /// </summary>
-internal static class StorableText
+internal static class TextSanitizer
 {
     private static readonly IdnMapping HostNames = new() { UseStd3AsciiRules = true };
 
-    /// <summary>Changes the text among <paramref name="parameters"/>, unless the database is in UTF8.</summary>
-    public static void Change(DbConnection? connection, DbParameterCollection parameters)
+    /// <summary>Sanitizes all string parameters, unless the database uses UTF-8.</summary>
+    public static void Sanitize(DbConnection? connection, DbParameterCollection parameters)
     {
         if (connection is not NpgsqlConnection { State: ConnectionState.Open } open
-            || EncodingOf(open.PostgresParameters.GetValueOrDefault("server_encoding")) is not { } encoding)
+            || GetServerEncoding(open.PostgresParameters.GetValueOrDefault("server_encoding")) is not { } encoding)
         {
             return;
         }
@@ -27,20 +27,20 @@ internal static class StorableText
         {
             if (parameter.Value is string text)
             {
-                parameter.Value = Of(text, encoding);
+                parameter.Value = Sanitize(text, encoding);
             }
             else if (parameter.Value is string?[] texts)
             {
-                parameter.Value = Array.ConvertAll(texts, each => each is null ? null : Of(each, encoding));
+                parameter.Value = Array.ConvertAll(texts, item => item is null ? null : Sanitize(item, encoding));
             }
         }
     }
 
     /// <summary>
-    /// The same text if <paramref name="encoding"/> has all of its letters. Else a host name in the form that DNS knows, and any
-    /// other text with question marks.
+    /// Returns <paramref name="text"/> unchanged if <paramref name="encoding"/> can represent it. Otherwise converts a host
+    /// name to Punycode, and replaces the unsupported characters of other text with question marks.
     /// </summary>
-    internal static string Of(string text, Encoding encoding)
+    internal static string Sanitize(string text, Encoding encoding)
     {
         var stored = encoding.GetString(encoding.GetBytes(text));
         if (stored == text)
@@ -58,8 +58,8 @@ internal static class StorableText
         }
     }
 
-    /// <summary>Null where every text can be stored; ASCII, which all have in common, for encodings that are rare.</summary>
-    private static Encoding? EncodingOf(string? name) =>
+    /// <summary>Returns null if the database can store any text. Uncommon encodings fall back to ASCII.</summary>
+    private static Encoding? GetServerEncoding(string? name) =>
         name switch
         {
             null or "UTF8" or "SQL_ASCII" => null,

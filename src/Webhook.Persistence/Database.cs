@@ -64,13 +64,14 @@ public sealed class Database
     public DataOptions Options { get; }
 
     /// <summary>The queue for all SQLite writes of the journal and the snapshot store.</summary>
-    internal SqliteWriteQueue SqliteWrites => _sqliteWrites ?? throw new InvalidOperationException($"{Provider} is no SQLite.");
+    internal SqliteWriteQueue SqliteWrites => _sqliteWrites ?? throw new InvalidOperationException($"{Provider} is not SQLite.");
 
     /// <summary>Detects a deleted or replaced SQLite file.</summary>
-    internal SqliteConnections SqliteFile => _sqliteFile ?? throw new InvalidOperationException($"{Provider} is no SQLite.");
+    internal SqliteConnections SqliteFile => _sqliteFile ?? throw new InvalidOperationException($"{Provider} is not SQLite.");
 
     /// <summary>Runs the hot-path statements on PostgreSQL.</summary>
-    public PostgreSqlStatements PostgreSql => _postgreSql ?? throw new InvalidOperationException($"{Provider} is no PostgreSQL.");
+    public PostgreSqlStatements PostgreSql =>
+        _postgreSql ?? throw new InvalidOperationException($"{Provider} is not PostgreSQL.");
 
     /// <summary>
     /// Whether <paramref name="failure"/> means that the database is unavailable: a driver exception, or a DNS, socket or
@@ -115,7 +116,7 @@ public sealed class Database
             DatabaseProvider.MySql => new DataOptions().UseConnectionString(
                     ProviderName.MySql57MySqlConnector, MySqlConnections.ApplyDefaults(connectionString))
                 .UseInterceptor(new MySqlConnections()),
-            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "No node runs on this database."),
+            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
         };
         return new Database(
             provider, guard is null ? options : options.UseInterceptor(new StatementGuard(guard)), sqliteFile,

@@ -13,7 +13,7 @@ namespace Webhook.Persistence;
 /// </summary>
 public static class DatabaseFault
 {
-    /// <summary>MySQL's error code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
+    /// <summary>MySQL error code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
     private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
     /// <summary>Returns a lower-case description without a final period, for use after a colon.</summary>
@@ -38,26 +38,26 @@ public static class DatabaseFault
         e switch
         {
             PostgresException error => $"{DescribePostgreSql(error)} (SQLSTATE {error.SqlState})",
-            SqliteException error => $"{DescribeSqlite(error)} (SQLite's error {error.SqliteErrorCode})",
+            SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),
             MySqlException { ErrorCode: MySqlErrorCode.UnknownError } error
                 when error.Message.Contains("GET_LOCK", StringComparison.Ordinal) =>
-                "the cluster refuses GET_LOCK, by which one node at a time creates tables; set its pxc_strict_mode to PERMISSIVE "
-                    + $"(MySQL's error {error.Number})",
+                "GET_LOCK is prohibited, but is needed to create tables; set pxc_strict_mode to PERMISSIVE "
+                    + $"(MySQL error {error.Number})",
             MySqlException { ErrorCode: > MySqlErrorCode.None } error =>
-                $"{DescribeMySql(error.ErrorCode)} (MySQL's error {error.Number})",
+                $"{DescribeMySql(error.ErrorCode)} (MySQL error {error.Number})",
             MySqlException broken => DatabaseRetry.IsTooLarge(broken)
                 ? DescribeMySql(MySqlErrorCode.PacketTooLarge)
-                : "the server did not answer, or its connection broke",
+                : "the server did not respond, or the connection was lost",
             NpgsqlException { InnerException: null } clientError => DescribeNpgsql(clientError.Message),
             NpgsqlException { InnerException: TimeoutException } timeout => DescribeNpgsql(timeout.Message)
-                ?? "the server did not answer in time",
+                ?? "timed out waiting for the server",
             SocketException unreachable =>
-                $"the server cannot be reached ({unreachable.SocketErrorCode}); look at Host and Port, and at what lies between",
+                $"cannot connect to the server ({unreachable.SocketErrorCode}); check Host, Port and any firewall",
             AuthenticationException =>
-                "the server and this node did not agree on TLS; look at SSL Mode, and at the server's certificate",
-            TimeoutException => "the server did not answer in time",
+                "TLS handshake failed; check SSL Mode and the server's certificate",
+            TimeoutException => "timed out waiting for the server",
             _ => null,
         };
 
@@ -65,98 +65,97 @@ public static class DatabaseFault
         error.SqlState switch
         {
             PostgresErrorCodes.InvalidPassword =>
-                "the server does not accept this user with this password; correct Username and Password",
+                "authentication failed; check Username and Password",
             PostgresErrorCodes.InvalidAuthorizationSpecification =>
-                "the server does not let this user in from here; correct Username, or add a line to the server's pg_hba.conf",
-            PostgresErrorCodes.InvalidCatalogName => "the server has no database of this name; create it, or correct Database",
+                "this user is not allowed to connect from this host; check Username and the server's pg_hba.conf",
+            PostgresErrorCodes.InvalidCatalogName => "the database does not exist; create it, or check the Database option",
             PostgresErrorCodes.InvalidSchemaName =>
-                "there is no schema for the tables; create the one that the user's search_path names",
+                "the schema does not exist; create the schema named in the user's search_path",
             PostgresErrorCodes.InsufficientPrivilege =>
-                $"the user lacks a right, \"{error.MessageText}\"; run the command \"database migrate\" as the role that owns "
-                    + "the tables, or grant the right",
+                $"insufficient privileges, \"{error.MessageText}\"; run \"database migrate\" as the role that owns "
+                    + "the tables, or grant the privilege",
             PostgresErrorCodes.ReadOnlySqlTransaction =>
-                "the server can only be read, as a standby can; name the primary, or all servers as Host=first,second; if it is "
-                    + "the primary, set this user's default_transaction_read_only to off",
+                "the server is read-only; connect to the primary, or list all servers as Host=first,second; if this is "
+                    + "the primary, set the user's default_transaction_read_only to off",
             PostgresErrorCodes.LockNotAvailable =>
-                "a lock did not become free within this user's lock_timeout; set it to 0 with ALTER ROLE",
+                "timed out waiting for a lock; set the user's lock_timeout to 0 with ALTER ROLE",
             PostgresErrorCodes.QueryCanceled =>
-                "the server ended a statement; if it does so again, set this user's statement_timeout to 0 with ALTER ROLE",
+                "the server cancelled a statement; if this recurs, set the user's statement_timeout to 0 with ALTER ROLE",
             DatabaseRetry.TransactionTimeout =>
-                "a transaction took longer than this user's transaction_timeout; set it to 0 with ALTER ROLE",
+                "a transaction timed out; set the user's transaction_timeout to 0 with ALTER ROLE",
             PostgresErrorCodes.TooManyConnections =>
-                "the server has no connection left; lower Maximum Pool Size, or raise the server's max_connections",
+                "too many connections; lower Maximum Pool Size, or raise the server's max_connections",
             PostgresErrorCodes.DiskFull => "the server's disk is full",
             PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown or PostgresErrorCodes.CannotConnectNow =>
-                "the server is starting or stopping",
-            PostgresErrorCodes.UndefinedTable => "a table is missing; restart the node, or run the command \"database migrate\"",
+                "the server is starting up or shutting down",
+            PostgresErrorCodes.UndefinedTable => "a table is missing; restart the node, or run \"database migrate\"",
             PostgresErrorCodes.ProtocolViolation
                 when error.MessageText.Contains("startup parameter", StringComparison.Ordinal) =>
-                $"the pooler says \"{error.MessageText}\"; leave Options and Search Path out of "
+                $"the connection pooler returned \"{error.MessageText}\"; remove Options and Search Path from "
                     + "Webhook:Persistence:ConnectionString, and set them with ALTER ROLE",
-            PostgresErrorCodes.ProtocolViolation => "the pooler has no connection to the server",
-            _ => "the server refused; its log says more",
+            PostgresErrorCodes.ProtocolViolation => "the connection pooler cannot reach the server",
+            _ => "the server returned an error; see its log for details",
         };
 
     private static string DescribeMySql(MySqlErrorCode code) =>
         code switch
         {
             MySqlErrorCode.AccessDenied =>
-                "the server does not accept this user with this password; correct User ID and Password",
-            MySqlErrorCode.HostNotPrivileged => "the server lets nobody in from here; create the user for this node's address",
-            MySqlErrorCode.UnknownDatabase => "the server has no database of this name; create it, or correct Database",
+                "authentication failed; check User ID and Password",
+            MySqlErrorCode.HostNotPrivileged => "this host is not allowed to connect; create the user for this node's IP address",
+            MySqlErrorCode.UnknownDatabase => "the database does not exist; create it, or check the Database option",
             MySqlErrorCode.DatabaseAccessDenied =>
-                "the user has no right to this database, or there is none of this name; grant the right, or correct Database",
+                "access to the database was denied, or it does not exist; grant access, or check the Database option",
             MySqlErrorCode.TableAccessDenied or MySqlErrorCode.ColumnAccessDenied =>
-                "the user lacks a right; run the command \"database migrate\" as a user who may create tables, or grant the "
-                    + "right",
+                "insufficient privileges; run \"database migrate\" as a user who can create tables, or grant the privilege",
             MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.CannotExecuteInReadOnlyTransaction =>
-                "the server can only be read, as a replica can; name the primary",
+                "the server is read-only; connect to the primary",
             MySqlErrorCode.ConnectionCountError or MySqlErrorCode.TooManyUserConnections =>
-                "the server has no connection left; lower Maximum Pool Size, or raise the server's max_connections",
-            MySqlErrorCode.UserLimitReached => "the user has used up a limit of its account; raise it with ALTER USER",
-            MySqlErrorCode.UnknownCommand => "the server takes no statements yet, as a member that joins its cluster",
+                "too many connections; lower Maximum Pool Size, or raise the server's max_connections",
+            MySqlErrorCode.UserLimitReached => "the user exceeded a resource limit; raise the limit with ALTER USER",
+            MySqlErrorCode.UnknownCommand => "the server is not ready; it may still be joining its cluster",
             MySqlErrorCode.QueryTimeout or DatabaseRetry.StatementTimeout =>
-                "a statement took longer than the server allows; raise its max_execution_time (MariaDB: max_statement_time)",
+                "a statement timed out; raise the server's max_execution_time (MariaDB: max_statement_time)",
             BinlogStatementUnsupported => "the server's binlog_format is STATEMENT; set it to ROW or MIXED, and restart the node",
-            MySqlErrorCode.PacketTooLarge => "the server takes no statement of this size; raise its max_allowed_packet",
+            MySqlErrorCode.PacketTooLarge => "a statement is too large; raise the server's max_allowed_packet",
             MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull => "the server's disk is full",
-            MySqlErrorCode.ServerShutdown or MySqlErrorCode.NormalShutdown => "the server is stopping",
-            MySqlErrorCode.NoSuchTable => "a table is missing; restart the node, or run the command \"database migrate\"",
+            MySqlErrorCode.ServerShutdown or MySqlErrorCode.NormalShutdown => "the server is shutting down",
+            MySqlErrorCode.NoSuchTable => "a table is missing; restart the node, or run \"database migrate\"",
             // MySQL does not log these errors, so the server log would not help.
-            _ => "the server refused; its manual explains the error's number",
+            _ => "the server returned an error; look up the code in its manual",
         };
 
     /// <summary>MySqlConnector uses one error code for all connection failures, so this matches on the message.</summary>
     private static string DescribeMySqlConnection(string message) =>
         message.Contains("in use", StringComparison.Ordinal)
-            ? "no connection of the pool became free in time; raise Maximum Pool Size, if the server has more to give"
+            ? "the connection pool is exhausted; raise Maximum Pool Size if the server allows more connections"
         : message.Contains("SSL", StringComparison.Ordinal)
-            ? "the server and this node did not agree on TLS; look at SSL Mode, and at the server's certificate"
+            ? "TLS handshake failed; check SSL Mode and the server's certificate"
         : message.Contains("secure connection", StringComparison.Ordinal)
-            ? "the server takes the password over TLS only; look at SSL Mode, and at the server's certificate"
-        : "the server cannot be reached; look at Server and Port, and at what lies between";
+            ? "the server requires TLS for authentication; check SSL Mode and the server's certificate"
+        : "cannot connect to the server; check Server, Port and any firewall";
 
     private static string DescribeSqlite(SqliteException error) => error.SqliteErrorCode switch
     {
         _ when error.SqliteExtendedErrorCode == SqliteConnections.Moved =>
-            "the file was deleted or replaced while the node ran; put the right one in its place, and restart the node",
-        5 or 6 => "another program holds a lock on the file",
-        8 => "the file can only be read; give the user that runs the node the right to write it and its folder",
-        10 => "the disk does not read or write; look at the disk, and whether the file is on a network share",
-        11 => "the file is damaged; restore a backup",
+            "the file was deleted or replaced while the node was running; restore the correct file and restart the node",
+        5 or 6 => "the file is locked by another process",
+        8 => "the file is read-only; give the node's user write access to the file and its directory",
+        10 => "disk I/O error; check the disk, and make sure the file is not on a network share",
+        11 => "the file is corrupt; restore a backup",
         13 => "the disk is full",
-        14 => "the file cannot be opened; look at its folder and at who may write there",
-        26 => "the file is no SQLite database, or is encrypted",
+        14 => "the file cannot be opened; check that its directory exists and is writable",
+        26 => "the file is not a SQLite database, or is encrypted",
         _ => "the file cannot be used",
     };
 
     /// <summary>Npgsql has no codes for client-side errors, so this matches on the message.</summary>
     private static string? DescribeNpgsql(string message) =>
         message.Contains("password", StringComparison.OrdinalIgnoreCase)
-            ? "the server asks for a password, and the connection string has none; add Password"
+            ? "the server requires a password; add Password to the connection string"
         : message.Contains("exhausted", StringComparison.Ordinal)
-            ? "no connection of the pool became free in time; raise Maximum Pool Size, if the server has more to give"
-        : message.Contains("suitable host", StringComparison.Ordinal) ? "none of the servers is a primary just now"
-        : message.Contains("SSL", StringComparison.Ordinal) ? "the server does not offer TLS; look at SSL Mode"
+            ? "the connection pool is exhausted; raise Maximum Pool Size if the server allows more connections"
+        : message.Contains("suitable host", StringComparison.Ordinal) ? "none of the listed servers is currently a primary"
+        : message.Contains("SSL", StringComparison.Ordinal) ? "the server does not support TLS; check SSL Mode"
         : null;
 }

@@ -40,9 +40,9 @@ public sealed class JournalHealthCheck(Database database)
             .CheckJournalHealthAsync(SqlPersistence.JournalConfigPath, cancellationToken)
             .WaitAsync(Timeout, cancellationToken);
         var error =
-            plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker is not closed."
+            plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker has tripped."
             : InFlightWrites.Get(system).PersistentFailure is { } failure
-                ? $"The database takes no records: {DatabaseFault.TextOf(failure)}."
+                ? $"Journal writes are failing: {DatabaseFault.TextOf(failure)}."
             : await GetProbeErrorAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
         return error is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(error);
     }
@@ -55,7 +55,7 @@ public sealed class JournalHealthCheck(Database database)
         }
         catch (TimeoutException)
         {
-            return $"The database did not answer within {Timeout.TotalSeconds:0.#} s.";
+            return $"The database did not respond within {Timeout.TotalSeconds:0.#} s.";
         }
     }
 
@@ -80,12 +80,12 @@ public sealed class JournalHealthCheck(Database database)
         {
             return await CanReadOwnWriteAsync(node)
                 ? null
-                : "Reads give what was true before the last write, so something sends them to a replica. Have it send all "
-                    + "statements of this user to the primary (Pgpool-II: load_balance_mode = off; MaxScale: readconnroute).";
+                : "Reads return stale data, so a proxy is routing them to a replica. Route all of this user's "
+                    + "statements to the primary (Pgpool-II: load_balance_mode = off; MaxScale: readconnroute).";
         }
         catch (Exception e)
         {
-            return $"The database cannot be read and written: {DatabaseFault.TextOf(e)}.";
+            return $"The database read/write check failed: {DatabaseFault.TextOf(e)}.";
         }
     }
 

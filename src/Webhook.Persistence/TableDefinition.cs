@@ -28,7 +28,7 @@ public sealed class TableDefinition(
         DatabaseProvider.Sqlite => "TEXT",
         DatabaseProvider.PostgreSql => "varchar(128) COLLATE \"C\"",
         DatabaseProvider.MySql => "varchar(128)",
-        _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "No definition for this database."),
+        _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
     };
 
     /// <summary>Adds a column if it is missing. <paramref name="type"/> includes any default and constraints.</summary>

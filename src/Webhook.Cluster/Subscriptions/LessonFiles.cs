@@ -10,7 +10,7 @@ internal static class LessonFiles
     public static string Read(string name)
     {
         using var reader = new StreamReader(typeof(LessonFiles).Assembly.GetManifestResourceStream(name)
-            ?? throw new InvalidOperationException($"{name} is no resource of this program."));
+            ?? throw new InvalidOperationException($"Embedded resource {name} was not found."));
         return reader.ReadToEnd();
     }
 }

@@ -15,7 +15,7 @@ public sealed class LinkIssuer(
     SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, TimeProvider clock, string? publicUrl)
 {
     private static readonly CommandRejected DatabaseUnavailable = new(
-        CommandFault.Unavailable, null, "The database does not answer; try again.");
+        CommandFault.Unavailable, null, "The database is unavailable. Retry shortly.");
 
     /// <summary>Issues a portal link.</summary>
     /// <param name="id">The subscription id.</param>
@@ -79,7 +79,7 @@ public sealed class LinkIssuer(
         catch (CryptographicException)
         {
             return new CommandRejected(
-                CommandFault.Unavailable, null, "The key ring that signs links cannot be read just now; try again.");
+                CommandFault.Unavailable, null, "The key ring for portal links is temporarily unavailable. Retry shortly.");
         }
         catch (Exception e) when (Database.IsFault(e))
         {

@@ -51,7 +51,7 @@ public sealed class SettingsWriter(
         [
             guard.Foresees(new Uri(stored.View.CallbackUrl), out var kind),
             stored.View.OAuth is { } oauth && guard.Foresees(new Uri(oauth.TokenUrl), out _) is { } reason
-                ? $"No token can be fetched. {reason}"
+                ? $"The OAuth token URL cannot be used. {reason}"
                 : null,
             SettingsWarnings.Of(change, clock.GetUtcNow()),
             GetTransformationWarning(change.Transformation.Value),
@@ -78,7 +78,7 @@ public sealed class SettingsWriter(
             return reply is CommandRejected
                 ? reply
                 : new CommandRejected(
-                    CommandFault.Conflict, null, "The subscription is cancelled, so nothing is signed; create it again first.");
+                    CommandFault.Conflict, null, "The subscription is cancelled. Create it again first.");
         }
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
@@ -108,13 +108,13 @@ public sealed class SettingsWriter(
         var transformed = PayloadTransformer.Transform(expression, SampleLesson.Shortest);
         if (transformed.Error is { } error)
         {
-            return $"The transformation fails for events that have only the required fields, so these will be parked. {error}";
+            return $"The transformation fails for events that have only the required fields, so they will be parked. {error}";
         }
 
         using var body = JsonDocument.Parse(transformed.Body);
         return FindNulls(body.RootElement).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
-            ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. Give "
-                + "another value if the endpoint does not take that, as in score_percent || `0`."
+            ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. If "
+                + "the endpoint does not accept null, add a default, such as score_percent || `0`."
             : null;
     }
 
@@ -139,7 +139,9 @@ public sealed class SettingsWriter(
         return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { Error: { } error } failed
             ? new CommandRejected(
                 CommandFault.Invalid, "transformation",
-                failed.Position is { } position ? $"Character {position}: {error}" : $"It fails on the sample event. {error}")
+                failed.Position is { } position
+                    ? $"Character {position}: {error}"
+                    : $"The transformation fails on the sample event. {error}")
             : null;
     }
 }

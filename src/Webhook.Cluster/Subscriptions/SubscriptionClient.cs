@@ -18,7 +18,7 @@ public sealed class SubscriptionClient(
     IRequiredActor<SubscriptionActor> region, SubscriptionDirectory directory, NodeShutdown shutdown, WebhookMeter meter)
 {
     private const string TimeoutDetail =
-        "No answer in time: the subscription is moving, or the database does not answer; try again.";
+        "Request timed out: the subscription is moving to another node, or the database is unavailable. Retry shortly.";
 
     private static readonly CommandRejected ShuttingDown = new(CommandFault.Unavailable, null, NodeShutdown.TryAnotherNode);
 

@@ -95,7 +95,7 @@ public sealed class SubscriptionDirectory : IDisposable
         var lookup = new Lookup(ids.Count, cancellation);
         return _batcher.TryAdd([.. ids.Select(id => new PendingId(id, SubscriptionActor.PersistenceIdOf(id), lookup))])
             ? lookup.Task.WaitAsync(cancellation)
-            : throw new TimeoutException("Too many subscriptions wait to be looked up; try again.");
+            : throw new TimeoutException("Too many subscription lookups are pending. Retry shortly.");
     }
 
     /// <summary>Fails all pending lookups with <see cref="OperationCanceledException"/>.</summary>

@@ -46,7 +46,7 @@ public abstract class BatchingJournal : SqlWriteJournal
         _batcher = new WriteBatcher(
             records => InsertAsync(records, GetRequiredRecords(records)),
             IsRecordErrorOrGap,
-            e => log.Error(e, "An actor could not be told what became of its records"),
+            e => log.Error(e, "Failed to report a journal write's outcome to its actor"),
             config.GetInt("parallelism"),
             config.GetInt("buffer-size"),
             TimeProvider.System);
@@ -184,5 +184,5 @@ public abstract class BatchingJournal : SqlWriteJournal
     }
 
     private sealed class TooManyWritesException()
-        : InvalidOperationException("Too many records wait for the database; this one was not written.");
+        : InvalidOperationException("The journal's write queue is full; the record was not written.");
 }

@@ -83,7 +83,7 @@ internal sealed class InFlightWrites : IExtension
             {
                 write.Reply(
                     new TimeoutException(
-                        $"The database did not say within {timeout.TotalSeconds:0} s whether it wrote the records."));
+                        $"The journal write timed out after {timeout.TotalSeconds:0} s; it may still commit."));
             }
         }
     }

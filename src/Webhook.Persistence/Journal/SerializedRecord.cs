@@ -36,4 +36,4 @@ internal readonly record struct RecordKey(string PersistenceId, long SequenceNum
 /// A record was not written because its predecessor is missing from the database. This happens after a failover to a lagging
 /// standby.
 /// </summary>
-public sealed class MissingRecordException() : InvalidOperationException("The database lacks the record before this one.");
+public sealed class MissingRecordException() : InvalidOperationException("The previous journal record is missing.");

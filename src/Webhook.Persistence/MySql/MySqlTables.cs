@@ -58,7 +58,7 @@ internal static class MySqlTables
         if (await connection.ExecuteAsync<long?>($"SELECT GET_LOCK('{name}', {timeout})", cancellationToken)
             != 1)
         {
-            throw new TimeoutException("Another node has been creating tables for too long.");
+            throw new TimeoutException("Timed out waiting for another node to create the tables.");
         }
 
         try

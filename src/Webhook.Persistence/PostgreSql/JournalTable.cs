@@ -179,7 +179,7 @@ internal sealed class JournalTable(Database database)
 
                 return isStandby && existing.Count < persistenceIds.Length
                     ? throw new PostgresException(
-                        "a standby was asked", "ERROR", "ERROR", PostgresErrorCodes.ReadOnlySqlTransaction)
+                        "the query ran on a standby", "ERROR", "ERROR", PostgresErrorCodes.ReadOnlySqlTransaction)
                     : existing;
             },
             cancellationToken);

@@ -95,7 +95,7 @@ public sealed class PostgreSqlStatements(
             }
 
             var result = await run(batch);
-            return isUnconfirmed ? throw new TimeoutException("No synchronous standby confirmed the commit in time.") : result;
+            return isUnconfirmed ? throw new TimeoutException("Timed out waiting for a synchronous standby to commit.") : result;
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction)
         {
@@ -139,7 +139,7 @@ public sealed class PostgreSqlStatements(
         }
         catch (OperationCanceledException e) when (!cancellationToken.IsCancellationRequested)
         {
-            throw new TimeoutException("The database gave no connection in time.", e);
+            throw new TimeoutException("Timed out waiting for a database connection.", e);
         }
     }
 

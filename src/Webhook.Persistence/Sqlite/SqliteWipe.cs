@@ -77,6 +77,6 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes)
             await Task.Delay(RetryDelay);
         }
 
-        throw new TimeoutException("Something has read from the database for so long that its log still holds what was deleted.");
+        throw new TimeoutException("A long-running read is blocking the WAL checkpoint, so the WAL still contains deleted data.");
     }
 }

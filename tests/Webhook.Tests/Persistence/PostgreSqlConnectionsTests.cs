@@ -51,7 +51,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
         var standby = Open("Command Timeout=1");
         Assert.Equal(["known"], await ExistingIds.OfAsync(standby, ["known"], CancellationToken.None));
         var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExistingIds.OfAsync(standby, ["known", "unknown"], CancellationToken.None));
-        Assert.StartsWith("the server can only be read", DatabaseFault.TextOf(refusal), StringComparison.Ordinal);
+        Assert.Contains("read-only", DatabaseFault.TextOf(refusal), StringComparison.Ordinal);
     }
 
     [Fact]

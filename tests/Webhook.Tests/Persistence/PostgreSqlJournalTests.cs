@@ -135,7 +135,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
         await Eventually.TrueAsync(() => TestNode.Failed.ContainsKey(held), "the actor is told that its record may not have been written");
         Assert.IsType<TimeoutException>(TestNode.Failed[held]);
         // If the next incarnation recovered before that write completed, both would write the second record.
-        await Eventually.TrueAsync(() => TestNode.Lives[held] == 2, "its next life begins");
+        await Eventually.TrueAsync(() => TestNode.Lives[held] == 2, "the next incarnation starts");
         var next = node.AddAsync("held", 1);
         await transaction.RollbackAsync();
         Assert.Equal(3, await next);

@@ -173,7 +173,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
         await using var connection = await one.OpenPostgreSqlAsync();
         await using var command = new NpgsqlCommand("SELECT statement, custom_plans FROM pg_prepared_statements WHERE statement LIKE '%unnest%'", connection);
         await using var reader = await command.ExecuteReaderAsync();
-        var plans = new List<(string Statement, long Anew)>();
+        var plans = new List<(string Statement, long CustomPlans)>();
         while (await reader.ReadAsync())
         {
             plans.Add((reader.GetString(0), reader.GetInt64(1)));
@@ -181,7 +181,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
 
         Assert.Equal(4, plans.Count);
         // The server always plans the first five executions.
-        Assert.All(plans, p => Assert.True(p.Anew <= 5, $"Planned {p.Anew} times: {p.Statement}"));
+        Assert.All(plans, p => Assert.True(p.CustomPlans <= 5, $"Planned {p.CustomPlans} times: {p.Statement}"));
     }
 
     [Fact]

@@ -52,7 +52,7 @@ public sealed class SqliteJournalTests : IDisposable
         node.Region.Tell(new TestNode.Add("taken", 1));
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 30).Select(i => node.AddAsync($"{i}", 1))), count => Assert.Equal(1, count));
         // The next incarnation recovers the other writer's record and continues after it.
-        await Eventually.TrueAsync(async () => await CountAsync() >= 3, "the next life counts the record that was there");
+        await Eventually.TrueAsync(async () => await CountAsync() >= 3, "the next incarnation recovers the existing record");
 
         async Task<int> CountAsync()
         {

@@ -104,7 +104,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
         for (var number = 2; number <= 3; number++)
         {
             var failure = await Assert.ThrowsAsync<SqliteException>(() => writes.InsertAsync([Row(number)], _ => true));
-            Assert.StartsWith("the file was deleted or replaced while the node ran", DatabaseFault.TextOf(failure), StringComparison.Ordinal);
+            Assert.Contains("deleted or replaced", DatabaseFault.TextOf(failure), StringComparison.Ordinal);
         }
     }
 

@@ -16,7 +16,7 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 3_000, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var others = Enumerable.Range(0, (2 * WriteBatcher.RecordLimit) + 200).Select(i => WriteAsync(batches, [Row($"b{i}", 1)])).ToList();
         Assert.DoesNotContain(others, o => o.IsCompleted);
         _gate.SetResult();
@@ -29,7 +29,7 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var large = Enumerable.Range(0, 6).Select(i => WriteAsync(batches, [Row($"b{i}", 1, WriteBatcher.ByteLimit / 3), Row($"b{i}", 2)])).ToList();
         _gate.SetResult();
         await Task.WhenAll([first, .. large]).WaitAsync(TimeSpan.FromSeconds(10));
@@ -41,9 +41,9 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 2, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var second = WriteAsync(batches, [Row("b", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 2, "the second is under way beside the first, which has not ended");
+        await Eventually.TrueAsync(() => _inserted.Count == 2, "the second statement overlaps the first");
         Assert.False(first.IsCompleted);
         _gate.SetResult();
         await Task.WhenAll(first, second).WaitAsync(TimeSpan.FromSeconds(10));
@@ -56,7 +56,7 @@ public sealed class WriteBatcherTests
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         var half = WriteBatcher.BusyThreshold / 2;
         var first = WriteAsync(batches, Rows("a", half));
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var second = Task.WhenAll(Enumerable.Range(0, half).Select(i => WriteAsync(batches, [Row($"b{i}", 1)])));
         _gate.SetResult();
         await first.WaitAsync(TimeSpan.FromSeconds(10));
@@ -75,7 +75,7 @@ public sealed class WriteBatcherTests
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         var first = WriteAsync(batches, Rows("a", WriteBatcher.BusyThreshold));
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         clock.Advance(WriteBatcher.BatchInterval);
         var second = WriteAsync(batches, Rows("b", 1));
         _gate.SetResult();
@@ -107,7 +107,7 @@ public sealed class WriteBatcherTests
         _state = state;
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var second = WriteAsync(batches, [Row("second-writer", 1)]);
         var well = Enumerable.Range(0, 63).Select(i => WriteAsync(batches, [Row($"well{i}", 1)])).ToList();
         _gate.SetResult();
@@ -122,7 +122,7 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("z", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         Task[] others = [WriteAsync(batches, [Row("c", 7), Row("c", 8)]), WriteAsync(batches, [Row("B", 1)]), WriteAsync(batches, [Row("a", 5)]), WriteAsync(batches, [Row("c", 9)])];
         _gate.SetResult();
         await Task.WhenAll([first, .. others]).WaitAsync(TimeSpan.FromSeconds(10));
@@ -134,7 +134,7 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 2, TimeProvider.System);
         var first = WriteAsync(batches, [Row("a", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         Task[] waiting = [WriteAsync(batches, [Row("b", 1)]), WriteAsync(batches, [Row("c", 1)])];
         Assert.False(batches.TryWrite(new BatchedWrite([Row("d", 1)])));
         // An empty write has no persistence id, so it must not reach the writer, which sorts by that id.
@@ -149,7 +149,7 @@ public sealed class WriteBatcherTests
     {
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, TimeProvider.System);
         var first = WriteAsync(batches, [Row("z", 1)]);
-        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first is under way");
+        await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var deaf = new BatchedWrite([Row("a", 1)]);
         deaf.Complete(null);
         Assert.True(batches.TryWrite(deaf));

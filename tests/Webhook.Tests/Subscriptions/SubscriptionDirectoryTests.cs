@@ -23,7 +23,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
         Assert.False(await directory.ExistsAsync("a'; DROP TABLE journal; --", CancellationToken.None));
         Assert.True(await directory.ExistsAsync("first", CancellationToken.None));
         await DeletedRecords.WriteAsync(node.System, "subscription-emptied");
-        Assert.True(await directory.ExistsAsync("emptied", CancellationToken.None), "it has deleted its records, and existed all the same");
+        Assert.True(await directory.ExistsAsync("emptied", CancellationToken.None), "a subscription with only deleted records still exists");
     }
 
     [Fact]

@@ -19,8 +19,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 {
     /// <summary>The error detail for an event that is unknown or has expired.</summary>
     public const string NotFoundDetail =
-        "No event with this id is held. If it was delivered, its payload has been deleted since: payloads are kept for a limited "
-            + "time after the delivery.";
+        "No event with this id was found. If it was delivered, its payload has been deleted because the retention period ended.";
 
     private const int PageSize = 100;
 

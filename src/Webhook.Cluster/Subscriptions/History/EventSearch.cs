@@ -91,7 +91,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
                 expression, Encoding.UTF8.GetBytes(payload), eventId, isTest: false, id);
             if (transformed.Error is { } error)
             {
-                var comment = $"# There is nothing to send: the transformation failed. {error.ReplaceLineEndings(" ")}";
+                var comment = $"# The transformation failed, so there is nothing to send. {error.ReplaceLineEndings(" ")}";
                 return (comment, comment);
             }
 

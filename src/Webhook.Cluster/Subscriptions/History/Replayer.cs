@@ -102,7 +102,7 @@ public sealed class Replayer(
         {
             return new CommandRejected(
                 CommandFault.Conflict, null,
-                $"A time range of this subscription is being replayed, {other.Queued} events so far; wait until that has ended.");
+                $"A time range replay is already running ({other.Queued} events queued so far). Wait for it to finish.");
         }
 
         var continuesInBackground = false;
@@ -118,7 +118,7 @@ public sealed class Replayer(
 
             if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not GenerationStart start)
             {
-                return new CommandRejected(CommandFault.Unavailable, null, "The subscription did not answer in time; try again.");
+                return new CommandRejected(CommandFault.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
             var delivered = Task.Run(
@@ -140,8 +140,8 @@ public sealed class Replayer(
             return new Replayed(progress.Queued, [])
             {
                 Detail =
-                    "So many are queued so far, and the rest follows in the background. If this node stops before that has "
-                        + "ended, the rest is missing: repeat the call then.",
+                    "The replay continues in the background; the count shows the events queued so far. If this node stops "
+                        + "before the replay finishes, repeat the request.",
             };
         }
         finally
@@ -176,7 +176,7 @@ public sealed class Replayer(
         {
             if (++count >= MaxCount)
             {
-                return new Replayed(count, []) { Detail = "There may be more: counting stops here." };
+                return new Replayed(count, []) { Detail = "Counting stopped at the limit; there may be more events." };
             }
         }
 
@@ -247,7 +247,7 @@ public sealed class Replayer(
         }
         catch (Exception e)
         {
-            error = shutdown.Begun.IsCancellationRequested ? "The node stops." : DatabaseFault.TextOf(e);
+            error = shutdown.Begun.IsCancellationRequested ? "the node is shutting down" : DatabaseFault.TextOf(e);
         }
         finally
         {
@@ -257,14 +257,13 @@ public sealed class Replayer(
         if (error is null)
         {
             log.LogInformation(
-                "Subscription {Id}: the replay of a time range has ended; {Events} events were queued again",
+                "Subscription {Id}: time range replay finished; queued {Events} events",
                 id, progress.Queued);
         }
         else
         {
             log.LogWarning(
-                "Subscription {Id}: the replay of a time range ended early, after {Events} events; repeat it for the rest: "
-                    + "{Fault}",
+                "Subscription {Id}: time range replay stopped after {Events} events; repeat it to queue the rest: {Fault}",
                 id, progress.Queued, error);
         }
     }

@@ -26,7 +26,7 @@ public sealed class StatementReader(
         var start = since ?? end - DefaultRange;
         if (start >= end)
         {
-            return new CommandRejected(CommandFault.Invalid, "until", "It is not later than since; write a later time.");
+            return new CommandRejected(CommandFault.Invalid, "until", "The end of the time range must be after its start.");
         }
 
         if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
@@ -67,7 +67,7 @@ public sealed class StatementReader(
         return count > MaxEvents
             ? new CommandRejected(
                 CommandFault.Invalid, "since",
-                $"A statement has at most {MaxEvents} events, and this one would have about {count}; choose a shorter time.")
+                $"The time range has about {count} events; the limit is {MaxEvents}. Choose a shorter range.")
             : scan.ReadAsync(first, cancellation);
     }
 }

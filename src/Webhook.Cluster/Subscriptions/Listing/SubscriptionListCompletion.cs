@@ -47,7 +47,8 @@ internal sealed class SubscriptionListCompletion(
         catch (Exception e) when (!stoppingToken.IsCancellationRequested)
         {
             log.LogWarning(
-                "Some suspended subscriptions have no last error in the list until they wake: {Fault}", DatabaseFault.TextOf(e));
+                "Failed to backfill the last error of suspended subscriptions; each is updated when it next wakes: {Fault}",
+                DatabaseFault.TextOf(e));
         }
     }
 

@@ -30,20 +30,19 @@ internal sealed class SubscriptionListGauges : BackgroundService
         var meter = meters.Create(WebhookMeter.Name);
         meter.CreateObservableGauge(
             "webhook.subscriptions", Subscriptions, "{subscription}",
-            "Subscriptions of the whole cluster by phase; idle stands for idle and delivering");
+            "Subscriptions in the cluster by phase; idle includes delivering");
         meter.CreateObservableGauge(
             "webhook.subscriptions.failing",
             () => Total(t => t.FailingLong),
             "{subscription}",
-            "Subscriptions of the whole cluster that have delivered nothing for as long as all retries take, since an attempt "
-                + "failed");
+            "Subscriptions in the cluster that have been failing for longer than the retry schedule");
         meter.CreateObservableGauge(
-            "webhook.undelivered", () => Total(c => c.Undelivered), "{event}", "Undelivered events of the whole cluster");
+            "webhook.undelivered", () => Total(c => c.Undelivered), "{event}", "Queued events in the cluster");
         meter.CreateObservableGauge(
-            "webhook.parked", () => Total(c => c.Parked), "{event}", "Parked events of the whole cluster");
+            "webhook.parked", () => Total(c => c.Parked), "{event}", "Parked events in the cluster");
         meter.CreateObservableGauge(
             "webhook.summary.lag", () => writer.Lag.TotalSeconds, "s",
-            "How old this node's rows in the list of subscriptions may be");
+            "Maximum age of this node's pending updates to the subscription list");
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -64,7 +63,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
         }
         catch (Exception e) when (!cancellation.IsCancellationRequested)
         {
-            _log.LogDebug(e, "The list of subscriptions could not be counted.");
+            _log.LogDebug(e, "Failed to count subscriptions; will retry");
         }
     }
 

@@ -54,7 +54,7 @@ public sealed class SubscriptionListWriter(
             {
                 pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
                 log.LogWarning(
-                    "The list of subscriptions could not be written, and lacks {Rows} rows: {Fault}.", _pending.Count,
+                    "Failed to write {Rows} rows to the subscription list; will retry: {Fault}", _pending.Count,
                     DatabaseFault.TextOf(e));
             }
         }
@@ -85,7 +85,7 @@ public sealed class SubscriptionListWriter(
         }
 
         log.LogWarning(
-            "The list of subscriptions cannot hold {Subscription}, which works all the same: {Fault}.", rows[0].Id,
+            "Failed to write {Subscription} to the subscription list; its deliveries are unaffected: {Fault}", rows[0].Id,
             DatabaseFault.TextOf(failure));
     }
 }

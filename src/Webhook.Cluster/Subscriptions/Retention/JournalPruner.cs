@@ -69,7 +69,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
                 new DataParameter("number", deletion.UpTo)));
         if (found == 0)
         {
-            throw new InvalidOperationException($"There is no snapshot of record {deletion.UpTo}.");
+            throw new InvalidOperationException($"No snapshot covers record {deletion.UpTo}.");
         }
     }
 

@@ -90,13 +90,13 @@ public sealed partial class RetentionSweep(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The search for payloads that have had their time failed, and goes on in a minute: {Fault}."
+        "Retention sweep failed; retrying in 1 minute: {Fault}"
     )]
     protected override partial void LogFailure(string fault);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Subscription {Id} did not say within a minute that its old payloads are deleted; it is asked again in a few hours."
+        "Subscription {Id}: deletion of expired payloads was not confirmed within 1 minute; the next sweep will retry"
     )]
     private partial void LogTimedOut(string id);
 }

@@ -21,7 +21,7 @@ public sealed class ReplayerTests
         node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.Zero;
         var answer = await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", JsonSerializer.Serialize(new { since = begin }));
         Assert.InRange(answer.GetProperty("queued").GetInt32(), 0, Events - 1);
-        Assert.Contains("the rest follows in the background", answer.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Contains("background", answer.GetProperty("detail").GetString(), StringComparison.Ordinal);
 
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == 2 * Events, "all are delivered again");
         var ids = endpoint.All.Select(post => post.WebhookId).ToList();

@@ -130,10 +130,10 @@ internal sealed record PutBody(
             var typeError = $"{field.Name}: Expected a valid Unicode string.";
             change = field.Name switch
             {
-                "token_url" => change with { TokenUrl = ReadText(field.Value, error) },
-                "client_id" => change with { ClientId = ReadText(field.Value, error) },
-                "client_secret" => change with { ClientSecret = ReadSecret(field.Value, error) },
-                "scope" => change with { Scope = ReadText(field.Value, error) },
+                "token_url" => change with { TokenUrl = ReadText(field.Value, typeError) },
+                "client_id" => change with { ClientId = ReadText(field.Value, typeError) },
+                "client_secret" => change with { ClientSecret = ReadSecret(field.Value, typeError) },
+                "scope" => change with { Scope = ReadText(field.Value, typeError) },
                 _ => throw new FormatException(
                     $"{field.Name}: Unknown field. Valid fields: token_url, client_id, client_secret, scope."),
             };

@@ -62,7 +62,7 @@ public sealed class SettingsWarningsTests
     [InlineData("Bearer your-token", "placeholder")]
     [InlineData("Bearer ${TOKEN}", "placeholder")]
     [InlineData("Bearer eyJhbGciOi…", "truncated")]
-    [InlineData("Bearer ••••••••", "hidden")]
+    [InlineData("Bearer ••••••••", "masked")]
     [InlineData("Bearer \"abc\"", "quotes around the token")]
     [InlineData("-H 'Authorization: Bearer abc'", "header's name")]
     [InlineData("{\"Authorization\": \"Bearer abc\"}", "header's name")]

@@ -1,54 +1,55 @@
 namespace Webhook.Messages;
 
-/// <summary>What ids may hold.</summary>
+/// <summary>Validates subscription ids and event ids.</summary>
 public static class Ids
 {
     /// <summary>
-    /// The operators' own subscription: the cluster itself sends it what they should know. No customer's id looks like it.
+    /// The id of the built-in subscription through which the cluster notifies operators. It is not a valid customer subscription
+    /// id.
     /// </summary>
     public const string Operations = "_operations";
 
-    /// <summary>What is wrong with the id of a customer's subscription, in a sentence; null when nothing is.</summary>
+    /// <summary>Validates a customer's subscription id. Returns an error message, or null if the id is valid.</summary>
     public static string? CheckSubscriptionId(string? id) => id == Operations
         ? "It is the operators' own subscription, which takes no lesson events; give the id of a customer's."
-        : Check(id, "._-", mayStartWithSign: false);
+        : Check(id, "._-", allowLeading: false);
 
-    /// <summary>The same for a place where the operators' own subscription may stand, too.</summary>
+    /// <summary>Like <see cref="CheckSubscriptionId"/>, but also allows <see cref="Operations"/>.</summary>
     internal static string? CheckAnySubscriptionId(string? id) => id == Operations ? null : CheckSubscriptionId(id);
 
-    /// <summary>What is wrong with an event id, in a sentence; null when nothing is.</summary>
-    public static string? CheckEventId(string? id) => Check(id, "_:-", mayStartWithSign: true);
+    /// <summary>Validates an event id. Returns an error message, or null if the id is valid.</summary>
+    public static string? CheckEventId(string? id) => Check(id, "_:-", allowLeading: true);
 
-    private static string? Check(string? id, string signs, bool mayStartWithSign)
+    private static string? Check(string? id, string punctuation, bool allowLeading)
     {
         if (string.IsNullOrEmpty(id))
         {
-            return $"It is missing or empty; {Allowed(signs, mayStartWithSign)}";
+            return $"It is missing or empty; {FormatHint(punctuation, allowLeading)}";
         }
 
         if (id.Length > Limits.IdLength)
         {
-            return $"It has {id.Length} characters; {Allowed(signs, mayStartWithSign)}";
+            return $"It has {id.Length} characters; {FormatHint(punctuation, allowLeading)}";
         }
 
         for (var i = 0; i < id.Length; i++)
         {
-            var isSign = signs.Contains(id[i], StringComparison.Ordinal);
-            if (!char.IsAsciiLetterOrDigit(id[i]) && !isSign)
+            var isPunctuation = punctuation.Contains(id[i], StringComparison.Ordinal);
+            if (!char.IsAsciiLetterOrDigit(id[i]) && !isPunctuation)
             {
-                return $"Character {i + 1} (U+{(int)id[i]:X4}) is not allowed; {Allowed(signs, mayStartWithSign)}";
+                return $"Character {i + 1} (U+{(int)id[i]:X4}) is not allowed; {FormatHint(punctuation, allowLeading)}";
             }
 
-            if (i == 0 && isSign && !mayStartWithSign)
+            if (i == 0 && isPunctuation && !allowLeading)
             {
-                return $"It starts with a sign; {Allowed(signs, mayStartWithSign)}";
+                return $"It starts with a sign; {FormatHint(punctuation, allowLeading)}";
             }
         }
 
         return null;
     }
 
-    private static string Allowed(string signs, bool mayStartWithSign) =>
+    private static string FormatHint(string punctuation, bool allowLeading) =>
         $"give 1 to {Limits.IdLength} of A-Z a-z "
-            + $"0-9 {string.Join(' ', signs.ToCharArray())}{(mayStartWithSign ? "" : ", first a letter or digit")}.";
+            + $"0-9 {string.Join(' ', punctuation.ToCharArray())}{(allowLeading ? "" : ", first a letter or digit")}.";
 }

@@ -1,11 +1,11 @@
 namespace Webhook.Messages;
 
-/// <summary>Sizes that the contract fixes.</summary>
+/// <summary>Size limits that senders and nodes enforce.</summary>
 public static class Limits
 {
-    /// <summary>The most bytes a rendered payload may have: 64 KiB.</summary>
+    /// <summary>The maximum size of a rendered payload: 64 KiB.</summary>
     public const int PayloadBytes = 64 * 1024;
 
-    /// <summary>The most characters a subscription id or an event id may have.</summary>
+    /// <summary>The maximum length of a subscription id or event id, in characters.</summary>
     public const int IdLength = 128;
 }

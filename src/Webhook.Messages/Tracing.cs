@@ -2,10 +2,10 @@ using System.Diagnostics;
 
 namespace Webhook.Messages;
 
-/// <summary>What senders and nodes trace with. Costs nothing while nobody listens to the source.</summary>
+/// <summary>Distributed tracing for senders and nodes. It has no cost unless the activity source has a listener.</summary>
 public static class Tracing
 {
-    /// <summary>The name to listen to.</summary>
+    /// <summary>The name of the activity source, for example for OpenTelemetry's <c>AddSource</c>.</summary>
     public const string SourceName = "Webhook.Actors";
 
     /// <summary>The activity tag with the subscription's id.</summary>
@@ -14,15 +14,15 @@ public static class Tracing
     /// <summary>The activity tag with the event's id.</summary>
     public const string EventTag = "webhook.event.id";
 
-    /// <summary>Where spans begin.</summary>
+    /// <summary>The activity source for all spans.</summary>
     public static readonly ActivitySource Source = new(SourceName);
 
-    /// <summary>Begins a span about an event; null while nobody listens.</summary>
-    /// <param name="name">What is done.</param>
-    /// <param name="kind">Its side of an exchange.</param>
-    /// <param name="traceParent">The span that it belongs to; null for the present one.</param>
-    /// <param name="subscriptionId">The subscription.</param>
-    /// <param name="eventId">The event.</param>
+    /// <summary>Starts a span for an event. Returns null if the source has no listener.</summary>
+    /// <param name="name">The span's name.</param>
+    /// <param name="kind">The span's kind.</param>
+    /// <param name="traceParent">The parent span's <c>traceparent</c>, or null to use the current activity.</param>
+    /// <param name="subscriptionId">The subscription's id.</param>
+    /// <param name="eventId">The event's id.</param>
     public static Activity? Begin(string name, ActivityKind kind, string? traceParent, string subscriptionId, string eventId)
     {
         if (!Source.HasListeners())
@@ -35,22 +35,25 @@ public static class Tracing
         return activity?.SetTag(SubscriptionTag, subscriptionId).SetTag(EventTag, eventId);
     }
 
-    /// <summary>The span that <paramref name="traceParent"/> names; null when it is none or malformed.</summary>
+    /// <summary>Parses a <c>traceparent</c>. Returns null if it is null or malformed.</summary>
     public static ActivityContext? ContextOf(string? traceParent) =>
         ActivityContext.TryParse(traceParent, null, isRemote: true, out var context) ? context : null;
 
-    /// <summary>The same when it is a well-formed <c>traceparent</c> of the version 00, else null.</summary>
+    /// <summary>
+    /// Returns <paramref name="traceParent"/> if it is a well-formed version 00 <c>traceparent</c>; otherwise null.
+    /// </summary>
     public static string? Checked(string? traceParent) =>
         traceParent is { Length: 55 }
         && traceParent.StartsWith("00-", StringComparison.Ordinal)
-        && IsOfParts(traceParent)
+        && HasValidSeparators(traceParent)
         && ContextOf(traceParent) is not null
             ? traceParent
             : null;
 
     /// <summary>
-    /// The framework's parser takes any character between the parts, a line break too, which could not be sent to an endpoint.
+    /// Checks the separators. .NET's parser accepts any character between the parts, even a line break, which is invalid in an
+    /// HTTP header.
     /// </summary>
-    private static bool IsOfParts(string traceParent) =>
+    private static bool HasValidSeparators(string traceParent) =>
         traceParent.Split('-').Select(part => part.Length).SequenceEqual([2, 32, 16, 2]);
 }

@@ -5,22 +5,25 @@ using Webhook.Messages;
 namespace Webhook.Outbox;
 
 /// <summary>
-/// Events in a table of the service's own database, until the cluster has them. An event is added in the transaction that
-/// completes the lesson, so both are stored or neither.
+/// A transactional outbox that stores events in your service's database until the cluster has accepted them. Add an event in the
+/// transaction that completes the lesson, so that both are committed or neither is.
 /// </summary>
 public sealed class LessonOutbox
 {
-    /// <summary>Events in one statement, so that it stays below what servers take even if all of them are too large.</summary>
-    private const int EventsOfAStatement = 50;
+    /// <summary>Keeps an INSERT within database size limits, even if every payload has the maximum stored size.</summary>
+    private const int MaxEventsPerInsert = 50;
 
-    /// <summary>A longer payload is refused wherever it ends.</summary>
-    private const int PayloadAtMost = (4 * Limits.PayloadBytes) + 1;
+    /// <summary>Longer payloads are truncated. They are rejected as too large either way.</summary>
+    private const int MaxStoredBytes = (4 * Limits.PayloadBytes) + 1;
 
     private readonly IReadOnlyList<OutboxTable> _tables;
 
     private TaskCompletionSource _added = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <param name="connect">Creates a closed connection to the service's database.</param>
+    /// <summary>
+    /// Creates an outbox for one database. To have its events sent, register it with <c>AddLessonOutbox</c> instead.
+    /// </summary>
+    /// <param name="connect">Creates a closed connection to your service's database.</param>
     public LessonOutbox(Func<DbConnection> connect)
     {
         ArgumentNullException.ThrowIfNull(connect);
@@ -29,23 +32,27 @@ public sealed class LessonOutbox
 
     internal LessonOutbox(IEnumerable<OutboxTable> tables) => _tables = [.. tables];
 
-    /// <summary>Completes when this process next adds an event, which may not be committed yet.</summary>
+    /// <summary>
+    /// Completes when this process next adds an event, which may not be committed yet. The signal does not identify the database,
+    /// so the dispatchers of all databases poll.
+    /// </summary>
     internal Task NextAdded => Volatile.Read(ref _added).Task;
 
     /// <summary>
-    /// Adds an event. It is handed over soon after <paramref name="transaction"/> is committed, and never if that is rolled back.
+    /// Adds an event to the outbox. The event is sent shortly after <paramref name="transaction"/> commits, and never if it rolls
+    /// back.
     /// </summary>
     /// <remarks>
-    /// A wrong event is added like any other, so that it never keeps a lesson from being completed. It is refused later: that is
-    /// logged, and the event stays in the table for 30 days with the reason.
+    /// Events are not validated here, so an invalid event cannot prevent a lesson from being completed. It is rejected later: the
+    /// rejection is logged, and the event stays in the table for 30 days with the reason.
     /// </remarks>
-    /// <param name="lesson">The event.</param>
-    /// <param name="transaction">The open transaction of the service. The event is stored in its database.</param>
-    /// <param name="cancellation">Gives up.</param>
+    /// <param name="lesson">The event to add.</param>
+    /// <param name="transaction">Your service's open transaction. The event is stored in that transaction's database.</param>
+    /// <param name="cancellation">Cancels the insert.</param>
     public Task AddAsync(LessonCompleted lesson, DbTransaction transaction, CancellationToken cancellation = default) =>
         AddAsync([lesson], transaction, cancellation);
 
-    /// <summary>The same for several events, such as those of an import, in few statements.</summary>
+    /// <summary>Adds several events, for example from an import, using batched inserts.</summary>
     /// <inheritdoc cref="AddAsync(LessonCompleted, DbTransaction, CancellationToken)"/>
     public async Task AddAsync(
         IEnumerable<LessonCompleted> lessons, DbTransaction transaction, CancellationToken cancellation = default)
@@ -57,7 +64,7 @@ public sealed class LessonOutbox
             throw new ArgumentException("The transaction has ended; add events before it is committed.", nameof(transaction));
         }
 
-        foreach (var events in lessons.Select(ToStored).Chunk(EventsOfAStatement))
+        foreach (var events in lessons.Select(ToStored).Chunk(MaxEventsPerInsert))
         {
             await OutboxTable.InsertAsync(events, transaction, cancellation).ConfigureAwait(false);
         }
@@ -66,8 +73,8 @@ public sealed class LessonOutbox
     }
 
     /// <summary>
-    /// Creates the table <c>lesson_outbox</c> in each registered database that lacks it. The manual has its SQL, for your
-    /// migrations.
+    /// Creates the table <c>lesson_outbox</c> in each registered database, unless it exists. To create it in your own migrations
+    /// instead, use the SQL from the documentation.
     /// </summary>
     public async Task CreateTableAsync(CancellationToken cancellation = default)
     {
@@ -81,14 +88,14 @@ public sealed class LessonOutbox
     {
         ArgumentNullException.ThrowIfNull(lesson);
         var payload = LessonPayload.Render(lesson);
-        var stored = payload.AsMemory(0, Math.Min(payload.Length, PayloadAtMost));
+        var stored = payload.AsMemory(0, Math.Min(payload.Length, MaxStoredBytes));
         return new RenderedEvent(StorableId(lesson.SubscriptionId), StorableId(lesson.EventId), stored)
         {
             TraceParent = Tracing.Checked(Activity.Current?.Id),
         };
     }
 
-    /// <summary>An id as every database stores it. One that has to be changed for that was wrong, and still is.</summary>
+    /// <summary>Makes an id storable in any database. Only invalid ids are changed, and they remain invalid.</summary>
     private static string StorableId(string? id)
     {
         var text = OutboxTable.ToAscii(id ?? "");

@@ -5,21 +5,22 @@ using Microsoft.Extensions.Logging;
 using Webhook.Messages;
 using Webhook.Outbox;
 
-// The namespace in which IServiceCollection's extensions are looked for.
+// The conventional namespace for IServiceCollection extension methods.
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers <see cref="LessonOutbox"/>.</summary>
 public static class LessonOutboxServices
 {
     /// <summary>
-    /// Adds a <see cref="LessonOutbox"/>, and the background service that hands its events over. That needs an
-    /// <see cref="ILessonEventSender"/>, too.
+    /// Registers <see cref="LessonOutbox"/> and a background service that sends its events. You must also register an
+    /// <see cref="ILessonEventSender"/>.
     /// </summary>
     /// <remarks>
-    /// Call this once for each database. Each call adds a background service; one <see cref="LessonOutbox"/> serves them all.
+    /// Call this once for each database. Each call adds a background service. A single <see cref="LessonOutbox"/> serves all
+    /// databases, because the transaction determines where an event is stored.
     /// </remarks>
-    /// <param name="services">The service's own.</param>
-    /// <param name="connect">Creates a closed connection to the service's database.</param>
+    /// <param name="services">The service collection.</param>
+    /// <param name="connect">Creates a closed connection to your service's database.</param>
     public static IServiceCollection AddLessonOutbox(this IServiceCollection services, Func<DbConnection> connect)
     {
         ArgumentNullException.ThrowIfNull(connect);
@@ -35,7 +36,7 @@ public static class LessonOutboxServices
         services.AddSingleton(CreateTable);
         services.TryAddSingleton(provider => new LessonOutbox(provider.GetServices<OutboxTable>()));
         // AddHostedService ignores a second service of the same type.
-        services.AddSingleton<IHostedService>(provider => new HandOverService(
+        services.AddSingleton<IHostedService>(provider => new OutboxDispatcher(
             CreateTable(provider), provider.GetRequiredService<LessonOutbox>(), provider.GetRequiredService<ILessonEventSender>(),
             provider.GetRequiredService<ILogger<LessonOutbox>>()));
         return services;

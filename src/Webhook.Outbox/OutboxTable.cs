@@ -5,19 +5,19 @@ using Webhook.Messages;
 namespace Webhook.Outbox;
 
 /// <summary>
-/// The table <c>lesson_outbox</c>. Each row is an event, except for row 0, which is the lease of the instance that hands events
-/// over. <c>expires_at</c> is null while an event waits.
+/// Accesses the table <c>lesson_outbox</c> with plain ADO.NET, because services bring their own driver and ORM. Each row is an
+/// event, except row 0, which is the dispatcher's lease. <c>expires_at</c> is null until an event is rejected.
 /// </summary>
 internal sealed class OutboxTable(Func<DbConnection> connect)
 {
-    /// <summary>How long refused events stay.</summary>
+    /// <summary>How long rejected events are kept.</summary>
     public static readonly TimeSpan Retention = TimeSpan.FromDays(30);
 
-    /// <summary>How long an instance that died keeps the lease.</summary>
+    /// <summary>How long a lease lasts unless it is renewed.</summary>
     public static readonly TimeSpan Lease = TimeSpan.FromSeconds(10);
 
-    /// <summary>Events that are read at once.</summary>
-    public const int EventsOfARead = 1_000;
+    /// <summary>The maximum number of events that one query reads.</summary>
+    public const int MaxEventsPerRead = 1_000;
 
     private const int MaxIdsPerDelete = 1_000;
 
@@ -27,18 +27,18 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     public string? DatabaseName { get; private set; }
 
     /// <summary>
-    /// Printable ASCII, which every database stores, whatever its encoding. Other characters become question marks.
+    /// Replaces everything but printable ASCII with question marks, so that any database encoding can store the text.
     /// </summary>
     public static string ToAscii(string text) =>
         text.AsSpan().ContainsAnyExceptInRange(' ', '~')
             ? string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'))
             : text;
 
-    /// <summary>Adds events in a transaction of the service.</summary>
+    /// <summary>Inserts events as part of the caller's transaction.</summary>
     public static async Task InsertAsync(
         IReadOnlyList<RenderedEvent> events, DbTransaction transaction, CancellationToken cancellation)
     {
-        using var command = CommandOf(transaction.Connection!, transaction);
+        using var command = CreateCommand(transaction.Connection!, transaction);
         command.CommandText =
             "INSERT INTO lesson_outbox (subscription_id, event_id, payload, trace_parent) VALUES "
                 + string.Join(", ", events.Select((_, i) => $"(@s{i}, @e{i}, @p{i}, @t{i})"));
@@ -68,7 +68,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         }
         catch (DbException)
         {
-            // Another instance may have created it at this moment.
+            // Another instance may have created the table concurrently.
             if (!await ExistsAsync(cancellation).ConfigureAwait(false))
             {
                 throw;
@@ -76,7 +76,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         }
     }
 
-    /// <summary>Takes or renews the lease, unless another instance has it.</summary>
+    /// <summary>Acquires or renews the lease, unless another instance holds it.</summary>
     public async Task<bool> TryLeaseAsync(string owner, CancellationToken cancellation)
     {
         if (await TakeAsync().ConfigureAwait(false))
@@ -95,13 +95,13 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
                 [("owner", owner)], cancellation).ConfigureAwait(false) > 0;
     }
 
-    /// <summary>Lets another instance go on at once.</summary>
-    public Task EndLeaseAsync(string owner, CancellationToken cancellation) =>
+    /// <summary>Releases the lease, so that another instance can take over immediately.</summary>
+    public Task ReleaseLeaseAsync(string owner, CancellationToken cancellation) =>
         WriteAsync(
             sql => $"UPDATE lesson_outbox SET event_id = '', expires_at = {sql.Later(-Lease)} WHERE id = 0 AND event_id = @owner",
             [("owner", owner)], cancellation);
 
-    /// <summary>Deletes refused events whose time is over.</summary>
+    /// <summary>Deletes rejected events whose retention has expired.</summary>
     public async Task DeleteExpiredAsync(CancellationToken cancellation)
     {
         // A DELETE with this condition would lock the rows that it scans; see SqlDialect.MySql.
@@ -115,19 +115,21 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         while (ids.Count == MaxIdsPerDelete);
     }
 
-    /// <summary>The oldest events that wait, without those of some subscriptions.</summary>
-    public async Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> without, CancellationToken cancellation)
+    /// <summary>Reads the oldest unsent events, excluding the subscriptions in <paramref name="excluded"/>.</summary>
+    public async Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> excluded, CancellationToken cancellation)
     {
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
-        using var command = CommandOf(connection);
-        var exception =
-            without.Count == 0 ? "" : $"AND subscription_id NOT IN ({string.Join(", ", without.Select((_, i) => $"@s{i}"))}) ";
-        // First in the index alone, since a subscription that is left out may have very many events.
+        using var command = CreateCommand(connection);
+        var filter =
+            excluded.Count == 0
+                ? ""
+                : $"AND subscription_id NOT IN ({string.Join(", ", excluded.Select((_, i) => $"@s{i}"))}) ";
+        // The subquery reads only the index, because an excluded subscription may have a large backlog to skip.
         command.CommandText =
             "SELECT e.id, e.subscription_id, e.event_id, e.payload, e.trace_parent FROM lesson_outbox e JOIN (SELECT id "
-                + $"FROM lesson_outbox WHERE expires_at IS NULL {exception}ORDER BY id LIMIT {EventsOfARead}) next "
+                + $"FROM lesson_outbox WHERE expires_at IS NULL {filter}ORDER BY id LIMIT {MaxEventsPerRead}) next "
                 + "ON next.id = e.id ORDER BY e.id";
-        foreach (var (i, subscription) in without.Index())
+        foreach (var (i, subscription) in excluded.Index())
         {
             Add(command, $"s{i}", subscription);
         }
@@ -146,7 +148,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         return events;
     }
 
-    /// <summary>Deletes events by their ids, which are numbers and so need no parameters.</summary>
+    /// <summary>Deletes events by row id. The ids are numbers, so they are safe to inline in the SQL.</summary>
     public async Task DeleteAsync(IReadOnlyCollection<long> ids, CancellationToken cancellation)
     {
         // Sorted, so that two instances cannot deadlock while the lease changes hands.
@@ -156,13 +158,13 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         }
     }
 
-    /// <summary>Keeps an event that was refused for good, with the reason.</summary>
-    public Task KeepRefusedAsync(long id, Rejected refusal, CancellationToken cancellation)
+    /// <summary>Marks an event as permanently rejected and stores the reason.</summary>
+    public Task MarkRejectedAsync(long id, Rejected rejection, CancellationToken cancellation)
     {
-        var field = string.IsNullOrEmpty(refusal.Field) ? "" : $" ({refusal.Field})";
+        var field = string.IsNullOrEmpty(rejection.Field) ? "" : $" ({rejection.Field})";
         return WriteAsync(
             sql => $"UPDATE lesson_outbox SET reason = @reason, expires_at = {sql.Later(Retention)} WHERE id = @id",
-            [("reason", ToAscii($"{refusal.Reason}{field}: {refusal.Detail}")), ("id", id)], cancellation);
+            [("reason", ToAscii($"{rejection.Reason}{field}: {rejection.Detail}")), ("id", id)], cancellation);
     }
 
     private async Task<bool> ExistsAsync(CancellationToken cancellation)
@@ -181,8 +183,8 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     private async Task<List<long>> ReadIdsAsync(Func<SqlDialect, string> condition, CancellationToken cancellation)
     {
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
-        _dialect ??= await SqlDialect.OfAsync(connection, cancellation).ConfigureAwait(false);
-        using var command = CommandOf(connection);
+        _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
+        using var command = CreateCommand(connection);
         command.CommandText = $"SELECT id FROM lesson_outbox WHERE {condition(_dialect)} LIMIT {MaxIdsPerDelete}";
         var ids = new List<long>();
         using var reader = await command.ExecuteReaderAsync(cancellation).ConfigureAwait(false);
@@ -194,14 +196,14 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         return ids;
     }
 
-    /// <summary>Executes a statement in a transaction, since some servers commit nothing by themselves.</summary>
+    /// <summary>Executes a statement in an explicit transaction, because autocommit may be disabled.</summary>
     private async Task<int> WriteAsync(
         Func<SqlDialect, string> statement, IEnumerable<(string Name, object Value)> values, CancellationToken cancellation)
     {
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
-        _dialect ??= await SqlDialect.OfAsync(connection, cancellation).ConfigureAwait(false);
+        _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var transaction = await connection.BeginTransactionAsync(cancellation).ConfigureAwait(false);
-        using var command = CommandOf(connection, transaction);
+        using var command = CreateCommand(connection, transaction);
         command.CommandText = statement(_dialect);
         foreach (var (name, value) in values)
         {
@@ -229,7 +231,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         }
     }
 
-    private static DbCommand CommandOf(DbConnection connection, DbTransaction? transaction = null)
+    private static DbCommand CreateCommand(DbConnection connection, DbTransaction? transaction = null)
     {
         var command = connection.CreateCommand();
         command.Transaction = transaction;
@@ -245,7 +247,5 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     }
 }
 
-/// <summary>An event in the table.</summary>
-/// <param name="Id">The row's.</param>
-/// <param name="Event">The event.</param>
+/// <summary>An event with its row id in the outbox table.</summary>
 internal sealed record StoredEvent(long Id, RenderedEvent Event);

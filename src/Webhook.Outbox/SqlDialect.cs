@@ -3,10 +3,10 @@ using System.Globalization;
 
 namespace Webhook.Outbox;
 
-/// <summary>What databases write differently. The manual shows <c>CreateTable</c>.</summary>
+/// <summary>The SQL that differs between databases. The documentation publishes <c>CreateTable</c>.</summary>
 /// <param name="CreateTable">Creates the table, unless it exists.</param>
 /// <param name="InsertLease">Inserts row 0, unless it exists.</param>
-/// <param name="InSeconds">The database's time in so many seconds.</param>
+/// <param name="InSeconds">Returns an expression for the database's current time plus a number of seconds.</param>
 /// <param name="Delete">Deletes the rows with the given ids.</param>
 internal sealed record SqlDialect(
     string CreateTable, string InsertLease, Func<string, string> InSeconds, Func<string[], string> Delete)
@@ -45,7 +45,9 @@ internal sealed record SqlDialect(
         seconds => $"datetime('now', '{seconds} seconds')",
         DeleteInOneStatement);
 
-    /// <summary>Also of MariaDB. An id of 0 cannot be inserted there, because it stands for the next number.</summary>
+    /// <summary>
+    /// MySQL and MariaDB. Inserting id 0 would generate an id there, so the lease row is inserted and then renumbered.
+    /// </summary>
     /// <remarks>
     /// InnoDB locks every row that a write scans, so a scan waits for the service's open transactions. Even <c>id IN (…)</c>
     /// scans a small table. Every UPDATE and DELETE must therefore name exactly one id.
@@ -72,7 +74,7 @@ internal sealed record SqlDialect(
         seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
         ids => string.Join(';', ids.Select(id => $"DELETE FROM lesson_outbox WHERE id = {id}")));
 
-    /// <summary>The database's time, later by <paramref name="span"/>.</summary>
+    /// <summary>Returns an expression for the database's current time plus <paramref name="span"/>.</summary>
     public string Later(TimeSpan span) => InSeconds(span.TotalSeconds.ToString("0", CultureInfo.InvariantCulture));
 
     private static string DeleteInOneStatement(string[] ids) =>
@@ -82,8 +84,8 @@ internal sealed record SqlDialect(
         $"INSERT INTO lesson_outbox (id, subscription_id, event_id, payload, expires_at) VALUES (0, '', '', '', {now}) "
             + "ON CONFLICT DO NOTHING";
 
-    /// <summary>That of an open connection, by what its server says.</summary>
-    public static async Task<SqlDialect> OfAsync(DbConnection connection, CancellationToken cancellation)
+    /// <summary>Detects the dialect of an open connection by querying the server's version.</summary>
+    public static async Task<SqlDialect> DetectAsync(DbConnection connection, CancellationToken cancellation)
     {
         using var command = connection.CreateCommand();
         try

@@ -5,9 +5,9 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>Looks at the cluster and moves its members.</summary>
+/// <summary>Reports the cluster's members and shards, and makes members leave or marks them as down.</summary>
 /// <param name="system">This node's actor system.</param>
-/// <param name="region">Its shard region of subscriptions.</param>
+/// <param name="region">Returns this node's shard region for subscriptions.</param>
 internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> region)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
@@ -29,30 +29,32 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
         return new ClusterView(Cluster.SelfAddress.ToString(), members, withRegions ? await RegionsAsync(cancellation) : null);
     }
 
-    /// <summary>The oldest member, which runs what there is one of in the cluster; null when none is up.</summary>
+    /// <summary>The oldest member, which hosts the cluster singletons; null if no member is up.</summary>
     public Address? Oldest => Cluster.State.Members
         .Where(m => m.Status is MemberStatus.Up or MemberStatus.Leaving or MemberStatus.Exiting)
         .Aggregate(default(Member), (oldest, m) => oldest is null || m.IsOlderThan(oldest) ? m : oldest)?.Address;
 
-    /// <summary>Has a member leave; gives its <see cref="Address"/>, or a <see cref="CommandRejected"/>.</summary>
-    /// <param name="address">Its full address or <c>host:port</c>.</param>
-    public object Leave(string address) => Move(address, LeaveFault, Cluster.Leave);
+    /// <summary>
+    /// Asks a member to leave gracefully. Returns its <see cref="Address"/>, or a <see cref="CommandRejected"/>.
+    /// </summary>
+    /// <param name="address">The member's full address or <c>host:port</c>.</param>
+    public object Leave(string address) => Move(address, CheckLeave, Cluster.Leave);
 
-    /// <summary>Declares a member dead; answers likewise.</summary>
-    public object Down(string address) => Move(address, DownFault, Cluster.Down);
+    /// <summary>Marks a member as down. Returns its <see cref="Address"/>, or a <see cref="CommandRejected"/>.</summary>
+    public object Down(string address) => Move(address, CheckDown, Cluster.Down);
 
     private static CommandRejected Rejected(CommandFault reason, string detail) => new(reason, "address", detail);
 
-    private object Move(string address, Func<Member, string?> faultOf, Action<Address> move)
+    private object Move(string address, Func<Member, string?> check, Action<Address> move)
     {
         if (Find(address) is not { } member)
         {
             return Rejected(CommandFault.NotFound, "No member has this address.");
         }
 
-        if (faultOf(member) is { } fault)
+        if (check(member) is { } error)
         {
-            return Rejected(CommandFault.Conflict, fault);
+            return Rejected(CommandFault.Conflict, error);
         }
 
         move(member.Address);
@@ -60,16 +62,17 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
     }
 
     /// <summary>
-    /// The member with this full address or <c>host:port</c>; null when there is none. Akka writes host names in lower case,
-    /// whatever the settings say.
+    /// Finds a member by its full address or <c>host:port</c>. Case is ignored, because Akka lowercases host names.
     /// </summary>
     private Member? Find(string text) =>
         Cluster.State.Members.FirstOrDefault(m =>
             text.Equals(m.Address.ToString(), StringComparison.OrdinalIgnoreCase)
             || text.Equals($"{m.Address.Host}:{m.Address.Port}", StringComparison.OrdinalIgnoreCase));
 
-    /// <summary>Why this member cannot leave; null when it can. One that is leaving already may be told so again.</summary>
-    private string? LeaveFault(Member member)
+    /// <summary>
+    /// Explains why a member cannot leave, or returns null. Repeating the request for a leaving member is allowed.
+    /// </summary>
+    private string? CheckLeave(Member member)
     {
         var state = Cluster.State;
         return member.Status switch
@@ -84,19 +87,19 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
         };
     }
 
-    /// <summary>Why this member cannot be declared dead; null when it can.</summary>
-    private string? DownFault(Member member) => member.Address.Equals(Cluster.SelfAddress)
+    /// <summary>Explains why a member cannot be marked as down, or returns null.</summary>
+    private string? CheckDown(Member member) => member.Address.Equals(Cluster.SelfAddress)
         ? "This is the node that answers, so it is not dead; have it leave, or send this call to another node."
         : null;
 
-    // Members must be visible exactly when a region or the coordinator is gone, so its silence is an answer too.
+    // Returns null on a timeout instead of failing: operators need the member list most when a region or the coordinator is gone.
     private async Task<IReadOnlyList<RegionView>?> RegionsAsync(CancellationToken cancellation)
     {
         try
         {
             var stats = await region().Ask<ClusterShardingStats>(
                 new GetClusterShardingStats(Timeout), Timeout + TimeSpan.FromSeconds(1), cancellation);
-            // The coordinator answers with no region at all when one of them did not tell it in time.
+            // The coordinator replies with no regions at all if any region timed out.
             return stats.Regions.Count == 0
                 ? null
                 : stats.Regions
@@ -115,11 +118,11 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
 internal sealed record MemberView(
     string Address, IReadOnlyList<string> Roles, string Status, bool Reachable, string Version, bool Leader);
 
-/// <summary>What one node holds: shards with their entities.</summary>
+/// <summary>One node's shard region, with the number of entities in each shard.</summary>
 internal sealed record RegionView(string Address, IReadOnlyDictionary<string, int> Shards, int Entities);
 
 /// <summary>The cluster as one node sees it.</summary>
-/// <param name="Self">The address of the node that answers.</param>
-/// <param name="Members">Every member, by address.</param>
-/// <param name="Regions">Every shard region, by address; null when they were not asked or one did not answer in time.</param>
+/// <param name="Self">The address of the responding node.</param>
+/// <param name="Members">All members, sorted by address.</param>
+/// <param name="Regions">All shard regions, sorted by address; null if they were not requested or a region timed out.</param>
 internal sealed record ClusterView(string Self, IReadOnlyList<MemberView> Members, IReadOnlyList<RegionView>? Regions);

@@ -9,6 +9,12 @@ namespace Webhook.Cluster.Clustering;
 /// Joins the cluster that shares this node's database, or bootstraps one. Then writes heartbeats until the actor system
 /// terminates, and shuts the node down if another cluster takes over the database.
 /// </summary>
+/// <remarks>
+/// This replaces Akka's seed node process, which has two problems. Its first seed node bootstraps a cluster whenever it reaches
+/// no other node, so a network fault causes a split brain. It also admits any node, including one on a copy of the database,
+/// which would store accepted events in the copy. Here, no node joins, bootstraps or is evicted while the database is unavailable
+/// or read-only.
+/// </remarks>
 internal sealed partial class ClusterJoinService(
     ClusterOptions options,
     RemotingOptions remoting,
@@ -20,15 +26,18 @@ internal sealed partial class ClusterJoinService(
     ILogger<ClusterJoinService> log
 ) : BackgroundService
 {
-    private static readonly TimeSpan AskInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>How long a node that has no other to join waits for those on its database to end.</summary>
+    /// <summary>How long a node that cannot join the other nodes on its database waits for them to stop.</summary>
     private static readonly TimeSpan ReplacementTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Akka's own retries are off (see <c>webhook.hocon</c>): each attempt needs a current proof.</summary>
+    /// <summary>
+    /// Akka's own join retries are disabled (see <c>webhook.hocon</c>), because each attempt needs fresh proof of a shared
+    /// database.
+    /// </summary>
     private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromSeconds(5);
 
     private readonly Address[] _seeds = [.. options.SeedNodes.Select(Address.Parse)];
@@ -36,7 +45,6 @@ internal sealed partial class ClusterJoinService(
     private long? _joinRequestedAt;
     private string? _databaseFault;
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         var cluster = Akka.Cluster.Cluster.Get(services.GetRequiredService<ActorSystem>());
@@ -44,18 +52,20 @@ internal sealed partial class ClusterJoinService(
         var written = await JoinAsync(cluster, process, stoppingToken);
         if (cluster.SelfMember.Status != MemberStatus.Removed)
         {
-            await StayAsync(cluster, process.Text, written, stoppingToken);
+            await RunHeartbeatsAsync(cluster, process.Text, written, stoppingToken);
         }
 
         await ForgetAsync(process.Text, CancellationToken.None);
     }
 
-    /// <summary>Gives whether the node has written itself down; it does so when it claims to be the founder.</summary>
+    /// <summary>
+    /// Runs until the node has joined. Returns whether it may have written its row, which a bootstrap claim does.
+    /// </summary>
     private async Task<bool> JoinAsync(Akka.Cluster.Cluster cluster, ProcessIdentity process, CancellationToken stopping)
     {
         var self = cluster.SelfAddress;
         Address[] otherSeeds = [.. _seeds.Where(seed => !seed.Equals(self))];
-        var founding = new FoundingClaim(self, _seeds, process, clock);
+        var claim = new BootstrapClaim(self, _seeds, process, clock);
         var heartbeats = new LiveHeartbeats(clock);
         var written = false;
         long? stuckSince = null;
@@ -68,7 +78,7 @@ internal sealed partial class ClusterJoinService(
             var rows = await CanWriteAsync(cluster.System, stopping) ? await ReadAsync(stopping) : null;
             var others = rows?.Where(row => row.Process != process.Text).ToList();
             var live = heartbeats.Observe(others);
-            var mayClaim = founding.Observe(rows);
+            var mayClaim = claim.Observe(rows);
             var contacts = SeedNodePolicy.Contacts(self, _seeds, live);
 
             // A node with a wrong connection string must neither bootstrap a cluster nor join one that it finds in that database.
@@ -87,42 +97,42 @@ internal sealed partial class ClusterJoinService(
             }
 
             var claimed = false;
-            var founds = founding.IsMature;
+            var bootstraps = claim.CanBootstrap;
             if (mayClaim && !hasUnprovenCluster)
             {
-                // The row may be there, too, when the answer came too late.
+                // The row may be written even if the call times out.
                 written = true;
                 claimed = await TryAsync(
-                    token => members.ClaimAsync($"{self}", process.Text, founding.Dead, founds, token), stopping);
+                    token => members.ClaimAsync($"{self}", process.Text, claim.Dead, bootstraps, token), stopping);
             }
             else if (written)
             {
                 written = !await ForgetAsync(process.Text, stopping);
             }
 
-            founding.NoteClaim(claimed);
-            if (claimed && founds)
+            claim.RecordClaim(claimed);
+            if (claimed && bootstraps)
             {
-                Bootstrap(cluster, founding.Dead.Where(row => !process.Replaces(row.Process)));
+                Bootstrap(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)));
             }
 
-            var obstacle = claimed && founds
+            var obstacle = claimed && bootstraps
                 ? JoinObstacle.Searching
                 : SeedNodePolicy.ObstacleFor(
-                    self, _seeds, rows is null ? null : founding.Alive, live,
+                    self, _seeds, rows is null ? null : claim.Alive, live,
                     unprovenSince is { } unproven ? clock.GetElapsedTime(unproven) : null);
             status.Report(obstacle, $"{self}", options.SeedNodes, others ?? []);
 
             var isStuck =
-                otherSeeds is [] && founding.Alive.Count > 0 && SeedNodePolicy.Contacts(self, _seeds, founding.Alive) is [];
-            stuckSince = isStuck ? stuckSince ?? StartWaiting(founding.Alive) : null;
+                otherSeeds is [] && claim.Alive.Count > 0 && SeedNodePolicy.Contacts(self, _seeds, claim.Alive) is [];
+            stuckSince = isStuck ? stuckSince ?? StartWaiting(claim.Alive) : null;
             if (stuckSince is { } since && clock.GetElapsedTime(since) >= ReplacementTimeout)
             {
-                _ = CoordinatedShutdown.Get(cluster.System).Run(new AnotherNodeReason(founding.Alive.Select(m => m.Address)));
+                _ = CoordinatedShutdown.Get(cluster.System).Run(new AnotherNodeReason(claim.Alive.Select(m => m.Address)));
                 break;
             }
 
-            await PauseAsync(AskInterval, cluster.System, stopping);
+            await PauseAsync(PollInterval, cluster.System, stopping);
         }
 
         return written;
@@ -163,10 +173,10 @@ internal sealed partial class ClusterJoinService(
         return clock.GetTimestamp();
     }
 
-    private async Task StayAsync(Akka.Cluster.Cluster cluster, string process, bool written, CancellationToken stopping)
+    private async Task RunHeartbeatsAsync(Akka.Cluster.Cluster cluster, string process, bool written, CancellationToken stopping)
     {
         var self = $"{cluster.SelfAddress}";
-        var strangers = new PresenceTimer<string>(clock);
+        var nonMembers = new PresenceTimer<string>(clock);
         var silent = new SilentMembers(clock);
         while (!cluster.System.WhenTerminated.IsCompleted && !stopping.IsCancellationRequested)
         {
@@ -177,17 +187,18 @@ internal sealed partial class ClusterJoinService(
                 string[] others = [.. rows.Where(r => r.Recent && r.Process != process).Select(r => r.Address)];
                 if (written && rows.All(r => r.Process != process) && Array.Exists(others, o => o == self || !own.Contains(o)))
                 {
-                    // Who founds a cluster deletes the rows of those that it takes for dead.
+                    // A node that bootstraps a cluster deletes the rows of members that it considers dead, so this node was
+                    // replaced.
                     LogReplaced(string.Join(", ", others));
                     cluster.Down(cluster.SelfAddress);
                     return;
                 }
 
-                GiveWay(cluster, strangers, own, others);
+                ResolveSplitBrain(cluster, nonMembers, own, others);
             }
 
-            // Only after a successful read: whoever replaced this node has deleted its row, and writing that again unseen would
-            // hide it.
+            // Write only after a successful read. Otherwise this node could restore its deleted row without noticing that it was
+            // replaced.
             var hasWritten = rows is not null && await TryAsync(token => members.SeenAsync(self, process, token), stopping);
             written |= hasWritten;
             var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
@@ -200,28 +211,30 @@ internal sealed partial class ClusterJoinService(
         }
     }
 
-    private void GiveWay(Akka.Cluster.Cluster cluster, PresenceTimer<string> strangers, HashSet<string> own, string[] others)
+    private void ResolveSplitBrain(
+        Akka.Cluster.Cluster cluster, PresenceTimer<string> nonMembers, HashSet<string> own, string[] others)
     {
-        // A member that died was seen lately, too, for a while after it was removed. Only who is still seen after that must be
-        // alive elsewhere.
-        strangers.Observe(others.Where(o => !own.Contains(o)));
-        string[] theirs = [.. others.Where(o => strangers.Of(o) > SeedNodePolicy.MemberWindow)];
+        // A crashed member's heartbeat stays recent for a while after its removal. Only a non-member whose heartbeat stays recent
+        // beyond that window belongs to another cluster.
+        nonMembers.Observe(others.Where(o => !own.Contains(o)));
+        string[] theirs = [.. others.Where(o => nonMembers.Elapsed(o) > SeedNodePolicy.MemberWindow)];
         if (theirs.Length == 0)
         {
             return;
         }
 
-        var givesWay = SeedNodePolicy.GivesWay([$"{cluster.SelfAddress}", .. others.Where(own.Contains)], theirs);
-        LogSecondCluster(string.Join(", ", theirs), givesWay ? "this node ends itself" : "that one has to end");
-        if (givesWay)
+        var mustStop = SeedNodePolicy.MustShutDown([$"{cluster.SelfAddress}", .. others.Where(own.Contains)], theirs);
+        LogSecondCluster(string.Join(", ", theirs), mustStop ? "this node ends itself" : "that one has to end");
+        if (mustStop)
         {
-            // As the split-brain resolver does it; the process ends with Akka's code for it and can be started again.
+            // Down this node as the split-brain resolver would. The process exits with Akka's exit code and can be restarted.
             cluster.Down(cluster.SelfAddress);
         }
     }
 
     /// <summary>
-    /// Writes to the health check's table. A row in the member table would look like a second cluster to the members.
+    /// Tests write access with the health check's table, <c>webhook_probe</c>. Members would mistake a row in the member table
+    /// for a second cluster.
     /// </summary>
     private async Task<bool> CanWriteAsync(ActorSystem system, CancellationToken stopping)
     {
@@ -252,7 +265,7 @@ internal sealed partial class ClusterJoinService(
         },
         stopping);
 
-    /// <summary>Gives the default where the database does not answer in time; it is asked again with the next round.</summary>
+    /// <summary>Returns the default value if the database call fails or times out. The next loop iteration retries it.</summary>
     private async Task<T?> TryAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken stopping)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
@@ -273,7 +286,7 @@ internal sealed partial class ClusterJoinService(
         }
         catch (Exception)
         {
-            // Stopping: what was not read or written now is not needed any more.
+            // The node is stopping, so the result no longer matters.
         }
 
         return default;
@@ -322,15 +335,12 @@ internal sealed partial class ClusterJoinService(
     private partial void LogFault(string fault);
 }
 
-/// <summary>
-/// Why a node ends before it took up work: another one works on its database, and neither knows how to join the other.
-/// </summary>
+/// <summary>The shutdown reason of a node that found another node on its database and has no way to join it.</summary>
 internal sealed class AnotherNodeReason(IEnumerable<string> addresses) : CoordinatedShutdown.Reason
 {
-    /// <inheritdoc />
     public override int ExitCode => 1;
 
-    /// <summary>What the operator reads.</summary>
+    /// <summary>The error message for the operator.</summary>
     public override string ToString() =>
         $"Another node ({string.Join(", ", addresses)}) works on the same database, and Webhook:Cluster:SeedNodes names none "
             + "that this one could join. "

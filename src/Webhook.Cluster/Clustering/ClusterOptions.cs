@@ -4,14 +4,14 @@ namespace Webhook.Cluster.Clustering;
 public sealed class ClusterOptions
 {
     /// <summary>
-    /// Addresses <c>akka.tcp://webhook@host:port</c> to join by (<c>akka.ssl.tcp://</c> with TLS); one of them founds the
-    /// cluster. None: this node alone.
+    /// The seed nodes, as <c>akka.tcp://webhook@host:port</c> (<c>akka.ssl.tcp://</c> with TLS). One of them bootstraps the
+    /// cluster. Empty for a single node.
     /// </summary>
     public string[] SeedNodes { get; set; } = [];
 
-    /// <summary>Roles of this node.</summary>
+    /// <summary>This node's Akka cluster roles.</summary>
     public string[] Roles { get; set; } = [];
 
-    /// <summary>How long a subscription with nothing to do stays in memory.</summary>
+    /// <summary>How long an idle subscription stays in memory.</summary>
     public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromMinutes(2);
 }

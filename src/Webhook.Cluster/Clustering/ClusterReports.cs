@@ -2,12 +2,12 @@ using Akka.Actor;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>Asks every node how it fares.</summary>
+/// <summary>Collects a <see cref="NodeReport"/> from every member.</summary>
 internal sealed class ClusterReports(ActorSystem system, NodeState self)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(1);
 
-    /// <summary>The report of each member, by address; null for one that is unreachable or silent.</summary>
+    /// <summary>Returns the reports by member address. A report is null if the member is unreachable or timed out.</summary>
     public async Task<IReadOnlyDictionary<string, NodeReport?>> AskAsync(ClusterView view, CancellationToken cancellation)
     {
         var reports = await Task.WhenAll(
@@ -34,7 +34,7 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
         }
         catch (AskTimeoutException)
         {
-            // Also from a node of a version that does not know the question.
+            // Older versions that do not know GetNodeReport also time out.
             return null;
         }
     }

@@ -3,8 +3,9 @@ using Akka.Actor;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Leaves the cluster before the HTTP port closes: until the subscriptions are handed off, the port answers that this node
-/// is not ready, and turns events away for another node to take.
+/// Leaves the cluster before the HTTP port closes. A web host normally closes its port first, which would give clients connection
+/// errors during the hand-off. Instead, the node reports "not ready" and returns 503 for events, so that clients move to another
+/// node.
 /// </summary>
 internal sealed class GracefulLeaveService(IServiceProvider services) : IHostedLifecycleService
 {
@@ -20,7 +21,7 @@ internal sealed class GracefulLeaveService(IServiceProvider services) : IHostedL
         return Task.CompletedTask;
     }
 
-    // The same run for all who ask: where the node was downed it is under way already, or over.
+    // Run is idempotent. If the node was downed, this returns the shutdown that has already started or finished.
     public Task StoppingAsync(CancellationToken cancellationToken) =>
         _shutdown?.Run(CoordinatedShutdown.ClrExitReason.Instance) ?? Task.CompletedTask;
 

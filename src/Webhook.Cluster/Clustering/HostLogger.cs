@@ -4,8 +4,8 @@ using Akka.Hosting.Logging;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Writes Akka's log into the host's, but for one thing: a closed connection is no error. Akka's warning about it
-/// stays, and the cluster's about a node that is gone. Akka's own log filters do not reach this logger.
+/// Forwards Akka's log to the host's logger, but drops "Disassociated" errors, because a closed connection is normal. The
+/// warnings from remoting and from the cluster remain. Akka's own log filters do not apply to this logger.
 /// </summary>
 internal sealed class HostLogger : LoggerFactoryLogger
 {
@@ -15,8 +15,8 @@ internal sealed class HostLogger : LoggerFactoryLogger
 }
 
 /// <summary>
-/// Writes nothing while <see cref="HostLogger"/> does not run yet, or no more. Akka's own logger writes to the console then, even
-/// where <c>stdout-loglevel</c> is off, and waits until a stopped terminal goes on.
+/// Discards log entries before <see cref="HostLogger"/> starts and after it stops. Akka's default would write them to the console
+/// even with <c>stdout-loglevel</c> off, and would block on a suspended terminal.
 /// </summary>
 internal sealed class SilentLogger : MinimalLogger
 {

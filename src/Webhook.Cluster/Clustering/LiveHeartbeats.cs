@@ -1,9 +1,11 @@
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>
-/// Tracks which nodes provably share this node's database: those whose heartbeats it sees advance. A row alone proves nothing,
-/// because a copy of the database contains it too.
-/// </summary>
+/// <summary>Tracks which nodes provably share this node's database: those whose heartbeats it sees advance.</summary>
+/// <remarks>
+/// A row or a stored cluster id proves nothing, because a copy of the database contains it too. Nodes that appear only in stale
+/// rows are never contacted, so a restored database starts its own cluster. The proof delays a join by a few seconds, but needs
+/// nothing from members beyond their heartbeats, so it works during a rolling upgrade.
+/// </remarks>
 internal sealed class LiveHeartbeats(TimeProvider clock)
 {
     /// <summary>How long an observed advance counts as proof: three heartbeat intervals.</summary>

@@ -9,12 +9,11 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// One row for each member, written again and again, so that a node can tell a cluster that it cannot reach from
-/// none. Times are the database's own: the nodes' clocks need not agree.
+/// The table <c>webhook_members</c>, in which each member writes a heartbeat. It lets a node distinguish an unreachable cluster
+/// from no cluster. Timestamps come from the database, so the nodes' clocks do not have to agree.
 /// </summary>
 public sealed class MemberTable(Database database)
 {
-    /// <summary>Creates the table.</summary>
     public static readonly TableDefinition Definition = new(
         Name, _ => $"address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL, process {ProcessType}", AddProcessAsync);
 
@@ -22,17 +21,16 @@ public sealed class MemberTable(Database database)
 
     private const string ProcessType = "varchar(500) NULL";
 
-    /// <summary>What a transaction fails with when another one, which it did not see, ended first.</summary>
+    /// <summary>The SQLSTATE of a transaction that conflicted with a concurrent one.</summary>
     private const string SerializationFailure = "40001";
 
-    /// <summary>Members that were not seen for this long are forgotten.</summary>
+    /// <summary>Rows without a heartbeat for this long are deleted.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
     /// <summary>
-    /// Writes that <paramref name="process"/> is the member at <paramref name="address"/> now, and forgets who was not seen for
-    /// an hour.
+    /// Writes a heartbeat for <paramref name="process"/> at <paramref name="address"/>, and deletes expired rows.
     /// </summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public async Task SeenAsync(string address, string process, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -54,24 +52,26 @@ public sealed class MemberTable(Database database)
         }, cancellationToken);
     }
 
-    /// <summary>Writes that <paramref name="process"/> is no member any more.</summary>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <summary>Deletes the row of <paramref name="process"/>.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public Task ForgetAsync(string process, CancellationToken cancellationToken) =>
         database.WriteAsync(
             connection => DeleteAsync(connection.GetTable<MemberRow>().Where(r => r.Process == process), cancellationToken),
             cancellationToken);
 
     /// <summary>
-    /// Writes <paramref name="process"/> down unless there is another member; gives whether it did. Of several processes that try
-    /// at the same time one succeeds.
+    /// Claims the right to bootstrap a cluster by writing this process's row, unless another member is alive. Returns whether the
+    /// claim succeeded. The transaction is serializable, so only one of several concurrent claims succeeds.
     /// </summary>
-    /// <param name="address">Where the process is.</param>
-    /// <param name="process">The process.</param>
-    /// <param name="dead">Members that do not count, unless they wrote their row since.</param>
-    /// <param name="founds">Whether the process founds a cluster now. The rows of the dead are deleted then, by which one that is
-    /// alive after all knows that it was replaced.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <param name="address">The claiming node's address.</param>
+    /// <param name="process">The claiming node's <see cref="ProcessIdentity"/>.</param>
+    /// <param name="dead">Members to ignore, unless they have written a heartbeat since.</param>
+    /// <param name="founds">
+    /// Whether the node is about to bootstrap. If so, the dead members' rows are deleted, which tells any of them that is still
+    /// alive that it was replaced.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the claim.</param>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public async Task<bool> ClaimAsync(
         string address, string process, IReadOnlyCollection<MemberHeartbeat> dead, bool founds,
         CancellationToken cancellationToken)
@@ -108,11 +108,13 @@ public sealed class MemberTable(Database database)
         }
     }
 
-    /// <summary>All members, with those that died unseen.</summary>
-    /// <param name="window">How long a member counts as recent after it was seen. A time this far in the future counts too: the
-    /// database's clock may step back.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    /// <exception cref="DbException">The database does not answer.</exception>
+    /// <summary>Reads all rows, including those left by crashed members.</summary>
+    /// <param name="window">
+    /// How long a heartbeat counts as recent. Timestamps up to this far in the future also count, because the database's clock
+    /// can step back.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <exception cref="DbException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<MemberHeartbeat>> ReadAsync(TimeSpan window, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
@@ -129,7 +131,7 @@ public sealed class MemberTable(Database database)
 
     // compat: 0.3
     /// <summary>
-    /// Adds the column that the table of version 0.3 lacks. Nodes of that version go on writing their rows without it.
+    /// Adds the <c>process</c> column, which version 0.3 lacks. Nodes of that version keep writing their rows without it.
     /// </summary>
     private static Task AddProcessAsync(DataConnection connection, string provider, CancellationToken cancellationToken) =>
         TableDefinition.AddColumnAsync(connection, Name, "process", ProcessType, cancellationToken);
@@ -171,9 +173,9 @@ public sealed class MemberTable(Database database)
     }
 }
 
-/// <summary>The row of a member.</summary>
-/// <param name="Address">Where it is, as <c>akka.tcp://webhook@host:port</c>.</param>
-/// <param name="Process">Its <see cref="ProcessIdentity"/>; null for a node of version 0.3, which writes none.</param>
-/// <param name="SeenAt">When it was written last, in milliseconds by the database's clock.</param>
-/// <param name="Recent">Whether that is so short ago that the member must be taken for alive.</param>
+/// <summary>A row of the member table.</summary>
+/// <param name="Address">The member's address, as <c>akka.tcp://webhook@host:port</c>.</param>
+/// <param name="Process">The member's <see cref="ProcessIdentity"/>; null for a node of version 0.3, which writes none.</param>
+/// <param name="SeenAt">The time of the last heartbeat, in Unix milliseconds by the database's clock.</param>
+/// <param name="Recent">Whether the heartbeat is recent enough that the member must be presumed alive.</param>
 public sealed record MemberHeartbeat(string Address, string? Process, long SeenAt, bool Recent);

@@ -7,15 +7,15 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>How nodes reach each other: remoting and the cluster.</summary>
+/// <summary>Configures Akka remoting and clustering.</summary>
 public static class NetworkSetup
 {
-    /// <summary>The actor system's name; part of every address.</summary>
+    /// <summary>The actor system's name, which is part of every node's address.</summary>
     public const string SystemName = SenderSystem.ClusterName;
 
     /// <summary>
-    /// How long the host gives a node to stop: all phases of a coordinated shutdown, hand-off included, each at its longest,
-    /// and the HTTP requests that are left then.
+    /// How long the host waits for a node to stop. It covers the timeouts of all coordinated shutdown phases, including the
+    /// hand-off, plus the remaining HTTP requests. A supervisor's stop timeout must be longer.
     /// </summary>
     public static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(90);
 
@@ -23,12 +23,13 @@ public static class NetworkSetup
     public static Config Hocon { get; } = ConfigurationFactory.FromResource<ClusterOptions>("webhook.hocon");
 
     /// <summary>
-    /// Adds remoting, the cluster and logging to the host's log. <see cref="ClusterJoinService"/> has the node join.
+    /// Adds remoting and clustering, and routes Akka's log to the host's logger. <see cref="ClusterJoinService"/> performs the
+    /// join.
     /// </summary>
     public static AkkaConfigurationBuilder WithWebhookNetwork(
         this AkkaConfigurationBuilder builder, ClusterOptions options, RemotingOptions remoting)
     {
-        // The transport's search for lost buffers takes the stack of one buffer in a hundred: a hundredth of a busy node's time.
+        // DotNetty's leak detector captures a stack trace for 1% of all buffers, which costs a busy node 1% of its CPU time.
         ResourceLeakDetector.Level = ResourceLeakDetector.DetectionLevel.Disabled;
         if (remoting.Tls.IsOn)
         {
@@ -55,7 +56,7 @@ public static class NetworkSetup
             .WithClustering(new Akka.Cluster.Hosting.ClusterOptions
             {
                 Roles = options.Roles,
-                // Shards move to the newest version only, so that a rolling update moves each of them once.
+                // Shards move only to nodes with the newest version, so a rolling upgrade moves each shard once.
                 AppVersion = typeof(NetworkSetup).Assembly.GetName().Version!.ToString(3),
             });
     }

@@ -4,30 +4,29 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>A message between nodes about how one fares.</summary>
+/// <summary>Marks the messages with which nodes exchange status reports.</summary>
 public interface INodeReportMessage;
 
-/// <summary>Asks a node how it fares. Answer: <see cref="NodeReport"/>.</summary>
+/// <summary>Requests a node's <see cref="NodeReport"/>.</summary>
 public sealed record GetNodeReport : INodeReportMessage
 {
-    /// <summary>The only one.</summary>
     public static readonly GetNodeReport Instance = new();
 }
 
 /// <summary>
-/// How one node fares. Counts are by slots of <see cref="ActivityHistory.SlotSeconds"/>, oldest first; the last is still being
-/// counted.
+/// One node's recent activity and health. Each list has one count per slot of <see cref="ActivityHistory.SlotSeconds"/>, oldest
+/// first. The last slot is incomplete.
 /// </summary>
-/// <param name="LastSlot">Number of the last slot since 1970, by the node's own clock.</param>
+/// <param name="LastSlot">The last slot's index since the Unix epoch, by the node's clock.</param>
 /// <param name="Accepted">Events accepted.</param>
-/// <param name="Delivered">Attempts that delivered.</param>
+/// <param name="Delivered">Attempts that succeeded.</param>
 /// <param name="Failed">Attempts that failed or were refused.</param>
-/// <param name="Late">Attempts that began more than ten seconds after they could.</param>
-/// <param name="JournalFailures">Records that could not be written, and subscriptions that could not be read.</param>
+/// <param name="Late">Attempts that started more than ten seconds late.</param>
+/// <param name="JournalFailures">Failed journal writes and recoveries.</param>
 /// <param name="InFlight">POSTs in flight.</param>
-/// <param name="InLine">POSTs that wait for a permit.</param>
-/// <param name="SummaryLag">How old the node's rows in the list of subscriptions may be, in seconds.</param>
-/// <param name="Faults">What its health checks find wrong, in words.</param>
+/// <param name="InLine">POSTs waiting for a concurrency permit.</param>
+/// <param name="SummaryLag">How far the node's updates to the subscription list are behind, in seconds.</param>
+/// <param name="Faults">Descriptions of the failing health checks.</param>
 public sealed record NodeReport(
     long LastSlot,
     IReadOnlyList<long> Accepted,
@@ -40,14 +39,13 @@ public sealed record NodeReport(
     double SummaryLag,
     IReadOnlyList<string> Faults) : INodeReportMessage
 {
-    /// <summary>What will go wrong unless somebody acts, in words; null for nothing.</summary>
+    /// <summary>Problems that need attention soon, such as an expiring certificate; null if there are none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 }
 
-/// <summary>How these messages are written.</summary>
+/// <summary>The wire formats of the report messages.</summary>
 internal static class NodeReportMessages
 {
-    /// <summary>The format of each message.</summary>
     public static readonly IReadOnlyList<RecordFormat> Formats =
     [
         RecordFormat.Of("qn1", NodeReportJson.Default.GetNodeReport),

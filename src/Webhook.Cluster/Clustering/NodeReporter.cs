@@ -4,17 +4,16 @@ using Webhook.Delivery;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>Answers other nodes how this one fares.</summary>
+/// <summary>Replies to <see cref="GetNodeReport"/> requests from other nodes.</summary>
 public sealed class NodeReporter : ReceiveActor
 {
-    /// <summary>The actor's name, at <c>/user</c> of every node.</summary>
+    /// <summary>The actor's name under <c>/user</c> on every node.</summary>
     public const string Name = "node-reporter";
 
-    /// <summary>Answers with what <paramref name="report"/> gives.</summary>
     public NodeReporter(Func<NodeReport> report) => Receive<GetNodeReport>(_ => Sender.Tell(report()));
 }
 
-/// <summary>How this node fares.</summary>
+/// <summary>Builds this node's <see cref="NodeReport"/>.</summary>
 internal sealed class NodeState(
     ActivityHistory history, DeliveryLimiter limiter, HealthGauges health, CertificateGauges certificates, Func<TimeSpan> listLag)
 {

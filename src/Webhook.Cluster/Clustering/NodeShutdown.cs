@@ -4,7 +4,7 @@ using Akka.Actor;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>How far this node is on its way out of the cluster, for those who take in work or wait for answers.</summary>
+/// <summary>Signals the stages of this node's shutdown to code that accepts work or waits for replies.</summary>
 [SuppressMessage(
     "Design",
     "CA1001",
@@ -12,21 +12,21 @@ namespace Webhook.Cluster.Clustering;
 )]
 public sealed class NodeShutdown
 {
-    /// <summary>What callers are answered once the node has begun to leave.</summary>
+    /// <summary>The error message for requests that arrive after the node has started to leave.</summary>
     public const string TryAnotherNode = "This node is leaving the cluster; try again, at another node.";
 
     private readonly CancellationTokenSource _begun = new();
     private readonly CancellationTokenSource _handedOff = new();
 
-    /// <summary>Cancelled when the node begins to leave, or is downed: it takes in nothing new.</summary>
+    /// <summary>Cancelled when the node starts to leave or is downed. From then on, it accepts no new work.</summary>
     public CancellationToken Begun => _begun.Token;
 
-    /// <summary>Cancelled when the node's shard region has stopped: it answers nothing any more.</summary>
+    /// <summary>Cancelled when the node's shard region has stopped. From then on, no more replies arrive.</summary>
     public CancellationToken HandedOff => _handedOff.Token;
 
     /// <summary>
-    /// Ties this to the shutdown of <paramref name="system"/>. The gateway closes first, so that senders find another node while
-    /// the subscriptions here are handed off.
+    /// Hooks into the coordinated shutdown of <paramref name="system"/>. The gateway closes first, so that senders switch to
+    /// another node while this node's subscriptions are handed off.
     /// </summary>
     internal void Follow(ActorSystem system, Action closeGateway, IActorRef region)
     {

@@ -4,19 +4,21 @@ using Akka.Actor;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// What nodes do when one of them dies. The others see it as unreachable. After <see cref="StableAfter"/> the split-brain
-/// resolver, whose settings are in <c>webhook.hocon</c>, declares it dead, and its subscriptions start on the remaining nodes. A
-/// node that was declared dead but still runs ends itself.
+/// Handles node failures. Once a node has been unreachable for <see cref="StableAfter"/>, the split-brain resolver (configured in
+/// <c>webhook.hocon</c>) downs it, and its subscriptions restart on the remaining nodes. A downed node that is still running
+/// exits.
 /// </summary>
 public static class PeerFailure
 {
-    /// <summary>How long a node that was declared dead may take to end in good order.</summary>
+    /// <summary>How long a downed node may take to shut down gracefully.</summary>
     private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long the members see a node as unreachable before they take over from it.</summary>
+    /// <summary>How long a node must be unreachable before the other members take over its subscriptions.</summary>
     public static TimeSpan StableAfter => NetworkSetup.Hocon.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after");
 
-    /// <summary>A downed node ends, whatever its own orderly end waits for: its subscriptions are elsewhere by then.</summary>
+    /// <summary>
+    /// Forces a downed node to exit if its graceful shutdown hangs. By then, its subscriptions run on other nodes.
+    /// </summary>
     public static void EndWhenDowned(CoordinatedShutdown shutdown) =>
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "end-though-downed", () =>
         {

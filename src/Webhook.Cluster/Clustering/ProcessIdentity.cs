@@ -1,8 +1,8 @@
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Tells nodes apart as processes. An address does not: two containers with default settings have the same one, and so do
-/// a node and the process that replaces it.
+/// Identifies a node's process. An address is not enough: two containers with default settings share one, and so do a node and
+/// its replacement.
 /// </summary>
 public sealed class ProcessIdentity
 {
@@ -17,24 +17,23 @@ public sealed class ProcessIdentity
         Text = $"{Guid.NewGuid():N} {listener}".TrimEnd();
     }
 
-    /// <summary>
-    /// What is stored: an id made at the start, and which port of which machine the process listens on, where that is known.
-    /// </summary>
+    /// <summary>The stored form: a random id, followed by the machine and port on which the process listens, if known.</summary>
     public string Text { get; }
 
-    /// <summary>The identity of this process, once it listens on a port for remoting.</summary>
+    /// <summary>Creates this process's identity. Call it after the remoting port has been bound.</summary>
     public static ProcessIdentity ListeningOn(string hostName, int port) =>
         new(MachineNetwork() is { } network ? $"{network} {hostName}:{port}" : null);
 
     /// <summary>
-    /// Whether the process <paramref name="other"/> has ended for certain: this one has the port that it listened on.
+    /// Whether the process <paramref name="other"/> has certainly exited, because this process has bound the same port on the
+    /// same machine.
     /// </summary>
     public bool Replaces(string? other) =>
         _listener is not null && other is not null && other != Text && other.EndsWith($" {_listener}", StringComparison.Ordinal);
 
     /// <summary>
-    /// Names this boot of the machine and the network namespace, within which a port has one listener; null where the system does
-    /// not tell.
+    /// Identifies the current boot and network namespace, within which a port has only one listener. Null if the operating system
+    /// does not expose them.
     /// </summary>
     private static string? MachineNetwork()
     {

@@ -1,55 +1,62 @@
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Notices that this process stood still: frozen, or on a machine that was. Meanwhile the others may have declared it dead
-/// and taken over its subscriptions, so it must end before it does anything else. A thread updates a
-/// timestamp. Code checks it before it uses the database, because after a pause it may run before that thread.
+/// Detects that this process was paused, for example with its virtual machine. The other nodes may have downed it and taken over
+/// its subscriptions in the meantime, so it must exit before it writes anything.
 /// </summary>
+/// <remarks>
+/// A thread updates a timestamp every 250 ms. Database code also checks that timestamp, because after a pause it may run before
+/// the thread does. The check precedes each SQL statement instead of running in the actor, because batches wait between the two;
+/// that also covers snapshots and all other tables. A transaction that was already open cannot commit later: PostgreSQL aborts it
+/// after 5 idle seconds.
+/// </remarks>
 public sealed class ProcessPauseGuard : IDisposable
 {
-    private static readonly TimeSpan Beat = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly TimeSpan _limit;
     private readonly TimeProvider _time;
-    private readonly Action<TimeSpan> _end;
+    private readonly Action<TimeSpan> _terminate;
     private readonly ManualResetEventSlim _stopped = new();
     private readonly Thread _thread;
-    private long _beatAt;
-    private int _ended;
+    private long _lastTickAt;
+    private int _terminated;
 
-    /// <summary>Begins to beat.</summary>
+    /// <summary>Starts the monitoring thread.</summary>
     /// <param name="limit">The longest pause that is safe: the split-brain resolver's <c>stable-after</c>.</param>
-    /// <param name="time">Its timestamps; they must go on while the process is frozen.</param>
-    /// <param name="end">Ends the process; gets the length of the pause.</param>
-    public ProcessPauseGuard(TimeSpan limit, TimeProvider time, Action<TimeSpan> end)
+    /// <param name="time">A clock whose timestamps keep advancing while the process is paused.</param>
+    /// <param name="terminate">Terminates the process. Receives the length of the pause.</param>
+    public ProcessPauseGuard(TimeSpan limit, TimeProvider time, Action<TimeSpan> terminate)
     {
         _limit = limit;
         _time = time;
-        _end = end;
-        _beatAt = time.GetTimestamp();
+        _terminate = terminate;
+        _lastTickAt = time.GetTimestamp();
         _thread = new Thread(Run) { IsBackground = true, Name = "pause-guard", Priority = ThreadPriority.AboveNormal };
         _thread.Start();
     }
 
-    /// <summary>A watch that kills this process: nothing that an orderly end would run may still reach the database.</summary>
+    /// <summary>
+    /// Creates a guard that kills this process (exit code 137), because a graceful shutdown could still write to the database. A
+    /// supervisor must restart the node.
+    /// </summary>
     public static ProcessPauseGuard KillingThisProcess(TimeSpan limit) => new(limit, TimeProvider.System, Kill);
 
-    /// <summary>Call before touching the database.</summary>
-    /// <exception cref="InvalidOperationException">The process stood still too long, and is about to end.</exception>
+    /// <summary>Call this before each database statement.</summary>
+    /// <exception cref="InvalidOperationException">The process was paused for too long and is about to exit.</exception>
     public void ThrowIfStoodStill()
     {
-        var pause = _time.GetElapsedTime(Volatile.Read(ref _beatAt));
-        if (pause <= _limit && Volatile.Read(ref _ended) == 0)
+        var pause = _time.GetElapsedTime(Volatile.Read(ref _lastTickAt));
+        if (pause <= _limit && Volatile.Read(ref _terminated) == 0)
         {
             return;
         }
 
-        End(pause);
+        Terminate(pause);
         throw new InvalidOperationException(
             "This process stood still so long that others may have taken over its work; it ends.");
     }
 
-    /// <inheritdoc />
     public void Dispose()
     {
         _stopped.Set();
@@ -61,25 +68,25 @@ public sealed class ProcessPauseGuard : IDisposable
     {
         do
         {
-            // Read once: a pause between two reads would be no part of this beat, and the second would hide it from the next.
+            // Read the clock only once. A pause between two reads would go unnoticed by both this check and the next.
             var now = _time.GetTimestamp();
-            var pause = _time.GetElapsedTime(_beatAt, now);
+            var pause = _time.GetElapsedTime(_lastTickAt, now);
             if (pause > _limit)
             {
-                End(pause);
+                Terminate(pause);
                 return;
             }
 
-            Volatile.Write(ref _beatAt, now);
+            Volatile.Write(ref _lastTickAt, now);
         }
-        while (!_stopped.Wait(Beat));
+        while (!_stopped.Wait(TickInterval));
     }
 
-    private void End(TimeSpan pause)
+    private void Terminate(TimeSpan pause)
     {
-        if (Interlocked.Exchange(ref _ended, 1) == 0)
+        if (Interlocked.Exchange(ref _terminated, 1) == 0)
         {
-            _end(pause);
+            _terminate(pause);
         }
     }
 
@@ -87,7 +94,7 @@ public sealed class ProcessPauseGuard : IDisposable
     {
         Console.Error.WriteLine(
             $"This node stood still for {pause.TotalSeconds:0.0} s; others may own its subscriptions now. It ends itself.");
-        // For a second at most, if nobody reads the log.
+        // Blocks for at most one second if the output is not being read.
         Console.Error.Flush();
         using var self = System.Diagnostics.Process.GetCurrentProcess();
         self.Kill();

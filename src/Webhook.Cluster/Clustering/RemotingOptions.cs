@@ -11,12 +11,14 @@ public sealed class RemotingOptions
     /// <summary>Port to bind to; 0 takes a free one.</summary>
     public int Port { get; set; } = 4053;
 
-    /// <summary>The name others use to reach this node, where it differs from <see cref="HostName"/>.</summary>
+    /// <summary>
+    /// The host name that other nodes and senders use to reach this node, if it differs from <see cref="HostName"/>.
+    /// </summary>
     public string? PublicHostName { get; set; }
 
-    /// <summary>Host name and port by which others reach this node.</summary>
+    /// <summary>The <c>host:port</c> at which other nodes and senders reach this node.</summary>
     internal string PublicAddress => $"{(string.IsNullOrEmpty(PublicHostName) ? HostName : PublicHostName)}:{Port}";
 
-    /// <summary>Certificates; without them remoting is in clear and lets everybody in.</summary>
+    /// <summary>The mutual TLS settings. Without them, remoting is unencrypted and unauthenticated.</summary>
     public TlsOptions Tls { get; set; } = new();
 }

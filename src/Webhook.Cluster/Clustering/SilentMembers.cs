@@ -16,7 +16,7 @@ internal sealed class SilentMembers(TimeProvider clock)
     {
         string[] missing = rows is null ? [] : [.. members.Except(rows.Where(row => row.Recent).Select(row => row.Address))];
         _silence.Observe(missing);
-        HashSet<string> silent = [.. missing.Where(member => _silence.Of(member) > SeedNodePolicy.MemberWindow)];
+        HashSet<string> silent = [.. missing.Where(member => _silence.Elapsed(member) > SeedNodePolicy.MemberWindow)];
         string[] unreported = [.. silent.Except(_reported)];
         _reported = silent;
         return unreported;

@@ -3,17 +3,17 @@ using System.Diagnostics.Metrics;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// What this node counted in the last hour. It listens to the node's own instruments, so that each thing is counted once.
+/// This node's activity over the last hour, in fixed time slots. It listens to the node's own metrics, so the code that records
+/// them does not have to count twice.
 /// </summary>
 public sealed class ActivityHistory : BackgroundService
 {
-    /// <summary>How long a slot is, in seconds.</summary>
     public const int SlotSeconds = 10;
 
-    /// <summary>How many slots are kept.</summary>
+    /// <summary>The number of slots that are kept.</summary>
     public const int Slots = 360;
 
-    /// <summary>How late an attempt may begin before it counts as late, in seconds; as the alert has it.</summary>
+    /// <summary>The delay above which an attempt counts as late. Matches the alert <c>WebhookAttemptsLate</c>.</summary>
     private const double LateSeconds = 10;
 
     private static readonly int Series = Enum.GetValues<NodeActivity>().Length;
@@ -24,7 +24,6 @@ public sealed class ActivityHistory : BackgroundService
     private readonly long[] _totals = new long[Series];
     private readonly List<long[]> _ends = [new long[Series]];
 
-    /// <summary>Listens to the instruments of <paramref name="meters"/>.</summary>
     public ActivityHistory(IMeterFactory meters, TimeProvider clock)
     {
         _clock = clock;
@@ -48,7 +47,7 @@ public sealed class ActivityHistory : BackgroundService
     /// <summary>Total of the last 60 to 70 seconds of <paramref name="slots"/>: the latest slot is still growing.</summary>
     public static long LastMinute(IReadOnlyList<long> slots) => slots.TakeLast((60 / SlotSeconds) + 1).Sum();
 
-    /// <summary>The counts of each slot that is kept, oldest first, the one under way last; and that one's number.</summary>
+    /// <summary>Returns the current slot's number, and the counts per slot from the oldest to the current one.</summary>
     internal (long LastSlot, Func<NodeActivity, IReadOnlyList<long>> Counts) Read()
     {
         List<long[]> ends;
@@ -60,7 +59,7 @@ public sealed class ActivityHistory : BackgroundService
         return (Slot(), activity => [.. ends.Skip(1).Zip(ends, (end, begin) => end[(int)activity] - begin[(int)activity])]);
     }
 
-    /// <summary>Ends the slot under way.</summary>
+    /// <summary>Closes the current slot.</summary>
     internal void EndSlot()
     {
         lock (_gate)
@@ -73,19 +72,17 @@ public sealed class ActivityHistory : BackgroundService
         }
     }
 
-    /// <inheritdoc />
     public override void Dispose()
     {
         _listener.Dispose();
         base.Dispose();
     }
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         for (var slot = Slot(); ; slot++)
         {
-            // Slots begin at the same moments on all nodes, so that they can be summed.
+            // Slots are aligned to the clock, so that the counts of all nodes can be added up.
             var end = DateTimeOffset.FromUnixTimeSeconds((slot + 1) * SlotSeconds);
             if (end - _clock.GetUtcNow() is { Ticks: > 0 } rest)
             {
@@ -125,7 +122,7 @@ public sealed class ActivityHistory : BackgroundService
     }
 }
 
-/// <summary>What is counted.</summary>
+/// <summary>The series that <see cref="ActivityHistory"/> records.</summary>
 internal enum NodeActivity
 {
     Accepted,

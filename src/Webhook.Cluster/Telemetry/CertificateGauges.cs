@@ -6,21 +6,21 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// Tells in time that a certificate of this node ends: by a metric, in the log once a day, and on the overview of the dashboard.
+/// Warns before this node's certificates expire: through a metric, a daily log entry and the dashboard's overview.
 /// </summary>
 internal sealed partial class CertificateGauges : BackgroundService
 {
-    /// <summary>How long before the end people are warned; as the alert has it.</summary>
-    private static readonly TimeSpan NoticePeriod = TimeSpan.FromDays(14);
+    /// <summary>How long before expiry the warnings start. Matches the alert <c>WebhookCertificateEnding</c>.</summary>
+    private static readonly TimeSpan WarningPeriod = TimeSpan.FromDays(14);
 
-    /// <summary>How often the files are looked at.</summary>
+    /// <summary>How often the certificate files are checked.</summary>
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly Lock _gate = new();
     private readonly HttpsCertificate _https;
     private readonly TimeProvider _clock;
     private readonly ILogger<CertificateGauges> _log;
-    private readonly DateTimeOffset? _remotingEndsAt;
+    private readonly DateTimeOffset? _remotingExpiresAt;
     private DateTimeOffset _warnedAt;
 
     public CertificateGauges(
@@ -30,7 +30,7 @@ internal sealed partial class CertificateGauges : BackgroundService
         _clock = clock;
         _log = log;
         // Remoting keeps the certificate that it started with.
-        _remotingEndsAt = remoting.IsOn
+        _remotingExpiresAt = remoting.IsOn
             ? ClusterTls.Load(remoting.CertificatePath!, remoting.Password, remoting.AuthorityPath!).EndsAt
             : null;
         meters.Create(WebhookMeter.Name)
@@ -38,17 +38,17 @@ internal sealed partial class CertificateGauges : BackgroundService
                 "webhook.certificate.remaining", Remaining, "s", "Time until a certificate that this node shows ends");
     }
 
-    /// <summary>A sentence for each certificate that ends soon or has ended.</summary>
+    /// <summary>One warning for each certificate that expires soon or has expired.</summary>
     public IReadOnlyList<string> Warnings =>
     [
-        .. Ends().Where(c => c.End - _clock.GetUtcNow() < NoticePeriod)
+        .. Expiries().Where(c => c.End - _clock.GetUtcNow() < WarningPeriod)
             .Select(c =>
                 $"The certificate for {c.Name} {(c.End > _clock.GetUtcNow() ? "ends" : "ended")} "
                     + $"on {c.End.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}. {c.Advice}"),
     ];
 
-    /// <summary>Reads renewed files, and warns when it is time to.</summary>
-    internal void Look()
+    /// <summary>Reloads renewed certificate files, and logs the warnings at most once a day.</summary>
+    internal void Check()
     {
         lock (_gate)
         {
@@ -58,31 +58,30 @@ internal sealed partial class CertificateGauges : BackgroundService
                 _warnedAt = _clock.GetUtcNow();
                 foreach (var warning in warnings)
                 {
-                    LogEnd(warning);
+                    LogExpiry(warning);
                 }
             }
         }
     }
 
-    /// <inheritdoc />
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         using var timer = new PeriodicTimer(Period, _clock);
         do
         {
-            Look();
+            Check();
         }
         while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
-    private IEnumerable<(string Name, DateTimeOffset End, string Advice)> Ends()
+    private IEnumerable<(string Name, DateTimeOffset End, string Advice)> Expiries()
     {
         if (_https.EndsAt is { } https)
         {
             yield return ("https", https, "Renew its file; no restart is needed.");
         }
 
-        if (_remotingEndsAt is { } remoting)
+        if (_remotingExpiresAt is { } remoting)
         {
             yield return (
                 "remoting", remoting,
@@ -90,10 +89,10 @@ internal sealed partial class CertificateGauges : BackgroundService
         }
     }
 
-    private IEnumerable<Measurement<double>> Remaining() => Ends()
+    private IEnumerable<Measurement<double>> Remaining() => Expiries()
         .Select(c => new Measurement<double>(
             (c.End - _clock.GetUtcNow()).TotalSeconds, new KeyValuePair<string, object?>("certificate", c.Name)));
 
     [LoggerMessage(LogLevel.Warning, "{Warning}")]
-    private partial void LogEnd(string warning);
+    private partial void LogExpiry(string warning);
 }

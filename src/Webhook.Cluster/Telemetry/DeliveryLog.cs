@@ -4,30 +4,26 @@ using Webhook.Domain.Events;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// Logs each outcome once it is durable, with subscription and event as fields. Under load it leaves most lines out and
-/// counts them. Metrics have the totals, and the subscription has each attempt.
+/// Logs the outcome of each attempt once it is durable, with the subscription and event as structured fields. Under load, most
+/// lines are suppressed and only counted. Metrics have the totals, and the subscription's history has every attempt.
 /// </summary>
-/// <param name="log">Where the lines go.</param>
-/// <param name="clock">Measures the seconds.</param>
 public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider clock)
 {
-    /// <summary>
-    /// The most lines per second about deliveries. Failures and refusals have a separate limit of the same size.
-    /// </summary>
+    /// <summary>The rate limit for deliveries. Failures and refusals have a separate limit of the same size.</summary>
     public const int LinesPerSecond = 20;
 
     private readonly LogRateLimiter _deliveries = new(LinesPerSecond, clock);
     private readonly LogRateLimiter _problems = new(LinesPerSecond, clock);
 
-    /// <summary>Writes what <paramref name="happened"/> says of attempts: a part of a record. Nothing for other parts.</summary>
-    public void Recorded(string subscription, SubscriptionEvent happened)
+    /// <summary>Logs the attempts in a persisted event. Events without attempts are ignored.</summary>
+    public void Recorded(string subscription, SubscriptionEvent persisted)
     {
         if (!log.IsEnabled(LogLevel.Information))
         {
             return;
         }
 
-        switch (happened)
+        switch (persisted)
         {
             case EventsDelivered { Deliveries: var deliveries }:
                 foreach (var delivery in deliveries)
@@ -58,13 +54,13 @@ public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider c
 
     private bool MayWrite(LogRateLimiter limiter, string what)
     {
-        var (may, leftOut) = limiter.Ask();
-        if (leftOut > 0)
+        var (isAllowed, suppressed) = limiter.TryAcquire();
+        if (suppressed > 0)
         {
-            LeftOut(leftOut, what);
+            LogSuppressed(suppressed, what);
         }
 
-        return may;
+        return isAllowed;
     }
 
     private void Undelivered(string subscription, AttemptRecord attempt, string consequence)
@@ -88,5 +84,5 @@ public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider c
         string subscription, string @event, Outcome outcome, string consequence, string? problem, double durationMs);
 
     [LoggerMessage(LogLevel.Information, "{Count} lines of {What} were left out within a second")]
-    private partial void LeftOut(int count, string what);
+    private partial void LogSuppressed(int count, string what);
 }

@@ -4,12 +4,11 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// Shows what <c>/healthz</c> says, for each of its checks: 1 for healthy, 0 for not. Logs when a check begins to fail, and when
-/// it passes again.
+/// Publishes each <c>/healthz</c> check as a gauge (1 if healthy, otherwise 0), and logs when a check fails or recovers.
 /// </summary>
 internal sealed partial class HealthGauges : IHealthCheckPublisher
 {
-    /// <summary>How often the checks run though nobody asks.</summary>
+    /// <summary>How often the checks run in the background.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
     private readonly ILogger<HealthGauges> _log;
@@ -25,7 +24,7 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
                 "webhook.health", Checks, description: "1 for each health check of this node that is healthy, else 0");
     }
 
-    /// <summary>What the checks found wrong when they last ran, in words.</summary>
+    /// <summary>Descriptions of the checks that failed in the latest run.</summary>
     public IReadOnlyList<string> Faults =>
         _report is { } report
             ?
@@ -35,11 +34,10 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
             ]
             : [];
 
-    /// <inheritdoc />
     public Task PublishAsync(HealthReport report, CancellationToken cancellationToken)
     {
         _report = report;
-        // A node that starts is not ready for a while.
+        // Failing checks are expected during startup, so log nothing until the node has been ready once.
         _wasReady |= report.Status == HealthStatus.Healthy;
         if (_wasReady)
         {

@@ -1,30 +1,30 @@
 namespace Webhook.Cluster.Telemetry;
 
-/// <summary>Allows a number of log lines per second, and counts the ones left out.</summary>
-/// <param name="perSecond">The most lines in a second.</param>
-/// <param name="clock">Measures the seconds.</param>
+/// <summary>Limits the number of log lines per second, and counts the suppressed lines.</summary>
 internal sealed class LogRateLimiter(int perSecond, TimeProvider clock)
 {
     private readonly Lock _gate = new();
-    private long _begin = clock.GetTimestamp();
-    private int _asked;
+    private long _windowStart = clock.GetTimestamp();
+    private int _requests;
 
-    /// <summary>Asks for a line.</summary>
-    /// <returns>Whether it may be written, and how many lines were left out in the second before; that count is given
-    /// once.</returns>
-    public (bool May, int LeftOut) Ask()
+    /// <summary>Requests permission to write one line.</summary>
+    /// <returns>
+    /// Whether the line may be written, and how many lines were suppressed in the previous window. That count is returned only
+    /// once.
+    /// </returns>
+    public (bool IsAllowed, int Suppressed) TryAcquire()
     {
         lock (_gate)
         {
-            var leftOut = 0;
-            if (clock.GetElapsedTime(_begin) >= TimeSpan.FromSeconds(1))
+            var suppressed = 0;
+            if (clock.GetElapsedTime(_windowStart) >= TimeSpan.FromSeconds(1))
             {
-                leftOut = Math.Max(0, _asked - perSecond);
-                _begin = clock.GetTimestamp();
-                _asked = 0;
+                suppressed = Math.Max(0, _requests - perSecond);
+                _windowStart = clock.GetTimestamp();
+                _requests = 0;
             }
 
-            return (++_asked <= perSecond, leftOut);
+            return (++_requests <= perSecond, suppressed);
         }
     }
 }

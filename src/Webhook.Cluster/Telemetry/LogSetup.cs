@@ -3,12 +3,11 @@ using Microsoft.Extensions.Logging.Console;
 
 namespace Webhook.Cluster.Telemetry;
 
-/// <summary>What a node logs by default.</summary>
 internal static class LogSetup
 {
     /// <summary>
-    /// A line each on the console, without what others write that tells an operator nothing, or that a line of the node's own
-    /// tells better. Below what else is configured, so that anybody can have another format, and those lines.
+    /// Single-line console output, without library messages that are noise or that duplicate the node's own. These defaults have
+    /// the lowest precedence, so operators can override each of them.
     /// </summary>
     private static readonly Dictionary<string, string?> Defaults = new()
     {
@@ -16,14 +15,14 @@ internal static class LogSetup
         ["Logging:Console:FormatterOptions:SingleLine"] = bool.TrueString,
         ["Logging:LogLevel:Akka"] = nameof(LogLevel.Warning),
         ["Logging:LogLevel:Microsoft.AspNetCore"] = nameof(LogLevel.Warning),
-        // Each probe of a node that starts would be an error; HealthGauges reports what fails after that.
+        // Every readiness probe during startup would log an error. HealthGauges logs later failures.
         ["Logging:LogLevel:Microsoft.Extensions.Diagnostics.HealthChecks"] = nameof(LogLevel.None),
-        // KeyRingStart says the same with what to do.
+        // KeyRingStart logs the same warning, with the fix.
         ["Logging:LogLevel:Microsoft.AspNetCore.DataProtection.KeyManagement.XmlKeyManager"] = nameof(LogLevel.Error),
         ["Logging:LogLevel:System.Net.Http"] = nameof(LogLevel.Warning),
     };
 
-    /// <summary>Adds them. The host logs to the console by itself.</summary>
+    /// <summary>Adds the default settings. The host registers the console logger.</summary>
     public static void AddWebhookLogging(this WebApplicationBuilder builder) =>
         builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = Defaults });
 }

@@ -6,7 +6,7 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// What is looked up on this node on request. POSTs in flight are its own: take their sum over the nodes.
+/// Gauges that are read from this node when metrics are collected. In-flight POSTs are per node, so sum them across nodes.
 /// </summary>
 internal sealed class NodeGauges : BackgroundService
 {
@@ -35,14 +35,13 @@ internal sealed class NodeGauges : BackgroundService
             "Members that this node sees and cannot reach");
     }
 
-    /// <inheritdoc />
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        _counters.BeginAtZero();
+        _counters.InitializeCounters();
         return Task.CompletedTask;
     }
 
-    /// <summary>Not injected: the actor system must not be there before the journal's tables are.</summary>
+    /// <summary>Resolves the actor system lazily, because it must not start before the journal's tables exist.</summary>
     private static int Members(IServiceProvider services, bool reachable)
     {
         var state = Akka.Cluster.Cluster.Get(services.GetRequiredService<ActorSystem>()).State;

@@ -5,16 +5,18 @@ using System.Text;
 
 namespace Webhook.Cluster.Telemetry;
 
-/// <summary>
-/// Standard output and standard error of a node's process. Writing a line never waits for its reader. The logger of the
-/// framework has a queue, too, but waits when it is full, and writes on the caller's thread once a write has failed.
-/// </summary>
+/// <summary>Replaces standard output and standard error, so that logging never blocks on a slow reader.</summary>
+/// <remarks>
+/// .NET's console logger also has a queue, but by default it blocks when the queue is full, and it writes on the caller's thread
+/// after a write has failed. Its <c>DropWrite</c> mode is no substitute: it does not expose the number of dropped lines, which
+/// the metric <c>webhook.log.dropped</c> reports.
+/// </remarks>
 internal sealed class NonBlockingConsole
 {
     private readonly NonBlockingWriter[] _writers =
         [new(WriterTo(1), Console.OutputEncoding), new(WriterTo(2), Console.OutputEncoding)];
 
-    /// <summary>Lines that were dropped since the start.</summary>
+    /// <summary>The number of lines dropped since startup.</summary>
     public long Dropped => _writers.Sum(w => w.Dropped);
 
     /// <summary>Replaces <see cref="Console.Out"/> and <see cref="Console.Error"/> until the process ends.</summary>
@@ -27,11 +29,12 @@ internal sealed class NonBlockingConsole
         return console;
     }
 
-    /// <summary>Has <paramref name="tell"/> called with the number of dropped lines when the next ones are read again.</summary>
-    public void OnRecovered(Action<long> tell) => Array.ForEach(_writers, w => w.Recovered = tell);
+    /// <summary>Registers a callback that receives the number of dropped lines once output flows again.</summary>
+    public void OnRecovered(Action<long> callback) => Array.ForEach(_writers, w => w.Recovered = callback);
 
     /// <summary>
-    /// Not the framework's stream: that one locks <see cref="Console.Out"/> while it writes, and so stops all others.
+    /// Bypasses .NET's console stream on Unix, which locks <see cref="Console.Out"/> while writing and so blocks all other
+    /// writers.
     /// </summary>
     private static Func<ReadOnlySpan<byte>, int> WriterTo(int descriptor)
     {
@@ -66,7 +69,7 @@ internal sealed class NonBlockingConsole
                 case Interrupted:
                     break;
                 case FullOnLinux or FullOnMacOs:
-                    // Whoever started the node made the pipe return at once.
+                    // EAGAIN: the parent process made the pipe non-blocking.
                     Thread.Sleep(TimeSpan.FromMilliseconds(20));
                     break;
                 default:
@@ -80,25 +83,23 @@ internal sealed class NonBlockingConsole
     private static extern nint Write(int descriptor, ref byte bytes, nint count);
 }
 
-/// <summary>
-/// Writes text on a thread of its own. While that cannot write as fast as text comes, or not at all, text is dropped and counted.
-/// </summary>
+/// <summary>Writes text on a dedicated thread. If the output is too slow or fails, lines are dropped and counted.</summary>
 internal sealed class NonBlockingWriter : TextWriter
 {
-    /// <summary>How many bytes may wait: some ten thousand lines.</summary>
+    /// <summary>The buffer's size in bytes: about 10,000 lines.</summary>
     public const int Capacity = 2 << 20;
 
     private static readonly TimeSpan FlushTimeout = TimeSpan.FromSeconds(1);
 
     private readonly BlockingCollection<byte[]> _lines = [];
     private readonly Func<ReadOnlySpan<byte>, int> _write;
-    private long _waiting;
+    private long _buffered;
     private long _dropped;
-    private long _told;
-    private bool _isCut;
+    private long _reported;
+    private bool _isMidLine;
 
-    /// <summary>Begins to write.</summary>
-    /// <param name="write">Writes some of the bytes, and says how many. May block; throws if it cannot write.</param>
+    /// <summary>Starts the writer thread.</summary>
+    /// <param name="write">Writes some of the bytes and returns how many. May block, and throws on failure.</param>
     /// <param name="encoding">The encoding of the text.</param>
     public NonBlockingWriter(Func<ReadOnlySpan<byte>, int> write, Encoding encoding)
         : base(CultureInfo.InvariantCulture)
@@ -108,39 +109,34 @@ internal sealed class NonBlockingWriter : TextWriter
         new Thread(Run) { IsBackground = true, Name = "console" }.Start();
     }
 
-    /// <inheritdoc />
     public override Encoding Encoding { get; }
 
-    /// <summary>Lines that were dropped.</summary>
+    /// <summary>The number of lines dropped so far.</summary>
     public long Dropped => Interlocked.Read(ref _dropped);
 
-    /// <summary>Called with the number of lines that were dropped, once all that waited is written.</summary>
+    /// <summary>Called with the number of newly dropped lines once the buffer has drained.</summary>
     public Action<long>? Recovered { get; set; }
 
-    /// <inheritdoc />
     public override void Write(char value) => Write([value], 0, 1);
 
-    /// <inheritdoc />
     public override void Write(char[] buffer, int index, int count) => Add(Encoding.GetBytes(buffer, index, count));
 
-    /// <inheritdoc />
     public override void Write(string? value) => Add(Encoding.GetBytes(value ?? ""));
 
-    /// <inheritdoc />
     public override void WriteLine(string? value) => Write(value + NewLine);
 
-    /// <summary>Waits a second at most until all is written.</summary>
-    public override void Flush() => SpinWait.SpinUntil(() => Interlocked.Read(ref _waiting) == 0, FlushTimeout);
+    /// <summary>Waits up to one second for the buffer to drain.</summary>
+    public override void Flush() => SpinWait.SpinUntil(() => Interlocked.Read(ref _buffered) == 0, FlushTimeout);
 
     private void Add(byte[] line)
     {
-        if (Interlocked.Add(ref _waiting, line.Length) <= Capacity)
+        if (Interlocked.Add(ref _buffered, line.Length) <= Capacity)
         {
             _lines.Add(line);
             return;
         }
 
-        Interlocked.Add(ref _waiting, -line.Length);
+        Interlocked.Add(ref _buffered, -line.Length);
         Interlocked.Increment(ref _dropped);
     }
 
@@ -149,10 +145,10 @@ internal sealed class NonBlockingWriter : TextWriter
         foreach (var line in _lines.GetConsumingEnumerable())
         {
             var isWritten = TryWrite(line);
-            if (Interlocked.Add(ref _waiting, -line.Length) == 0 && isWritten && Dropped is var dropped && dropped > _told)
+            if (Interlocked.Add(ref _buffered, -line.Length) == 0 && isWritten && Dropped is var dropped && dropped > _reported)
             {
-                var more = dropped - _told;
-                _told = dropped;
+                var more = dropped - _reported;
+                _reported = dropped;
                 Recovered?.Invoke(more);
             }
         }
@@ -163,10 +159,10 @@ internal sealed class NonBlockingWriter : TextWriter
         var written = 0;
         try
         {
-            if (_isCut)
+            if (_isMidLine)
             {
                 _write("\n"u8);
-                _isCut = false;
+                _isMidLine = false;
             }
 
             while (written < line.Length)
@@ -178,8 +174,8 @@ internal sealed class NonBlockingWriter : TextWriter
         }
         catch (IOException)
         {
-            // A full disk takes the start of a line.
-            _isCut |= written > 0;
+            // A full disk can accept part of a line. If so, start the next write with a line break.
+            _isMidLine |= written > 0;
             Interlocked.Increment(ref _dropped);
             return false;
         }

@@ -11,20 +11,20 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// Metrics for Prometheus at <c>/metrics</c>; metrics, traces and logs by OTLP where the standard environment variables name a
-/// receiver.
+/// Serves Prometheus metrics at <c>/metrics</c>, and exports metrics, traces and logs over OTLP if the standard OpenTelemetry
+/// environment variables ask for it.
 /// </summary>
 internal static class TelemetrySetup
 {
     private const string ServiceName = "webhook";
 
-    /// <summary>How long the last export may take, in milliseconds.</summary>
+    /// <summary>The timeout of the final export at shutdown, in milliseconds.</summary>
     private const int LastExportTimeout = 2000;
 
     /// <summary>Adds the instruments and their exporters.</summary>
     /// <param name="services">The node's services.</param>
-    /// <param name="instance">Tells this node from others; its address.</param>
-    /// <param name="configuration">Has the standard environment variables.</param>
+    /// <param name="instance">The node's address, used as the service instance id.</param>
+    /// <param name="configuration">Provides the OpenTelemetry environment variables.</param>
     public static IServiceCollection AddWebhookTelemetry(
         this IServiceCollection services, string instance, IConfiguration configuration)
     {
@@ -49,7 +49,7 @@ internal static class TelemetrySetup
             telemetry.WithMetrics(metrics => metrics.AddOtlpExporter(options => Configure(options, configuration, "METRICS")));
         }
 
-        // A provider without an exporter would have every event traced for nobody.
+        // Register tracing only with an exporter. Otherwise every event would create spans that go nowhere.
         if (IsExported(configuration, "TRACES"))
         {
             telemetry.WithTracing(traces =>
@@ -64,12 +64,13 @@ internal static class TelemetrySetup
         return services;
     }
 
-    /// <summary>Maps <c>/metrics</c>; where keys are configured, scraping needs one that may read.</summary>
+    /// <summary>Maps <c>/metrics</c>. If API keys are configured, scraping requires a key with read access.</summary>
     public static void MapWebhookMetrics(this IEndpointRouteBuilder routes) =>
         routes.MapPrometheusScrapingEndpoint("/metrics").RequireAuthorization(Policies.Calling);
 
     /// <summary>
-    /// Exports what is left. Otherwise a receiver that hangs would delay the end of the process by five seconds for each signal.
+    /// Flushes all signals in parallel with a short timeout. By default, an unresponsive collector would delay shutdown by five
+    /// seconds per signal.
     /// </summary>
     public static Task ShutDownAsync(IServiceProvider services) => Task.WhenAll(
         Task.Run(() => services.GetService<MeterProvider>()?.Shutdown(LastExportTimeout)),
@@ -77,7 +78,7 @@ internal static class TelemetrySetup
         Task.Run(() => services.GetService<LoggerProvider>()?.Shutdown(LastExportTimeout)));
 
     /// <summary>
-    /// Whether the standard variables ask for this signal by OTLP: they name the exporter, or an endpoint and no exporter.
+    /// Whether to export a signal over OTLP: its exporter is set to <c>otlp</c>, or an endpoint is set and no exporter is.
     /// </summary>
     private static bool IsExported(IConfiguration configuration, string signal) =>
         configuration[$"OTEL_{signal}_EXPORTER"] is { } exporters && !string.IsNullOrWhiteSpace(exporters)
@@ -86,31 +87,31 @@ internal static class TelemetrySetup
                 || !string.IsNullOrWhiteSpace(configuration[$"OTEL_EXPORTER_OTLP_{signal}_ENDPOINT"]);
 
     /// <summary>
-    /// Takes the variables of a single signal. The exporter reads the common ones itself, but these only with
+    /// Applies the signal-specific variables. The exporter reads the common variables itself, but reads these only with
     /// <c>UseOtlpExporter</c>, which exports all signals or none.
     /// </summary>
     private static void Configure(OtlpExporterOptions options, IConfiguration configuration, string signal)
     {
-        string? Of(string name) =>
+        string? Setting(string name) =>
             configuration[$"OTEL_EXPORTER_OTLP_{signal}_{name}"]?.Trim() is { Length: > 0 } value ? value : null;
 
-        if (Of("PROTOCOL") is { } protocol)
+        if (Setting("PROTOCOL") is { } protocol)
         {
             options.Protocol = protocol == "http/protobuf" ? OtlpExportProtocol.HttpProtobuf : OtlpExportProtocol.Grpc;
         }
 
-        if (Uri.TryCreate(Of("ENDPOINT"), UriKind.Absolute, out var endpoint))
+        if (Uri.TryCreate(Setting("ENDPOINT"), UriKind.Absolute, out var endpoint))
         {
             options.Endpoint = endpoint;
         }
 
-        if (int.TryParse(Of("TIMEOUT"), NumberStyles.None, CultureInfo.InvariantCulture, out var timeout))
+        if (int.TryParse(Setting("TIMEOUT"), NumberStyles.None, CultureInfo.InvariantCulture, out var timeout))
         {
             options.TimeoutMilliseconds = timeout;
         }
 
-        options.Headers = Of("HEADERS") ?? options.Headers;
-        options.Compression = Of("COMPRESSION") switch
+        options.Headers = Setting("HEADERS") ?? options.Headers;
+        options.Compression = Setting("COMPRESSION") switch
         {
             "gzip" => OtlpExportCompression.GZip,
             null => options.Compression,
@@ -118,7 +119,7 @@ internal static class TelemetrySetup
         };
     }
 
-    /// <summary>What the standard variables say (<c>OTEL_SERVICE_NAME</c>, <c>OTEL_RESOURCE_ATTRIBUTES</c>) wins.</summary>
+    /// <summary>Describes this service. <c>OTEL_SERVICE_NAME</c> and <c>OTEL_RESOURCE_ATTRIBUTES</c> take precedence.</summary>
     private static void Describe(ResourceBuilder resource, string instance) =>
         resource
             .AddService(

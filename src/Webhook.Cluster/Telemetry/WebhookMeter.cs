@@ -7,12 +7,11 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Telemetry;
 
 /// <summary>
-/// Counts what became true: receipts as they are given, attempts as their records are durable. Labels are few and fixed, and
-/// never name a subscription. What is looked up on request is in <see cref="NodeGauges"/>.
+/// The node's counters and histograms. Receipts are counted when they are sent, and attempts once their records are durable.
+/// Labels have low cardinality and never identify a subscription. Gauges are in <see cref="NodeGauges"/>.
 /// </summary>
 public sealed class WebhookMeter
 {
-    /// <summary>The meter's name.</summary>
     public const string Name = Tracing.SourceName;
 
     private static readonly KeyValuePair<string, object?>[] Reasons =
@@ -38,7 +37,6 @@ public sealed class WebhookMeter
     private readonly Counter<long> _woken;
     private readonly Counter<long> _journalFailures;
 
-    /// <summary>Creates the instruments.</summary>
     public WebhookMeter(IMeterFactory meters)
     {
         var meter = meters.Create(Name);
@@ -68,8 +66,10 @@ public sealed class WebhookMeter
             "Records that could not be written, and subscriptions that could not be recovered");
     }
 
-    /// <summary>Shows every counter from zero on: one that begins with its first count shows no increase for it.</summary>
-    public void BeginAtZero()
+    /// <summary>
+    /// Publishes every counter at zero. Prometheus cannot see the first increment of a series that did not exist before.
+    /// </summary>
+    public void InitializeCounters()
     {
         Array.ForEach([_accepted, _duplicate, _relayed, _parked, _woken, _journalFailures], counter => counter.Add(0));
         Array.ForEach([First, Repeated], first => _suspended.Add(0, first));
@@ -77,7 +77,7 @@ public sealed class WebhookMeter
         Array.ForEach(Outcomes, outcome => _attempts.Add(0, outcome));
     }
 
-    /// <summary>A receipt goes out: what it says of an event is durable.</summary>
+    /// <summary>Counts a receipt that is being sent.</summary>
     public void Answered(Receipt receipt)
     {
         switch (receipt)
@@ -94,19 +94,22 @@ public sealed class WebhookMeter
         }
     }
 
-    /// <summary>An event went to another node.</summary>
+    /// <summary>Counts an event that was forwarded to another node.</summary>
     public void Relayed() => _relayed.Add(1);
 
-    /// <summary>An attempt began.</summary>
-    /// <param name="late">How long after it could have begun; below zero, when the clock was set, counts as zero.</param>
+    /// <summary>Records how late an attempt started.</summary>
+    /// <param name="late">
+    /// The time since the attempt could have started. Negative values, caused by clock changes, count as zero.
+    /// </param>
     public void Began(TimeSpan late) => _lateness.Record(Math.Max(0, late.TotalSeconds));
 
     /// <summary>
-    /// Measures the time from the acceptance or replay of events to their delivery. Called when the record of the deliveries is
-    /// durable.
+    /// Records the time from each event's acceptance or replay to its delivery. Call it once the deliveries are durable.
     /// </summary>
-    /// <param name="successes">What was to be recorded.</param>
-    /// <param name="creationRecord">That of the subscription. Attempts from before it are not counted.</param>
+    /// <param name="successes">The successful attempts.</param>
+    /// <param name="creationRecord">
+    /// Identifies the subscription's current creation. Attempts from an earlier one are ignored.
+    /// </param>
     public void DeliveredAfter(IReadOnlyList<RecordOutcome> successes, long creationRecord)
     {
         for (var i = 0; i < successes.Count; i++)
@@ -118,33 +121,33 @@ public sealed class WebhookMeter
         }
     }
 
-    /// <summary>A part of a record became durable.</summary>
-    /// <param name="happened">The part; most records have one.</param>
-    /// <param name="after">The subscription's state after it.</param>
-    public void Recorded(SubscriptionEvent happened, SubscriptionState after)
+    /// <summary>Counts the attempts in an event that has been persisted.</summary>
+    /// <param name="persisted">The persisted event.</param>
+    /// <param name="after">The subscription's state after the event.</param>
+    public void Recorded(SubscriptionEvent persisted, SubscriptionState after)
     {
-        switch (happened)
+        switch (persisted)
         {
             case EventsDelivered { Deliveries: var deliveries }:
                 foreach (var delivery in deliveries)
                 {
-                    Ended(delivery.Attempt);
+                    RecordAttempt(delivery.Attempt);
                 }
 
                 break;
             case EventRefused refused:
-                Ended(refused.Attempt);
+                RecordAttempt(refused.Attempt);
                 _parked.Add(refused.Deferral is null ? 1 : 0);
                 break;
             case TransformationFailed failed:
-                Ended(failed.Attempt);
+                RecordAttempt(failed.Attempt);
                 _parked.Add(1);
                 break;
             case AttemptFailed failed:
-                Ended(failed.Attempt);
+                RecordAttempt(failed.Attempt);
                 if (failed.Consequence == FailureConsequence.Suspend)
                 {
-                    // An endpoint that stays dead is tried, and suspended, again with each new event: no further one fails.
+                    // Each new event retries and suspends a dead endpoint again. Only the first suspension is a new outage.
                     _suspended.Add(1, after.Notifications.Outage is { Suspensions: 1 } ? First : Repeated);
                 }
 
@@ -152,10 +155,10 @@ public sealed class WebhookMeter
         }
     }
 
-    /// <summary>The sweep woke a subscription that was not running.</summary>
+    /// <summary>Counts a subscription that the sweep woke because it was not running.</summary>
     public void Woken() => _woken.Add(1);
 
-    /// <summary>The journal did not take a record, or did not give a subscription's records back.</summary>
+    /// <summary>Counts a failed journal write or recovery.</summary>
     public void JournalFailed() => _journalFailures.Add(1);
 
     private static Histogram<double> Seconds(Meter meter, string name, string description, double[] buckets) =>
@@ -164,16 +167,14 @@ public sealed class WebhookMeter
 
     private static string SnakeCase(string name) => System.Text.Json.JsonNamingPolicy.SnakeCaseLower.ConvertName(name);
 
-    private void Ended(AttemptRecord attempt)
+    private void RecordAttempt(AttemptRecord attempt)
     {
         var outcome = Outcomes[(int)attempt.Outcome];
         _attempts.Add(1, outcome);
         _duration.Record(attempt.DurationMs / 1000, outcome);
     }
 
-    /// <summary>
-    /// Upper bounds in seconds, chosen for a retry interval of minutes and an endpoint that answers within milliseconds.
-    /// </summary>
+    /// <summary>Bucket boundaries in seconds. They cover both responses within milliseconds and retries after minutes.</summary>
     private static class Buckets
     {
         public static readonly double[] Duration =

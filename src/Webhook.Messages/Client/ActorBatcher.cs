@@ -3,28 +3,30 @@ using Akka.Actor;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Collects what an actor sends on in batches. Items that come seldom go on at once. While at least two come in a millisecond, a
-/// batch waits that long for more.
+/// Batches the items that an actor sends, because each message through Akka remoting has a fixed cost. Below two items per
+/// millisecond, items are sent immediately. Above that rate, a batch waits one millisecond for more.
 /// </summary>
 /// <remarks>
-/// The rate is measured by time and not by the size of earlier batches: where each answer brings the next item, batches that do
-/// not wait stay small.
+/// Load is measured as a rate, not by the size of earlier batches: when each reply triggers the next item, batches that never
+/// wait stay small. Only traffic between senders and nodes is batched. Batching between nodes did not help: on two nodes, the
+/// <c>many</c> benchmark reached 0.22 of plain POST throughput with it and 0.25 without (medians of five rounds, range 0.20 to
+/// 0.28).
 /// </remarks>
-/// <param name="maxItems">The most items in a batch.</param>
-/// <param name="maxBytes">The most bytes in a batch, unless one item alone has more.</param>
-/// <param name="sizeOf">How many bytes an item counts.</param>
-/// <param name="send">Sends a batch; it may keep the list.</param>
+/// <param name="maxItems">The maximum number of items in a batch.</param>
+/// <param name="maxBytes">The maximum size of a batch. A single item may exceed it.</param>
+/// <param name="sizeOf">Returns an item's size in bytes.</param>
+/// <param name="send">Sends a batch. The callback may keep the list.</param>
 /// <param name="clock">Measures the rate.</param>
 internal sealed class ActorBatcher<T>(
     int maxItems, int maxBytes, Func<T, int> sizeOf, Action<IReadOnlyList<T>> send, TimeProvider clock)
 {
-    /// <summary>How long a batch waits.</summary>
+    /// <summary>How long a batch waits for more items under load.</summary>
     internal static readonly TimeSpan Delay = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>How long the rate is measured before it counts.</summary>
+    /// <summary>The interval over which the rate is measured.</summary>
     internal static readonly TimeSpan Window = TimeSpan.FromMilliseconds(4);
 
-    /// <summary>Items in each <see cref="Delay"/> from which on a batch waits.</summary>
+    /// <summary>The rate, in items per <see cref="Delay"/>, at which batches start to wait.</summary>
     private const int BusyRate = 2;
 
     private List<T> _batch = [];
@@ -34,8 +36,8 @@ internal sealed class ActorBatcher<T>(
     private bool _isBusy;
 
     /// <summary>
-    /// Adds <paramref name="item"/>. The actor <paramref name="self"/> is told <see cref="Flush"/> when it is time to call
-    /// <see cref="Send"/>. A batch that would become too large is sent before.
+    /// Adds an item, first sending the current batch if the item does not fit. The actor <paramref name="self"/> receives
+    /// <see cref="Flush"/> when it should call <see cref="Send"/>.
     /// </summary>
     public void Add(T item, IActorRef self)
     {
@@ -59,12 +61,12 @@ internal sealed class ActorBatcher<T>(
         }
         else
         {
-            // It arrives behind all messages that wait already, so their items go along.
+            // Flush queues behind the messages already in the mailbox, so their items join this batch.
             self.Tell(Flush.Instance);
         }
     }
 
-    /// <summary>Sends what there is, if anything.</summary>
+    /// <summary>Sends the current batch unless it is empty.</summary>
     public void Send()
     {
         if (_batch.Count > 0)
@@ -86,7 +88,7 @@ internal sealed class ActorBatcher<T>(
         return _isBusy;
     }
 
-    /// <summary>Akka's scheduler ticks every 10 ms, which is too seldom here.</summary>
+    /// <summary>Uses a .NET timer, because Akka's scheduler only ticks every 10 ms.</summary>
     private async Task FlushLaterAsync(IActorRef self)
     {
         await Task.Delay(Delay, clock).ConfigureAwait(false);

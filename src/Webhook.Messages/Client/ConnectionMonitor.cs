@@ -4,19 +4,19 @@ using Microsoft.Extensions.Logging;
 
 namespace Webhook.Messages;
 
-/// <summary>Logs a line when the cluster answers a sender, and one when it does not, with the likely reason.</summary>
+/// <summary>Logs when the sender connects to the cluster, and when receipts stop arriving, with the likely cause.</summary>
 internal sealed class ConnectionMonitor : IDisposable
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
     private readonly PendingReceipts _receipts;
     private readonly LessonEventSenderOptions _options;
     private readonly ILogger _logger;
-    private readonly CancellationTokenSource _end = new();
+    private readonly CancellationTokenSource _disposed = new();
 
-    /// <summary>What the log says; null while it says nothing.</summary>
+    /// <summary>The connection state that was last logged; null before the first log entry.</summary>
     private bool? _isConnected;
 
     public ConnectionMonitor(PendingReceipts receipts, LessonEventSenderOptions options, ILogger logger)
@@ -27,22 +27,22 @@ internal sealed class ConnectionMonitor : IDisposable
         _ = WatchAsync();
     }
 
-    public void Dispose() => _end.Cancel();
+    public void Dispose() => _disposed.Cancel();
 
     private async Task WatchAsync()
     {
-        using var timer = new PeriodicTimer(LookInterval);
+        using var timer = new PeriodicTimer(CheckInterval);
         try
         {
-            while (await timer.WaitForNextTickAsync(_end.Token).ConfigureAwait(false))
+            while (await timer.WaitForNextTickAsync(_disposed.Token).ConfigureAwait(false))
             {
                 try
                 {
-                    await LookAsync().ConfigureAwait(false);
+                    await CheckAsync().ConfigureAwait(false);
                 }
                 catch (Exception e) when (e is not OperationCanceledException)
                 {
-                    // The logger failed, so the line is still to be written.
+                    // The logger threw. The next tick writes the entry again.
                 }
             }
         }
@@ -52,9 +52,9 @@ internal sealed class ConnectionMonitor : IDisposable
         }
     }
 
-    private async Task LookAsync()
+    private async Task CheckAsync()
     {
-        if (_receipts.HasHeard())
+        if (_receipts.TakeReceivedFlag())
         {
             if (_isConnected != true)
             {
@@ -63,9 +63,9 @@ internal sealed class ConnectionMonitor : IDisposable
 
             _isConnected = true;
         }
-        else if (_isConnected != false && _receipts.IsUnanswered && _receipts.Silence >= SilenceLimit)
+        else if (_isConnected != false && _receipts.HasTimedOut && _receipts.Silence >= SilenceLimit)
         {
-            var reasons = await Task.WhenAll(_options.ContactPoints.Select(ReasonAsync)).ConfigureAwait(false);
+            var reasons = await Task.WhenAll(_options.ContactPoints.Select(DiagnoseAsync)).ConfigureAwait(false);
             _logger.LogWarning(
                 "No receipt has come from the cluster for {Seconds} s; events are sent again until one does. {Reasons}",
                 (int)SilenceLimit.TotalSeconds, string.Join(' ', reasons));
@@ -73,15 +73,15 @@ internal sealed class ConnectionMonitor : IDisposable
         }
     }
 
-    /// <summary>What a connection to <paramref name="contactPoint"/> says about the silence.</summary>
-    private async Task<string> ReasonAsync(string contactPoint)
+    /// <summary>Opens a TCP connection to <paramref name="contactPoint"/> to diagnose why no receipts arrive.</summary>
+    private async Task<string> DiagnoseAsync(string contactPoint)
     {
         var address = contactPoint.Split('@')[^1].TrimEnd('/');
         var colon = address.LastIndexOf(':');
         try
         {
             using var client = new TcpClient();
-            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_end.Token);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_disposed.Token);
             timeout.CancelAfter(ConnectTimeout);
             await client
                 .ConnectAsync(
@@ -97,14 +97,16 @@ internal sealed class ConnectionMonitor : IDisposable
         {
             return $"{address} cannot be reached: {e.Message}.";
         }
-        catch (OperationCanceledException) when (!_end.IsCancellationRequested)
+        catch (OperationCanceledException) when (!_disposed.IsCancellationRequested)
         {
             return $"{address} cannot be reached: no connection within {ConnectTimeout.TotalSeconds} s.";
         }
     }
 }
 
-/// <summary>For senders without a logger: warnings go to standard error, since standard output may be a tool's result.</summary>
+/// <summary>
+/// The default logger. Writes warnings to standard error, because standard output may carry a command-line tool's result.
+/// </summary>
 internal sealed class StandardErrorLogger : ILogger
 {
     public static readonly StandardErrorLogger Instance = new();

@@ -3,21 +3,19 @@ using Akka.Cluster.Tools.Client;
 
 namespace Webhook.Messages;
 
-/// <summary>
-/// Sends events to the gateway of some node, by way of a cluster client: several that come in together as one batch.
-/// </summary>
+/// <summary>Sends events to a node's gateway through a cluster client, batching events that arrive close together.</summary>
 /// <remarks>
 /// <see cref="ClusterClient"/> never returns to its initial contact points. If every node that it knows is gone, this actor
 /// replaces it.
 /// </remarks>
 internal sealed class EventSenderActor : UntypedActor
 {
-    /// <summary>The name of the actor that takes events in, on every node.</summary>
+    /// <summary>The name of the gateway actor, which receives events on every node.</summary>
     public const string GatewayName = "lesson-events";
 
     private const string Gateway = "/user/" + GatewayName;
 
-    /// <summary>A client is replaced after so long without any receipt, though events are repeated.</summary>
+    /// <summary>The cluster client is replaced when retries have produced no receipt for this long.</summary>
     internal static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
 
     private readonly Func<IEnumerable<ActorPath>, Props> _createClient;
@@ -30,11 +28,11 @@ internal sealed class EventSenderActor : UntypedActor
     private IActorRef _client;
     private long _clientSince;
 
-    /// <param name="createClient">Creates a cluster client that begins with the contact points and the given nodes.</param>
+    /// <param name="createClient">Creates a cluster client that starts with the contact points and the given nodes.</param>
     /// <param name="knownNodes">The nodes discovered so far. The actor keeps this set up to date for its successor.</param>
-    /// <param name="receipts">Takes the receipts.</param>
-    /// <param name="silence">For how long no receipt has come in.</param>
-    /// <param name="clock">Tells how old the client is.</param>
+    /// <param name="receipts">The actor that receives all receipts.</param>
+    /// <param name="silence">Returns how long the sender has been waiting without any receipt.</param>
+    /// <param name="clock">Measures the cluster client's age.</param>
     public EventSenderActor(
         Func<IEnumerable<ActorPath>, Props> createClient, HashSet<ActorPath> knownNodes, IActorRef receipts,
         Func<TimeSpan> silence, TimeProvider clock)
@@ -46,7 +44,7 @@ internal sealed class EventSenderActor : UntypedActor
         _clock = clock;
         _client = StartClient();
         _batcher = new ActorBatcher<RenderedEvent>(
-            EventBatch.EventsAtMost, EventBatch.BytesAtMost, EventBatch.BytesOf, Send, TimeProvider.System);
+            EventBatch.MaxEvents, EventBatch.MaxBytes, EventBatch.SizeOf, Send, TimeProvider.System);
     }
 
     protected override void OnReceive(object message)
@@ -56,9 +54,9 @@ internal sealed class EventSenderActor : UntypedActor
             case RenderedEvent rendered:
                 _batcher.Add(rendered, Self);
                 break;
-            case Repeat repeat:
+            case Retry retry:
                 ReplaceSilentClient();
-                Send([repeat.Event]);
+                Send([retry.Event]);
                 break;
             case ContactPoints known:
                 _knownNodes.Clear();
@@ -83,7 +81,7 @@ internal sealed class EventSenderActor : UntypedActor
     {
         if (_silence() >= SilenceTimeout && _clock.GetElapsedTime(_clientSince) >= SilenceTimeout)
         {
-            // The events that it still holds have no receipt, so they are repeated.
+            // Events still buffered in the old client get no receipt, so they are retried.
             Context.Stop(_client);
             _client = StartClient();
         }
@@ -102,6 +100,8 @@ internal sealed class EventSenderActor : UntypedActor
             new ClusterClient.Send(Gateway, events is [var only] ? only : new EventBatch(events), localAffinity: true),
             _receipts);
 
-    /// <summary>An event that is sent again. It travels alone, so that nodes that do not know batches yet get it, too.</summary>
-    internal sealed record Repeat(RenderedEvent Event) : INoSerializationVerificationNeeded;
+    /// <summary>
+    /// A retried event. Retries are never batched, so a node that predates batches costs the sender only one retry.
+    /// </summary>
+    internal sealed record Retry(RenderedEvent Event) : INoSerializationVerificationNeeded;
 }

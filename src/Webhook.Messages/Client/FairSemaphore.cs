@@ -1,24 +1,24 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// Limits how many events are under way. Events that wait are served by turns of their subscriptions, so that many events for one
-/// hold up no other.
+/// Limits the number of events in flight. Free slots go to subscriptions in round-robin order, so a burst for one subscription
+/// does not block the others.
 /// </summary>
-/// <param name="limit">How many events may be under way.</param>
+/// <param name="limit">The maximum number of events in flight.</param>
 internal sealed class FairSemaphore(int limit)
 {
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Queue<TaskCompletionSource>> _waiting = new(StringComparer.Ordinal);
 
-    /// <summary>The subscriptions for which events wait; the first is next.</summary>
-    private readonly Queue<string> _turns = new();
+    /// <summary>The subscriptions that are waiting for a slot, in round-robin order.</summary>
+    private readonly Queue<string> _rotation = new();
     private int _free = limit;
 
-    /// <summary>Waits until an event of this subscription may be under way.</summary>
+    /// <summary>Waits for a slot for one event of the subscription.</summary>
     public Task WaitAsync(string subscriptionId, CancellationToken cancellation)
     {
         cancellation.ThrowIfCancellationRequested();
-        TaskCompletionSource mine;
+        TaskCompletionSource waiter;
         lock (_lock)
         {
             if (_free > 0)
@@ -27,47 +27,47 @@ internal sealed class FairSemaphore(int limit)
                 return Task.CompletedTask;
             }
 
-            mine = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            waiter = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             if (!_waiting.TryGetValue(subscriptionId, out var queue))
             {
                 _waiting[subscriptionId] = queue = new Queue<TaskCompletionSource>();
-                _turns.Enqueue(subscriptionId);
+                _rotation.Enqueue(subscriptionId);
             }
 
-            queue.Enqueue(mine);
+            queue.Enqueue(waiter);
         }
 
-        return WaitForTurnAsync(mine, cancellation);
+        return WaitForTurnAsync(waiter, cancellation);
     }
 
-    /// <summary>Whether events of other subscriptions wait.</summary>
-    public bool OthersWait(string subscriptionId)
+    /// <summary>Whether any other subscription is waiting for a slot.</summary>
+    public bool HasOtherWaiters(string subscriptionId)
     {
         lock (_lock)
         {
-            return _turns.Any(waiting => waiting != subscriptionId);
+            return _rotation.Any(waiting => waiting != subscriptionId);
         }
     }
 
-    /// <summary>An event is no longer under way: the next one may be.</summary>
+    /// <summary>Releases a slot to the next waiter.</summary>
     public void Release()
     {
         lock (_lock)
         {
-            while (_turns.TryDequeue(out var subscriptionId))
+            while (_rotation.TryDequeue(out var subscriptionId))
             {
                 var queue = _waiting[subscriptionId];
                 var next = queue.Dequeue();
                 if (queue.Count > 0)
                 {
-                    _turns.Enqueue(subscriptionId);
+                    _rotation.Enqueue(subscriptionId);
                 }
                 else
                 {
                     _waiting.Remove(subscriptionId);
                 }
 
-                // False for one that was cancelled.
+                // TrySetResult returns false if the waiter was cancelled.
                 if (next.TrySetResult())
                 {
                     return;
@@ -78,10 +78,10 @@ internal sealed class FairSemaphore(int limit)
         }
     }
 
-    private static async Task WaitForTurnAsync(TaskCompletionSource mine, CancellationToken cancellation)
+    private static async Task WaitForTurnAsync(TaskCompletionSource waiter, CancellationToken cancellation)
     {
-        using var ends = cancellation.UnsafeRegister(
-            static (source, token) => ((TaskCompletionSource)source!).TrySetCanceled(token), mine);
-        await mine.Task.ConfigureAwait(false);
+        using var registration = cancellation.UnsafeRegister(
+            static (source, token) => ((TaskCompletionSource)source!).TrySetCanceled(token), waiter);
+        await waiter.Task.ConfigureAwait(false);
     }
 }

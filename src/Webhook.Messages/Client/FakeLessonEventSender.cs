@@ -1,8 +1,8 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// Takes events without a cluster, for tests. It answers like a cluster that has every subscription: it checks each event, and
-/// remembers its id.
+/// An in-memory <see cref="ILessonEventSender"/> for tests. It behaves like a cluster in which every subscription exists: it
+/// validates and deduplicates events, and returns the same receipts.
 /// </summary>
 public sealed class FakeLessonEventSender : ILessonEventSender
 {
@@ -11,14 +11,18 @@ public sealed class FakeLessonEventSender : ILessonEventSender
     private readonly List<RenderedEvent> _rendered = [];
     private readonly Dictionary<(string SubscriptionId, string EventId), RenderedEvent> _accepted = [];
 
-    /// <summary>What was sent, oldest first, whatever the answer was. Events that were sent rendered are not here.</summary>
+    /// <summary>
+    /// The events sent as <see cref="LessonCompleted"/>, oldest first, including rejected ones. Events sent as
+    /// <see cref="RenderedEvent"/> appear only in <see cref="Rendered"/>.
+    /// </summary>
     public IReadOnlyList<LessonCompleted> Sent => Copy(_sent);
 
-    /// <summary>All events that were sent, oldest first, as they cross the wire.</summary>
+    /// <summary>All events that were sent, oldest first, in their wire format.</summary>
     public IReadOnlyList<RenderedEvent> Rendered => Copy(_rendered);
 
-    /// <summary>Answers in a test's own way, such as with a <see cref="Rejected"/>; where it gives null, the usual answer is
-    /// given.</summary>
+    /// <summary>
+    /// Overrides the receipt, for example to simulate a <see cref="Rejected"/> event. Return null to get the default receipt.
+    /// </summary>
     public Func<RenderedEvent, Receipt?>? Answer { get; set; }
 
     /// <inheritdoc />
@@ -42,7 +46,7 @@ public sealed class FakeLessonEventSender : ILessonEventSender
             return Task.FromCanceled<Receipt>(cancellation);
         }
 
-        var (canonical, fault) = EventCheck.Check(rendered);
+        var (canonical, rejection) = EventCheck.Check(rendered);
         lock (_lock)
         {
             _rendered.Add(canonical ?? rendered);
@@ -51,11 +55,11 @@ public sealed class FakeLessonEventSender : ILessonEventSender
                 _sent.Add(lesson);
             }
 
-            return Task.FromResult(Answer?.Invoke(rendered) ?? fault ?? UsualAnswer(canonical!));
+            return Task.FromResult(Answer?.Invoke(rendered) ?? rejection ?? DefaultReceipt(canonical!));
         }
     }
 
-    private Receipt UsualAnswer(RenderedEvent canonical)
+    private Receipt DefaultReceipt(RenderedEvent canonical)
     {
         var (subscriptionId, eventId, _) = canonical;
         return _accepted.TryAdd((subscriptionId, eventId), canonical) ? new Accepted(subscriptionId, eventId)

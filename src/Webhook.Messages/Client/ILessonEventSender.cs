@@ -1,25 +1,28 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// Hands events to the cluster. Take this in a constructor: it is a <see cref="LessonEventSender"/> in production, and a
+/// Sends events to the cluster. Inject this interface, and use <see cref="LessonEventSender"/> in production and
 /// <see cref="FakeLessonEventSender"/> in tests.
 /// </summary>
 public interface ILessonEventSender
 {
-    /// <summary>Renders, checks and hands over <paramref name="lesson"/>.</summary>
-    /// <param name="lesson">The event.</param>
-    /// <param name="cancellation">Ends the repetition; the event may have been accepted all the same.</param>
+    /// <summary>Validates and sends an event, retrying until the cluster returns a final receipt.</summary>
+    /// <param name="lesson">The event to send.</param>
+    /// <param name="cancellation">Stops the retries. The cluster may already have accepted the event.</param>
     /// <returns>
-    /// The cluster's receipt, or at once a <see cref="Rejected"/> for an event that it would reject as
-    /// <see cref="RejectReason.Invalid"/> or <see cref="RejectReason.TooLarge"/>. Never <see cref="RejectReason.Overloaded"/>,
-    /// nor <see cref="RejectReason.OutboxFull"/> with a <see cref="Rejected.RetryAfter"/>: these are retried.
+    /// The cluster's receipt. An event that is <see cref="RejectReason.Invalid"/> or <see cref="RejectReason.TooLarge"/> is
+    /// rejected locally, without being sent. Temporary rejections are retried and never returned:
+    /// <see cref="RejectReason.Overloaded"/>, and <see cref="RejectReason.OutboxFull"/> with a <see cref="Rejected.RetryAfter"/>.
     /// </returns>
-    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled; the exception has this
-    /// token.</exception>
+    /// <exception cref="OperationCanceledException">
+    /// <paramref name="cancellation"/> was cancelled. The exception carries that token.
+    /// </exception>
     /// <exception cref="ObjectDisposedException">The sender was disposed before a receipt arrived.</exception>
     Task<Receipt> SendAsync(LessonCompleted lesson, CancellationToken cancellation = default);
 
-    /// <summary>The same for an event whose body is rendered already.</summary>
+    /// <summary>
+    /// Validates and sends an event whose payload is already JSON, retrying until the cluster returns a final receipt.
+    /// </summary>
     /// <inheritdoc cref="SendAsync(LessonCompleted, CancellationToken)"/>
     Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default);
 }

@@ -4,10 +4,14 @@ using Microsoft.Extensions.Logging;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Hands events to the cluster and gives their receipts. An event is sent again, with growing waits, until a receipt arrives;
-/// its id makes that safe. Safe for use by many threads. Calls for one id are made one after the other; after one that was
-/// cancelled or sent again, the next may get its receipt, if that comes late.
+/// Sends events to the cluster and returns their receipts. Each event is retried with exponential backoff until a receipt
+/// arrives. Retries are safe because the event id is an idempotency key.
 /// </summary>
+/// <remarks>
+/// This class is thread-safe. Concurrent calls with the same event id run one at a time. If a call was cancelled or retried, its
+/// receipt can arrive late and be returned to the next call with that id. Concurrent events of one subscription can be reordered
+/// while its shard moves; if order matters, await each receipt before sending the next event.
+/// </remarks>
 public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, IDisposable
 {
     private readonly LessonEventSenderOptions _options;
@@ -17,10 +21,10 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
     private readonly CancellationTokenSource _disposed = new();
     private readonly ConnectionMonitor _monitor;
     private readonly TaskCompletionSource _drained = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly Lazy<Task> _end;
+    private readonly Lazy<Task> _shutdown;
 
-    /// <summary>Calls under way, and one for the sender itself until it is disposed.</summary>
-    private int _underWay = 1;
+    /// <summary>The number of calls in progress, plus one until the sender is disposed.</summary>
+    private int _activeCalls = 1;
 
     private LessonEventSender(LessonEventSenderOptions options, ILogger? logger)
     {
@@ -36,16 +40,17 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         _receipts = new PendingReceipts(options.FirstWait);
         _connection = new SenderConnection(system, options, contacts, _receipts, logger);
         _monitor = new ConnectionMonitor(_receipts, options, logger);
-        _end = new Lazy<Task>(EndAsync);
+        _shutdown = new Lazy<Task>(ShutDownAsync);
     }
 
-    /// <summary>A sender that begins to look for the cluster at once; the cluster need not be up yet.</summary>
-    /// <remarks>Warnings go to standard error; give a logger to have them elsewhere.</remarks>
-    /// <exception cref="ArgumentException">An option is wrong; the message names it.</exception>
+    /// <summary>Creates a sender, which connects in the background. The cluster does not have to be running yet.</summary>
+    /// <remarks>Without a logger, warnings are written to standard error.</remarks>
+    /// <exception cref="ArgumentException">An option is invalid. The message names the option.</exception>
     public static LessonEventSender Connect(LessonEventSenderOptions options) => Connect(options, null);
 
     /// <summary>
-    /// The same with a logger, which gets a line whenever the connection to the cluster begins, is lost or comes back.
+    /// Creates a sender that connects in the background, and logs when the connection is established, lost or restored. The
+    /// cluster does not have to be running yet.
     /// </summary>
     /// <inheritdoc cref="Connect(LessonEventSenderOptions)"/>
     public static LessonEventSender Connect(LessonEventSenderOptions options, ILogger<LessonEventSender>? logger)
@@ -65,29 +70,28 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
     public Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(rendered);
-        var (canonical, fault) = EventCheck.Check(rendered);
+        var (canonical, rejection) = EventCheck.Check(rendered);
         if (canonical is not null && canonical.Payload.Equals(rendered.Payload))
         {
-            // The caller may use its buffer again before the event was sent for the last time.
+            // Copy the payload: the caller may reuse its buffer before the last retry has been serialized.
             canonical = canonical with { Payload = rendered.Payload.ToArray() };
         }
 
-        return SendAsync((canonical, fault), cancellation);
+        return SendAsync((canonical, rejection), cancellation);
     }
 
     /// <summary>
-    /// Takes no more events, waits for the receipts of those under way for at most
-    /// <see cref="LessonEventSenderOptions.DisposeTimeout"/>, and stops. Events without a receipt then end with
-    /// <see cref="ObjectDisposedException"/>.
+    /// Stops accepting events and waits up to <see cref="LessonEventSenderOptions.DisposeTimeout"/> for outstanding receipts.
+    /// Calls that still have no receipt then throw <see cref="ObjectDisposedException"/>.
     /// </summary>
-    public ValueTask DisposeAsync() => new(_end.Value);
+    public ValueTask DisposeAsync() => new(_shutdown.Value);
 
-    /// <summary>The same, blocking.</summary>
-    public void Dispose() => _end.Value.GetAwaiter().GetResult();
+    /// <summary>Calls <see cref="DisposeAsync"/> and blocks until it completes.</summary>
+    public void Dispose() => _shutdown.Value.GetAwaiter().GetResult();
 
-    private async Task EndAsync()
+    private async Task ShutDownAsync()
     {
-        Leave();
+        EndCall();
         await Task.WhenAny(_drained.Task, Task.Delay(_options.DisposeTimeout)).ConfigureAwait(false);
         await _disposed.CancelAsync().ConfigureAwait(false);
         _monitor.Dispose();
@@ -95,9 +99,9 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         await _connection.StopAsync().ConfigureAwait(false);
     }
 
-    private void Leave()
+    private void EndCall()
     {
-        if (Interlocked.Decrement(ref _underWay) == 0)
+        if (Interlocked.Decrement(ref _activeCalls) == 0)
         {
             _drained.TrySetResult();
         }
@@ -105,30 +109,30 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
 
     private Task<Receipt> SendAsync((RenderedEvent? Canonical, Rejected? Fault) checkedEvent, CancellationToken cancellation)
     {
-        ObjectDisposedException.ThrowIf(_end.IsValueCreated, this);
-        return checkedEvent.Fault is { } fault
-            ? Task.FromResult<Receipt>(fault)
-            : HandOverAsync(checkedEvent.Canonical!, cancellation);
+        ObjectDisposedException.ThrowIf(_shutdown.IsValueCreated, this);
+        return checkedEvent.Fault is { } rejection
+            ? Task.FromResult<Receipt>(rejection)
+            : SendCoreAsync(checkedEvent.Canonical!, cancellation);
     }
 
-    private async Task<Receipt> HandOverAsync(RenderedEvent rendered, CancellationToken cancellation)
+    private async Task<Receipt> SendCoreAsync(RenderedEvent rendered, CancellationToken cancellation)
     {
         using var activity = Tracing.Begin(
             "webhook send", ActivityKind.Producer, rendered.TraceParent, rendered.SubscriptionId, rendered.EventId);
-        // Where the caller traces with a source of its own only, the event belongs to that trace all the same.
+        // Fall back to the current activity, so the event joins the caller's trace even if our source has no listener.
         rendered = rendered with { TraceParent = activity?.Id ?? rendered.TraceParent ?? Activity.Current?.Id };
-        using var both = cancellation.CanBeCanceled
+        using var linked = cancellation.CanBeCanceled
             ? CancellationTokenSource.CreateLinkedTokenSource(cancellation, _disposed.Token)
             : null;
-        var ends = both?.Token ?? _disposed.Token;
-        Interlocked.Increment(ref _underWay);
+        var stopping = linked?.Token ?? _disposed.Token;
+        Interlocked.Increment(ref _activeCalls);
         try
         {
-            return await SendUntilSettledAsync(rendered, cancellation, ends).ConfigureAwait(false);
+            return await SendUntilFinalAsync(rendered, cancellation, stopping).ConfigureAwait(false);
         }
         catch (OperationCanceledException e) when (cancellation.IsCancellationRequested)
         {
-            // The waits listen to other tokens, too. Callers know their own cancellation by their token.
+            // The exception may carry a linked token. Rethrow with the caller's token, which the caller may compare.
             throw new TaskCanceledException(e.Message, e, cancellation);
         }
         catch (OperationCanceledException) when (_disposed.IsCancellationRequested)
@@ -140,33 +144,33 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         }
         finally
         {
-            Leave();
+            EndCall();
         }
     }
 
-    /// <summary>Hands the event over until it is accepted, or turned away for good.</summary>
-    private async Task<Receipt> SendUntilSettledAsync(
-        RenderedEvent rendered, CancellationToken cancellation, CancellationToken ends)
+    /// <summary>Sends the event until it is accepted or permanently rejected.</summary>
+    private async Task<Receipt> SendUntilFinalAsync(
+        RenderedEvent rendered, CancellationToken cancellation, CancellationToken stopping)
     {
-        using var pending = await _receipts.AddAsync(rendered, ends).ConfigureAwait(false);
+        using var pending = await _receipts.AddAsync(rendered, stopping).ConfigureAwait(false);
         object message = rendered;
-        for (var wait = _options.FirstWait; ; wait = Next(wait))
+        for (var wait = _options.FirstWait; ; wait = NextBackoff(wait))
         {
-            await _inFlight.WaitAsync(rendered.SubscriptionId, ends).ConfigureAwait(false);
+            await _inFlight.WaitAsync(rendered.SubscriptionId, stopping).ConfigureAwait(false);
             Receipt? receipt;
             try
             {
-                receipt = await SendUntilAnsweredAsync(pending, rendered, message, cancellation).ConfigureAwait(false);
+                receipt = await SendUntilReceiptAsync(pending, rendered, message, cancellation).ConfigureAwait(false);
             }
             finally
             {
-                // Other events go ahead while this one waits for room.
+                // Free the slot, so that other events can be sent while this event backs off.
                 _inFlight.Release();
             }
 
             if (receipt is null)
             {
-                message = new EventSenderActor.Repeat(rendered);
+                message = new EventSenderActor.Retry(rendered);
                 continue;
             }
 
@@ -176,37 +180,37 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
             }
 
             pending.Renew();
-            // Spread out, so that all that were turned away together do not come back together.
-            await Task.Delay((rejected.RetryAfter ?? (wait / 2)) + (wait / 2 * Random.Shared.NextDouble()), ends)
+            // Add jitter, so that events that were rejected together are not retried together.
+            await Task.Delay((rejected.RetryAfter ?? (wait / 2)) + (wait / 2 * Random.Shared.NextDouble()), stopping)
                 .ConfigureAwait(false);
         }
     }
 
     /// <summary>
-    /// Sends the event, again after growing waits, until a receipt arrives. Null when none came for long and others wait: a
-    /// subscription that answers nothing must not take all places.
+    /// Sends the event with exponential backoff until any receipt arrives. Returns null once the backoff has reached its maximum
+    /// and other subscriptions are waiting, so that an unresponsive subscription cannot occupy every slot.
     /// </summary>
-    private async Task<Receipt?> SendUntilAnsweredAsync(
+    private async Task<Receipt?> SendUntilReceiptAsync(
         PendingReceipt pending, RenderedEvent rendered, object message, CancellationToken cancellation)
     {
-        for (var wait = _options.FirstWait; ; wait = Next(wait))
+        for (var wait = _options.FirstWait; ; wait = NextBackoff(wait))
         {
             _connection.Send(message);
-            // All pending receipts end with the sender, so an event need not listen for that.
+            // Disposing the sender cancels all pending receipts, so the caller's token is enough here.
             if (await pending.ReceiptAsync(wait, cancellation).ConfigureAwait(false) is { } receipt)
             {
                 return receipt;
             }
 
             pending.Renew();
-            if (wait >= _options.LongestWait && _inFlight.OthersWait(rendered.SubscriptionId))
+            if (wait >= _options.LongestWait && _inFlight.HasOtherWaiters(rendered.SubscriptionId))
             {
                 return null;
             }
 
-            message = new EventSenderActor.Repeat(rendered);
+            message = new EventSenderActor.Retry(rendered);
         }
     }
 
-    private TimeSpan Next(TimeSpan wait) => wait * 2 < _options.LongestWait ? wait * 2 : _options.LongestWait;
+    private TimeSpan NextBackoff(TimeSpan wait) => wait * 2 < _options.LongestWait ? wait * 2 : _options.LongestWait;
 }

@@ -1,59 +1,67 @@
 namespace Webhook.Messages;
 
-/// <summary>How a <see cref="LessonEventSender"/> reaches the cluster.</summary>
+/// <summary>Options for <see cref="LessonEventSender"/>.</summary>
 /// <remarks>
-/// Nothing is required or init-only, because the configuration binding generator can set neither.
-/// <see cref="LessonEventSender.Connect(LessonEventSenderOptions)"/> says what is missing.
+/// <see cref="LessonEventSender.Connect(LessonEventSenderOptions)"/> validates the options. No property is required or init-only,
+/// because the configuration binding source generator supports neither.
 /// </remarks>
 public sealed class LessonEventSenderOptions
 {
     /// <summary>
-    /// Nodes to begin with, as <c>host:port</c> or <c>akka.tcp://webhook@host:port</c> (<c>akka.ssl.tcp://</c> with TLS); the
-    /// others are learnt from them. At least one must be up now and then.
+    /// The nodes to contact first, as <c>host:port</c> or <c>akka.tcp://webhook@host:port</c> (<c>akka.ssl.tcp://</c> with TLS).
+    /// The sender discovers the other nodes through them, so at least one must be reachable from time to time.
     /// </summary>
     public IReadOnlyList<string> ContactPoints { get; set; } = [];
 
     /// <summary>
-    /// Address that this process listens on for receipts, and by which nodes reach it; the default serves nodes on this machine
-    /// only.
+    /// The host name or IP address on which this process listens for receipts. Nodes must be able to connect to it. The default,
+    /// <c>127.0.0.1</c>, works only with nodes on the same machine.
     /// </summary>
     public string HostName { get; set; } = "127.0.0.1";
 
-    /// <summary>Port for receipts; 0 takes a free one.</summary>
+    /// <summary>The port on which this process listens for receipts. The default, 0, picks a free port.</summary>
     public int Port { get; set; }
 
-    /// <summary>Address under which nodes reach this process, where that is another than <see cref="HostName"/>.</summary>
+    /// <summary>
+    /// The host name or IP address that nodes use to reach this process, if it differs from <see cref="HostName"/>.
+    /// </summary>
     public string? PublicHostName { get; set; }
 
-    /// <summary>Certificates, where the cluster's remoting uses TLS; null where it does not.</summary>
+    /// <summary>The TLS settings. Leave null if the cluster's remoting does not use TLS.</summary>
     public SenderTlsOptions? Tls { get; set; }
 
-    /// <summary>How many events may wait for their receipt; callers beyond that wait for a place.</summary>
+    /// <summary>
+    /// The maximum number of events awaiting a receipt. Further calls wait for a free slot. The default is 1,000.
+    /// </summary>
     public int MaxInFlight { get; set; } = 1_000;
 
     /// <summary>
-    /// How long to wait for a receipt before the event is sent again; doubled each time up to <see cref="LongestWait"/>.
+    /// How long to wait for a receipt before the first retry. The wait doubles with each retry, up to <see cref="LongestWait"/>.
+    /// The default is 1 second.
     /// </summary>
     public TimeSpan FirstWait { get; set; } = TimeSpan.FromSeconds(1);
 
-    /// <summary>The longest wait between two tries.</summary>
+    /// <summary>The maximum wait between retries. The default is 10 seconds.</summary>
     public TimeSpan LongestWait { get; set; } = TimeSpan.FromSeconds(10);
 
-    /// <summary>For how long a sender that is disposed waits for the receipts of events under way.</summary>
+    /// <summary>How long disposing the sender waits for outstanding receipts. The default is 5 seconds.</summary>
     public TimeSpan DisposeTimeout { get; set; } = TimeSpan.FromSeconds(5);
 }
 
-/// <summary>How a <see cref="LessonEventSender"/> shows that it belongs to the cluster.</summary>
+/// <summary>
+/// The mutual TLS settings with which a <see cref="LessonEventSender"/> and the cluster authenticate each other.
+/// </summary>
 public sealed class SenderTlsOptions
 {
     /// <summary>
-    /// Path of a PKCS#12 file with this sender's certificate, issued by the cluster's authority, and its private key.
+    /// The path of a PKCS#12 file with the sender's certificate and private key. The cluster's CA must have issued the
+    /// certificate.
     /// </summary>
     public string CertificatePath { get; set; } = "";
 
-    /// <summary>The file's password; null where it has none.</summary>
+    /// <summary>The password of the PKCS#12 file, or null if it has none.</summary>
     public string? Password { get; set; }
 
-    /// <summary>Path of a PEM file with the certificate of the cluster's authority.</summary>
+    /// <summary>The path of a PEM file with the cluster's CA certificate.</summary>
     public string AuthorityPath { get; set; } = "";
 }

@@ -2,15 +2,15 @@ using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
 using Webhook.Messages;
 
-// The namespace in which IServiceCollection's extensions are looked for.
+// The conventional namespace for IServiceCollection extension methods.
 namespace Microsoft.Extensions.DependencyInjection;
 
 /// <summary>Registers <see cref="ILessonEventSender"/>.</summary>
 public static class LessonEventSenderServices
 {
     /// <summary>
-    /// Adds one <see cref="LessonEventSender"/> for the whole process, also as <see cref="ILessonEventSender"/>; it connects when
-    /// it is first asked for.
+    /// Registers a singleton <see cref="LessonEventSender"/>, also as <see cref="ILessonEventSender"/>. The sender connects when
+    /// it is first resolved.
     /// </summary>
     public static IServiceCollection AddLessonEventSender(this IServiceCollection services, LessonEventSenderOptions options) =>
         services.AddLessonEventSender(_ => options);

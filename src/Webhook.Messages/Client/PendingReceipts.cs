@@ -3,68 +3,69 @@ using Akka.Actor;
 
 namespace Webhook.Messages;
 
-/// <summary>The events of this process that wait for their receipts.</summary>
+/// <summary>Tracks the events that await a receipt, and matches receipts to them by subscription id and event id.</summary>
 /// <remarks>
-/// One actor takes all receipts, because the cluster keeps an actor for each address that it answers to.
+/// A single actor receives all receipts, because the cluster's receptionist keeps an actor for each reply address. A reply
+/// address per event would cost more than the delivery itself.
 /// </remarks>
 internal sealed class PendingReceipts : IDisposable
 {
     private readonly ConcurrentDictionary<(string SubscriptionId, string EventId), PendingReceipt> _pending = new();
 
-    /// <summary>One for all events, which would else need a timer each.</summary>
+    /// <summary>One shared timer, to avoid a timer per event.</summary>
     private readonly Timer _timer;
 
     private volatile bool _isDisposed;
-    private long _latestAt = Environment.TickCount64;
+    private long _lastReceiptAt = Environment.TickCount64;
     private int _count;
-    private int _hasHeard;
-    private volatile bool _isUnanswered;
+    private int _hasReceived;
+    private volatile bool _hasTimedOut;
 
     /// <summary>
-    /// An event was given up without a receipt since the last one came, so the silence goes on although nothing may be pending
-    /// for a moment.
+    /// Whether a call was abandoned since the last receipt. If so, <see cref="Silence"/> is not reset when nothing is pending for
+    /// a moment.
     /// </summary>
-    private volatile bool _wasGivenUp;
+    private volatile bool _wasAbandoned;
 
-    /// <param name="shortestWait">No event waits for less than this before it is repeated.</param>
+    /// <param name="shortestWait">The shortest receipt timeout. Determines the timer's resolution.</param>
     public PendingReceipts(TimeSpan shortestWait)
     {
         var interval = TimeSpan.FromMilliseconds(Math.Clamp(shortestWait.TotalMilliseconds / 10, 1, 100));
         _timer = new Timer(static receipts => ((PendingReceipts)receipts!).TimeOutOverdue(), this, interval, interval);
     }
 
-    /// <summary>Whether an event got no receipt in time since the last one came.</summary>
-    public bool IsUnanswered => _isUnanswered;
+    /// <summary>Whether any event has timed out since the last receipt.</summary>
+    public bool HasTimedOut => _hasTimedOut;
 
-    /// <summary>Whether a receipt has come in since the last call.</summary>
-    public bool HasHeard() => Interlocked.Exchange(ref _hasHeard, 0) != 0;
+    /// <summary>Returns whether a receipt has arrived since the previous call.</summary>
+    public bool TakeReceivedFlag() => Interlocked.Exchange(ref _hasReceived, 0) != 0;
 
-    /// <summary>For how long no receipt has come in although one was pending.</summary>
-    public TimeSpan Silence => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _latestAt));
+    /// <summary>How long the sender has been waiting without receiving any receipt.</summary>
+    public TimeSpan Silence => TimeSpan.FromMilliseconds(Environment.TickCount64 - Volatile.Read(ref _lastReceiptAt));
 
-    /// <summary>What to create the actor from that takes the receipts.</summary>
+    /// <summary>The props of the actor that receives the receipts.</summary>
     public Props ReceiverProps => Props.Create(() => new Receiver(this));
 
-    /// <summary>Adds <paramref name="rendered"/>, when no other event with its ids is pending any more.</summary>
+    /// <summary>Registers an event, after waiting for any pending event with the same ids to finish.</summary>
     public async ValueTask<PendingReceipt> AddAsync(RenderedEvent rendered, CancellationToken cancellation)
     {
         var pending = new PendingReceipt(this, (rendered.SubscriptionId, rendered.EventId));
         while (_pending.GetOrAdd(pending.Key, pending) is var first && first != pending)
         {
-            await first.UntilEndedAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            await first.WhenDisposedAsync().WaitAsync(cancellation).ConfigureAwait(false);
         }
 
-        if (Interlocked.Increment(ref _count) == 1 && !_wasGivenUp)
+        if (Interlocked.Increment(ref _count) == 1 && !_wasAbandoned)
         {
-            // Nothing was pending, so nothing was to come.
-            Volatile.Write(ref _latestAt, Environment.TickCount64);
+            // Idle time does not count as silence: no receipt was expected.
+            Volatile.Write(ref _lastReceiptAt, Environment.TickCount64);
         }
 
         CancelIfDisposed(pending);
         return pending;
     }
 
-    /// <summary>Ends all that are pending with <see cref="OperationCanceledException"/>.</summary>
+    /// <summary>Cancels all pending receipts.</summary>
     public void Dispose()
     {
         _isDisposed = true;
@@ -75,7 +76,7 @@ internal sealed class PendingReceipts : IDisposable
         }
     }
 
-    /// <summary>For a receipt that began to be pending during <see cref="Dispose"/>.</summary>
+    /// <summary>Handles the race in which a receipt becomes pending during <see cref="Dispose"/>.</summary>
     internal void CancelIfDisposed(PendingReceipt pending)
     {
         if (_isDisposed)
@@ -84,11 +85,11 @@ internal sealed class PendingReceipts : IDisposable
         }
     }
 
-    /// <summary>Lets the next event with the same ids begin.</summary>
+    /// <summary>Unregisters an event, so that the next event with the same ids can be added.</summary>
     internal void Remove(PendingReceipt pending)
     {
         _pending.TryRemove(pending.Key, out _);
-        _wasGivenUp |= !pending.HasReceipt;
+        _wasAbandoned |= !pending.HasReceipt;
         Interlocked.Decrement(ref _count);
     }
 
@@ -107,7 +108,7 @@ internal sealed class PendingReceipts : IDisposable
         {
             if (pending.TimeOutIfOverdue(now))
             {
-                _isUnanswered = true;
+                _hasTimedOut = true;
             }
         }
     }
@@ -116,10 +117,10 @@ internal sealed class PendingReceipts : IDisposable
     {
         protected override void OnReceive(object message)
         {
-            Volatile.Write(ref receipts._latestAt, Environment.TickCount64);
-            receipts._wasGivenUp = false;
-            receipts._isUnanswered = false;
-            Volatile.Write(ref receipts._hasHeard, 1);
+            Volatile.Write(ref receipts._lastReceiptAt, Environment.TickCount64);
+            receipts._wasAbandoned = false;
+            receipts._hasTimedOut = false;
+            Volatile.Write(ref receipts._hasReceived, 1);
             switch (message)
             {
                 case ReceiptBatch batch:
@@ -140,32 +141,31 @@ internal sealed class PendingReceipts : IDisposable
     }
 }
 
-/// <summary>One event that waits for its receipt, until it is disposed.</summary>
+/// <summary>One event's wait for its receipt. Dispose it to unregister the event.</summary>
 internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId, string EventId) key) : IDisposable
 {
     private volatile TaskCompletionSource<Receipt?> _receipt = NewSource();
     private long _dueAt = long.MaxValue;
 
-    /// <summary>A receipt that came between two sources: after a time-out, or behind one that asked to try again.</summary>
+    /// <summary>A receipt that arrived before <see cref="Renew"/> was called, after a timeout or a temporary rejection.</summary>
     private Receipt? _late;
 
-    /// <summary>Created when somebody waits for the end.</summary>
+    /// <summary>Created lazily, when another call with the same ids has to wait.</summary>
     private TaskCompletionSource? _ended;
-    private bool _isOver;
+    private bool _isDisposed;
 
     public (string SubscriptionId, string EventId) Key => key;
 
-    /// <summary>Whether a receipt has come.</summary>
     public bool HasReceipt => _receipt.Task is { IsCompletedSuccessfully: true, Result: not null };
 
-    /// <summary>The receipt; null if none comes within about <paramref name="timeout"/>.</summary>
+    /// <summary>Waits for the receipt. Returns null after roughly <paramref name="timeout"/>.</summary>
     public Task<Receipt?> ReceiptAsync(TimeSpan timeout, CancellationToken cancellation)
     {
         Volatile.Write(ref _dueAt, Environment.TickCount64 + (long)timeout.TotalMilliseconds);
         return cancellation.CanBeCanceled ? _receipt.Task.WaitAsync(cancellation) : _receipt.Task;
     }
 
-    /// <summary>Begins to wait again: no receipt came, or it asked to try again.</summary>
+    /// <summary>Prepares to wait again after a timeout or a temporary rejection.</summary>
     public void Renew()
     {
         Volatile.Write(ref _dueAt, long.MaxValue);
@@ -174,12 +174,12 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
         all.CancelIfDisposed(this);
     }
 
-    /// <summary>Completes when this event waits no longer.</summary>
-    public Task UntilEndedAsync()
+    /// <summary>Completes when this instance is disposed.</summary>
+    public Task WhenDisposedAsync()
     {
         var ended = LazyInitializer.EnsureInitialized(ref _ended, static () =>
             new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        if (Volatile.Read(ref _isOver))
+        if (Volatile.Read(ref _isDisposed))
         {
             ended.TrySetResult();
         }
@@ -202,10 +202,10 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
         }
     }
 
-    /// <summary>Ends the wait without a receipt if its time is over, and tells whether it did.</summary>
+    /// <summary>Completes the wait with null if its deadline has passed, and returns whether it did.</summary>
     public bool TimeOutIfOverdue(long now)
     {
-        // The source first: one that begins later has another time.
+        // Read the source before the deadline, so that an old deadline cannot time out a renewed source.
         var source = _receipt;
         return now >= Volatile.Read(ref _dueAt) && source.TrySetResult(null);
     }
@@ -216,7 +216,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
     {
         all.Remove(this);
         Cancel();
-        Interlocked.Exchange(ref _isOver, true);
+        Interlocked.Exchange(ref _isDisposed, true);
         _ended?.TrySetResult();
     }
 

@@ -3,18 +3,20 @@ using System.Net.NetworkInformation;
 
 namespace Webhook.Messages;
 
-/// <summary>Checks the address that nodes send receipts to. If it led nowhere, every event would wait for ever.</summary>
+/// <summary>
+/// Validates the address to which nodes send receipts. If nodes cannot reach it, every event is retried forever.
+/// </summary>
 internal static class ReplyAddress
 {
-    private static readonly TimeSpan LookUpTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan DnsTimeout = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Why a node on <paramref name="nodeHost"/> could not answer a sender with <paramref name="options"/>; null if it may.
+    /// Explains why a node on <paramref name="nodeHost"/> cannot reply to this sender; null if no problem is apparent.
     /// </summary>
-    /// <param name="nodeHost">Name or address of the node's host.</param>
-    /// <param name="options">The sender's.</param>
-    /// <param name="lookUp">Finds the addresses of a name.</param>
-    public static string? FaultFor(string? nodeHost, LessonEventSenderOptions options, Func<string, Task<IPAddress[]>> lookUp)
+    /// <param name="nodeHost">The node's host name or IP address.</param>
+    /// <param name="options">The sender's options.</param>
+    /// <param name="lookUp">Resolves a host name.</param>
+    public static string? Validate(string? nodeHost, LessonEventSenderOptions options, Func<string, Task<IPAddress[]>> lookUp)
     {
         var (name, advertised) = options.PublicHostName is { } other
             ? (nameof(options.PublicHostName), other)
@@ -31,14 +33,14 @@ internal static class ReplyAddress
             : null;
     }
 
-    /// <summary>A name that cannot be looked up now may be this machine's all the same.</summary>
+    /// <summary>A host name that cannot be resolved right now is assumed to be local.</summary>
     private static bool IsThisMachine(string? host, Func<string, Task<IPAddress[]>> lookUp) =>
         host is null
         || LoopbackHost.Is(host)
-        || AddressesOf(host.Trim('[', ']'), lookUp) is not { Length: > 0 } addresses
-        || addresses.Any(IsOwn);
+        || Resolve(host.Trim('[', ']'), lookUp) is not { Length: > 0 } addresses
+        || addresses.Any(IsLocal);
 
-    private static IPAddress[] AddressesOf(string host, Func<string, Task<IPAddress[]>> lookUp)
+    private static IPAddress[] Resolve(string host, Func<string, Task<IPAddress[]>> lookUp)
     {
         if (IPAddress.TryParse(host, out var address))
         {
@@ -48,7 +50,7 @@ internal static class ReplyAddress
         try
         {
             var found = lookUp(host);
-            return found.Wait(LookUpTimeout) ? found.Result : [];
+            return found.Wait(DnsTimeout) ? found.Result : [];
         }
         catch (AggregateException)
         {
@@ -56,7 +58,7 @@ internal static class ReplyAddress
         }
     }
 
-    private static bool IsOwn(IPAddress address) =>
+    private static bool IsLocal(IPAddress address) =>
         IPAddress.IsLoopback(address)
         || NetworkInterface
             .GetAllNetworkInterfaces().Any(i => i.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(address)));

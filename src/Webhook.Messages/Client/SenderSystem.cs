@@ -9,16 +9,16 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
 
-/// <summary>The sender's own actor system: remoting and a cluster client, nothing of the cluster's code.</summary>
+/// <summary>Creates the sender's actor system, which runs only remoting and a cluster client.</summary>
 internal static class SenderSystem
 {
-    /// <summary>Name of the cluster's actor system; part of every node's address.</summary>
+    /// <summary>The name of the cluster's actor system, which is part of every node's address.</summary>
     public const string ClusterName = "webhook";
 
-    /// <exception cref="ArgumentException">It cannot listen where the options say.</exception>
+    /// <exception cref="ArgumentException">The configured host name and port cannot be bound.</exception>
     public static ActorSystem Create(LessonEventSenderOptions options)
     {
-        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(ConfigOf(options)));
+        var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(CreateConfig(options)));
         if (options.Tls is { } tls)
         {
             setup = setup.And(ClusterTls.Load(tls.CertificatePath, tls.Password, tls.AuthorityPath).ToSetup());
@@ -28,19 +28,19 @@ internal static class SenderSystem
         {
             return ActorSystem.Create("webhook-sender", setup);
         }
-        catch (Exception e) when (SocketFaultIn(e) is { } fault)
+        catch (Exception e) when (FindSocketException(e) is { } error)
         {
-            var (option, remedy) = fault.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied
+            var (option, remedy) = error.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied
                 ? ($"Port is {options.Port}", "write a free one, or 0 for any")
                 : ($"HostName is {options.HostName}", "write an address of this machine; PublicHostName may be another");
-            // Without the exception itself, which is in several others that say nothing more.
+            // No inner exception: Akka wraps the socket error in several layers that add nothing.
             throw new ArgumentException(
-                $"{option}, where this process cannot listen for receipts ({fault.Message}); {remedy}.", nameof(options));
+                $"{option}, where this process cannot listen for receipts ({error.Message}); {remedy}.", nameof(options));
         }
     }
 
-    /// <summary>The receptionists of the contact points.</summary>
-    /// <exception cref="ArgumentException">A contact point is not an address.</exception>
+    /// <summary>Validates the contact points and returns the paths of their receptionists.</summary>
+    /// <exception cref="ArgumentException">A contact point or the reply address is invalid.</exception>
     public static IEnumerable<ActorPath> Receptionists(LessonEventSenderOptions options)
     {
         var contactPoints = options.ContactPoints;
@@ -64,22 +64,22 @@ internal static class SenderSystem
                     nameof(options));
             }
 
-            if (ReplyAddress.FaultFor(path.Address.Host, options, Dns.GetHostAddressesAsync) is { } fault)
+            if (ReplyAddress.Validate(path.Address.Host, options, Dns.GetHostAddressesAsync) is { } error)
             {
-                throw new ArgumentException(fault, nameof(options));
+                throw new ArgumentException(error, nameof(options));
             }
 
             yield return path;
         }
     }
 
-    private static SocketException? SocketFaultIn(Exception? failure) =>
-        failure is null ? null : failure as SocketException ?? SocketFaultIn(failure.InnerException);
+    private static SocketException? FindSocketException(Exception? failure) =>
+        failure is null ? null : failure as SocketException ?? FindSocketException(failure.InnerException);
 
-    private static Config ConfigOf(LessonEventSenderOptions options) =>
+    private static Config CreateConfig(LessonEventSenderOptions options) =>
         ConfigurationFactory.ParseString($$"""
             akka {
-              # ConnectionMonitor says what its owner needs to know; a tool's standard output is its own.
+              # ConnectionMonitor logs what matters, and standard output belongs to the host application.
               loglevel = OFF
               stdout-loglevel = OFF
               loggers = []
@@ -91,22 +91,22 @@ internal static class SenderSystem
                 public-hostname = "{{options.PublicHostName ?? options.HostName}}"
                 # Otherwise a second process can bind the same port, and nodes quarantine the first one.
                 tcp-reuse-addr = off
-                # A payload may have 64 KiB; the default frame would drop it with its envelope escaped.
+                # A 64 KiB payload with an escaped envelope can exceed the default frame size, and would be dropped.
                 maximum-frame-size = 256000b
                 send-buffer-size = 512000b
                 receive-buffer-size = 512000b
               }
-              # A node that comes back on its address is tried again soon, not after five seconds.
+              # Reconnect to a restarted node after one second instead of five.
               remote.retry-gate-closed-for = 1s
               cluster.client {
                 establishing-get-contacts-interval = 1s
                 refresh-contacts-interval = 10s
                 heartbeat-interval = 1s
                 acceptable-heartbeat-pause = 5s
-                # What finds no node waits here; beyond it the event's own repetition takes over.
+                # Buffers events while no node is reachable. Events that overflow the buffer are retried.
                 buffer-size = {{Math.Clamp(options.MaxInFlight, 1, 10_000)}}
               }
-              # The process belongs to its owner: losing a node is no reason to end it.
+              # Losing a node must never terminate the host application.
               coordinated-shutdown.exit-clr = off
               coordinated-shutdown.run-by-clr-shutdown-hook = off
             }

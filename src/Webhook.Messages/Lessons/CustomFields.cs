@@ -7,35 +7,39 @@ using JsonSerializer = System.Text.Json.JsonSerializer;
 
 namespace Webhook.Messages;
 
-/// <summary>An object of any JSON values. Order and the exact text of numbers are kept: <c>2.50</c> stays <c>2.50</c>.</summary>
+/// <summary>
+/// A learner's custom fields: a JSON object with arbitrary values. Field order and number formatting are preserved, so
+/// <c>2.50</c> stays <c>2.50</c>.
+/// </summary>
 /// <remarks>
-/// Values may also be tokens of Json.NET. Its defaults change data while they parse it: <c>2.50</c> becomes <c>2.5</c>, and a
-/// text that looks like a date is written in another form. To keep both, parse with <see cref="FloatParseHandling.Decimal"/> and
+/// Values can also be Json.NET tokens. By default, Json.NET alters data while parsing: <c>2.50</c> becomes <c>2.5</c>, and
+/// strings that look like dates are reformatted. To prevent that, parse with <see cref="FloatParseHandling.Decimal"/> and
 /// <see cref="DateParseHandling.None"/>.
 /// </remarks>
 public sealed class CustomFields : IEquatable<CustomFields>
 {
     private readonly List<KeyValuePair<string, string>> _fields = [];
 
-    /// <summary>The fields in order: name and JSON text of the value.</summary>
+    /// <summary>The fields in insertion order, as pairs of name and JSON text.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Fields => _fields;
 
-    /// <summary>Adds a field whose value is text. Half a surrogate pair becomes U+FFFD.</summary>
-    /// <returns>The same object, for further fields.</returns>
+    /// <summary>Adds a string field. Unpaired surrogates are replaced with U+FFFD.</summary>
+    /// <returns>This instance, for chaining.</returns>
     public CustomFields Add(string name, string? value) =>
         Append(name, value is null ? "null" : JsonSerializer.Serialize(PayloadText.Valid(value), PayloadJson.Texts.String));
 
-    /// <summary>Adds a field whose value is a number, written as it is.</summary>
+    /// <summary>Adds a number field. Trailing zeros are preserved.</summary>
     public CustomFields Add(string name, decimal value) => Append(name, value.ToString(CultureInfo.InvariantCulture));
 
-    /// <summary>Adds a field whose value is true or false.</summary>
+    /// <summary>Adds a Boolean field.</summary>
     public CustomFields Add(string name, bool value) => Append(name, value ? "true" : "false");
 
     /// <summary>
-    /// Adds a field whose value is a token of Json.NET. See the remarks on <see cref="CustomFields"/> for how to parse it.
+    /// Adds a field from a Json.NET token. See <see cref="CustomFields"/> for parser settings that preserve the data.
     /// </summary>
-    /// <exception cref="JsonException"><paramref name="value"/> is or contains something that JSON does not have, such as a
-    /// constructor.</exception>
+    /// <exception cref="JsonException">
+    /// <paramref name="value"/> contains a token that is not valid JSON, such as a constructor.
+    /// </exception>
     public CustomFields Add(string name, JToken? value)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
@@ -45,11 +49,10 @@ public sealed class CustomFields : IEquatable<CustomFields>
     }
 
     /// <summary>
-    /// Adds all fields of an object of Json.NET, in their order. See the remarks on <see cref="CustomFields"/> for how to parse
-    /// it.
+    /// Adds all properties of a Json.NET object, in order. See <see cref="CustomFields"/> for parser settings that preserve the
+    /// data.
     /// </summary>
-    /// <exception cref="JsonException">A value is or contains something that JSON does not have, such as a
-    /// constructor.</exception>
+    /// <exception cref="JsonException">A value contains a token that is not valid JSON, such as a constructor.</exception>
     public CustomFields Add(JObject fields)
     {
         ArgumentNullException.ThrowIfNull(fields);
@@ -61,8 +64,8 @@ public sealed class CustomFields : IEquatable<CustomFields>
         return this;
     }
 
-    /// <summary>Adds a field whose value is any JSON, given as text. Half a surrogate pair becomes U+FFFD.</summary>
-    /// <exception cref="JsonException"><paramref name="json"/> is not one well-formed JSON value.</exception>
+    /// <summary>Adds a field from raw JSON text. Unpaired surrogates are replaced with U+FFFD.</summary>
+    /// <exception cref="JsonException"><paramref name="json"/> is not a single valid JSON value.</exception>
     public CustomFields AddJson(string name, string json)
     {
         using var document = JsonDocument.Parse(PayloadText.Valid(json));
@@ -87,8 +90,7 @@ public sealed class CustomFields : IEquatable<CustomFields>
     }
 
     /// <summary>
-    /// Writes only what JSON has. Json.NET would write <c>2</c> as <c>2.0</c> where it is a decimal, and numbers that are none as
-    /// text.
+    /// Writes strict JSON. By default, Json.NET writes the decimal <c>2</c> as <c>2.0</c>, and NaN and infinity as strings.
     /// </summary>
     private sealed class ExactWriter(TextWriter text) : JsonTextWriter(text)
     {

@@ -4,30 +4,30 @@ using Webhook.Messages.Serialization;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Events of one sender that were handed over at about the same time, as one message to the gateway: what a message costs on its
-/// way is then paid once for all of them. Each gets its own receipt. One that was read shares its bytes with the others: who
-/// keeps it copies its payload.
+/// Several events from one sender in a single message to the gateway, which amortizes the cost per message. Each event gets its
+/// own receipt.
 /// </summary>
-/// <param name="Events">In the order in which they were handed over.</param>
+/// <remarks>The payloads of a deserialized batch share one buffer. Copy a payload before keeping it.</remarks>
+/// <param name="Events">The events, in the order in which they were sent.</param>
 public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
 {
-    /// <summary>What a receiver does with a batch shall not keep it from others.</summary>
-    internal const int EventsAtMost = 120;
+    /// <summary>Keeps one batch from occupying the gateway for too long.</summary>
+    internal const int MaxEvents = 120;
 
     /// <summary>
-    /// Ids and traces included: on its way a batch is copied several times, and from 85,000 on each would wait for a full
-    /// collection.
+    /// Includes ids and trace context. A batch is copied several times in transit, and copies of 85,000 bytes or more would go on
+    /// the large object heap.
     /// </summary>
-    internal const int BytesAtMost = 80_000;
+    internal const int MaxBytes = 80_000;
 
-    /// <summary>The most that an event has beside ids and payload: a trace, lengths, the names of fields.</summary>
+    /// <summary>An upper bound for an event's trace context, lengths and JSON property names.</summary>
     private const int Overhead = 200;
 
-    /// <summary>What <paramref name="e"/> counts of <see cref="BytesAtMost"/>.</summary>
-    internal static int BytesOf(RenderedEvent e) => e.Payload.Length + e.SubscriptionId.Length + e.EventId.Length + Overhead;
+    /// <summary>The size that <paramref name="e"/> counts towards <see cref="MaxBytes"/>.</summary>
+    internal static int SizeOf(RenderedEvent e) => e.Payload.Length + e.SubscriptionId.Length + e.EventId.Length + Overhead;
 
     internal static (BatchHeader Header, ReadOnlyMemory<byte> Payloads) Split(EventBatch batch) =>
-        (new BatchHeader([.. batch.Events.Select(HeaderOf)]), PayloadBlock.Of(batch.Events, static e => e.Payload));
+        (new BatchHeader([.. batch.Events.Select(ToHeader)]), PayloadBlock.Of(batch.Events, static e => e.Payload));
 
     internal static EventBatch Join(BatchHeader header, ReadOnlyMemory<byte> payloads)
     {
@@ -50,6 +50,6 @@ public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
             : throw new SerializationException($"A batch has {payloads.Length - at} bytes that belong to no event.");
     }
 
-    private static BatchedEvent HeaderOf(RenderedEvent e) =>
+    private static BatchedEvent ToHeader(RenderedEvent e) =>
         new() { SubscriptionId = e.SubscriptionId, EventId = e.EventId, Length = e.Payload.Length, TraceParent = e.TraceParent };
 }

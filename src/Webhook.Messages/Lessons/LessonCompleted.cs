@@ -1,16 +1,18 @@
 namespace Webhook.Messages;
 
-/// <summary>A learner completed a lesson: one event for one subscription.</summary>
-/// <param name="SubscriptionId">1–128 of <c>A–Z a–z 0–9 . _ -</c>, first a letter or digit.</param>
+/// <summary>The event that a learner completed a lesson, addressed to one subscription.</summary>
+/// <param name="SubscriptionId">
+/// The customer's subscription id: 1–128 characters of <c>A–Z a–z 0–9 . _ -</c>, starting with a letter or digit.
+/// </param>
 /// <param name="EventId">
-/// 1–128 of <c>A–Z a–z 0–9 _ : -</c>, chosen by the sender. Sending an event again under its id is safe; another event needs
-/// another id.
+/// The idempotency key, chosen by the sender: 1–128 characters of <c>A–Z a–z 0–9 _ : -</c>. Resending an event with the same id
+/// is safe. Different events need different ids.
 /// </param>
 /// <param name="User">The learner.</param>
 /// <param name="Lesson">The lesson.</param>
 /// <param name="CompletedAt">
-/// When it was completed; sent as UTC. Mind that .NET converts a <see cref="DateTime"/> whose kind is not UTC as local time of
-/// the machine: for a UTC time out of a database use <c>new DateTimeOffset(value, TimeSpan.Zero)</c>.
+/// When the lesson was completed. Delivered in UTC. .NET treats a <see cref="DateTime"/> whose kind is not UTC as local time, so
+/// convert a UTC value from a database with <c>new DateTimeOffset(value, TimeSpan.Zero)</c>.
 /// </param>
 public sealed record LessonCompleted(string SubscriptionId, string EventId, User User, Lesson Lesson, DateTimeOffset CompletedAt)
 {
@@ -21,12 +23,12 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
     public decimal? Score { get; init; }
 
     /// <summary>
-    /// 0–100, written as it is (<c>100.0</c> stays <c>100.0</c>); null when there is none. A rounding error beyond 0 or 100 is
-    /// corrected.
+    /// The score from 0 to 100, or null. Trailing zeros are preserved (<c>100.0</c> stays <c>100.0</c>). A value that is out of
+    /// range by a rounding error is clamped.
     /// </summary>
     public decimal? ScorePercent { get; init; }
 
-    /// <summary>When it was started; null or <c>default</c> when unknown.</summary>
+    /// <summary>When the learner started the lesson; null or <c>default</c> if unknown.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
     /// <summary>
@@ -35,31 +37,31 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
     /// </summary>
     public string? ViaPathId { get; init; }
 
-    /// <summary>When it was assigned; null or <c>default</c> when it was not.</summary>
+    /// <summary>When the lesson was assigned; null or <c>default</c> if it was not assigned.</summary>
     public DateTimeOffset? AssignedAt { get; init; }
 
-    /// <summary>Absolute http or https URL of the report card; null or empty when there is none.</summary>
+    /// <summary>The absolute http or https URL of the report card; null or empty if there is none.</summary>
     public string? ReportCardUrl { get; init; }
 }
 
-/// <summary>The learner.</summary>
-/// <param name="Id">The platform's id; not empty.</param>
-/// <param name="Name">Empty where it was erased.</param>
-/// <param name="Email">Empty where there is none.</param>
+/// <summary>The learner who completed the lesson.</summary>
+/// <param name="Id">The learner's id on the platform. Must not be empty.</param>
+/// <param name="Name">The learner's name; empty if it was erased.</param>
+/// <param name="Email">The learner's email address; empty if there is none.</param>
 public sealed record User(string Id, string Name, string Email)
 {
-    /// <summary>The customer's own id of the learner; null where the customer uses none.</summary>
+    /// <summary>The learner's id in the customer's own system, or null.</summary>
     public string? ExtUid { get; init; }
 
-    /// <summary>The customer's own fields; null when there are none.</summary>
+    /// <summary>The fields that the customer has defined for the learner, or null.</summary>
     public CustomFields? CustomFields { get; init; }
 }
 
-/// <summary>The lesson.</summary>
-/// <param name="Id">Not empty.</param>
-/// <param name="Title">Not empty.</param>
+/// <summary>The lesson that was completed.</summary>
+/// <param name="Id">The lesson's id. Must not be empty.</param>
+/// <param name="Title">The lesson's title. Must not be empty.</param>
 public sealed record Lesson(string Id, string Title)
 {
-    /// <summary>0–100; null when it cannot be retaken.</summary>
+    /// <summary>The lesson's retake score, from 0 to 100; null if the lesson cannot be retaken.</summary>
     public int? RetakeScore { get; init; }
 }

@@ -1,21 +1,21 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// An event whose body is already rendered: what crosses the wire, is stored and is POSTed, byte for byte. A
-/// <see cref="LessonCompleted"/> that is sent to the gateway arrives as this.
+/// An event whose payload is already JSON. Events are transmitted, stored and delivered in this form. A
+/// <see cref="LessonCompleted"/> is converted to it during serialization.
 /// </summary>
 /// <param name="SubscriptionId">The subscription's id.</param>
 /// <param name="EventId">The event's id.</param>
-/// <param name="Payload">UTF-8 JSON.</param>
+/// <param name="Payload">The payload, as UTF-8 JSON.</param>
 public sealed record RenderedEvent(string SubscriptionId, string EventId, ReadOnlyMemory<byte> Payload)
 {
     /// <summary>
-    /// The trace that the event belongs to, in the form of the header <c>traceparent</c> of W3C Trace Context; null for none. It
-    /// travels beside the payload and is no part of the event: one that is malformed is left out.
+    /// The W3C Trace Context <c>traceparent</c> of the event, or null. It is not part of the payload and does not affect
+    /// equality. A malformed value is ignored.
     /// </summary>
     public string? TraceParent { get; init; }
 
-    /// <summary>Equal when ids and bytes are.</summary>
+    /// <summary>Compares the ids and the payload bytes.</summary>
     public bool Equals(RenderedEvent? other) =>
         other is not null
         && SubscriptionId == other.SubscriptionId

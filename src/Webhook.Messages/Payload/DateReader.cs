@@ -6,8 +6,8 @@ using System.Text.RegularExpressions;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Reads moments as common languages and databases print them. What could mean two moments is refused with the reason, such as a
-/// date without a time zone, or one whose day and month could change places.
+/// Parses timestamps in the formats of common languages and databases. Ambiguous values, such as a time without a time zone or a
+/// date whose day and month could be swapped, are rejected with an explanation.
 /// </summary>
 internal static partial class DateReader
 {
@@ -17,28 +17,30 @@ internal static partial class DateReader
         | RegexOptions.CultureInvariant
         | RegexOptions.ExplicitCapture;
 
-    /// <summary>No language prints a longer one.</summary>
-    private const int LongestText = 100;
+    /// <summary>Longer than any real timestamp format.</summary>
+    private const int MaxLength = 100;
 
-    /// <summary>The farthest that a clock is from UTC.</summary>
-    private const int MostHoursFromUtc = 14;
+    /// <summary>The largest UTC offset of any time zone.</summary>
+    private const int MaxOffsetHours = 14;
 
     /// <summary>
-    /// A number from here on counts milliseconds since 1970. As seconds it would be later than any date that is accepted, and as
-    /// milliseconds a smaller one would be earlier.
+    /// Unix timestamps from this value up are milliseconds. That is unambiguous: larger values would be too late as seconds, and
+    /// smaller values too early as milliseconds.
     /// </summary>
-    private const decimal LeastMilliseconds = 100_000_000_000;
+    private const decimal MinUnixMillis = 100_000_000_000;
 
-    /// <summary>The years that a date may have. Other calendars count other ones, such as 2569 or 1404.</summary>
+    /// <summary>
+    /// The accepted range of years. It catches dates in other calendars, such as 2569 (Thai) or 1404 (Persian).
+    /// </summary>
     private const int FirstYear = 1990, LastYear = 2100;
 
     private const string Months = "JanFebMarAprMayJunJulAugSepOctNovDec";
 
-    /// <summary>What spreadsheets and databases write for a date that was never set.</summary>
-    private static readonly DateTime[] NeverSet = [new(1899, 12, 30), new(1900, 1, 1), new(1970, 1, 1)];
+    /// <summary>Sentinel values that spreadsheets and databases use for an unset date.</summary>
+    private static readonly DateTime[] SentinelDates = [new(1899, 12, 30), new(1900, 1, 1), new(1970, 1, 1)];
 
-    /// <summary>Short names that stand for one offset only. Others, such as CST and IST, stand for several.</summary>
-    private static readonly Dictionary<string, int> HoursOfZones = new(StringComparer.OrdinalIgnoreCase)
+    /// <summary>Unambiguous time zone abbreviations. Others, such as CST and IST, have several meanings.</summary>
+    private static readonly Dictionary<string, int> ZoneOffsets = new(StringComparer.OrdinalIgnoreCase)
     {
         ["WET"] = 0,
         ["WEST"] = 1,
@@ -48,32 +50,32 @@ internal static partial class DateReader
         ["EEST"] = 3,
     };
 
-    /// <summary>Whether a date may have the year that <paramref name="digits"/> say.</summary>
+    /// <summary>Whether <paramref name="digits"/> is a year in the accepted range.</summary>
     public static bool IsYear(ReadOnlySpan<byte> digits) =>
         Utf8Parser.TryParse(digits, out int year, out _) && year is >= FirstYear and <= LastYear;
 
-    /// <summary>Reads the value that <paramref name="value"/> is at.</summary>
-    /// <param name="value">A value of any kind.</param>
-    /// <param name="moment">When it is; null for a date that was never set.</param>
-    /// <returns>What is wrong, or null.</returns>
-    public static string? TryRead(Utf8JsonReader value, out DateTimeOffset? moment)
+    /// <summary>Parses the reader's current value as a timestamp.</summary>
+    /// <param name="value">A reader positioned on any JSON value.</param>
+    /// <param name="timestamp">The timestamp, or null for an unset date.</param>
+    /// <returns>An error message, or null on success.</returns>
+    public static string? TryRead(Utf8JsonReader value, out DateTimeOffset? timestamp)
     {
-        moment = null;
-        var text = value.TokenType == JsonTokenType.StartObject ? OfPhp(value) : ValueTexts.OfScalar(value);
-        if (text is null or { Length: > LongestText })
+        timestamp = null;
+        var text = value.TokenType == JsonTokenType.StartObject ? ReadPhpDateTime(value) : ValueTexts.ScalarText(value);
+        if (text is null or { Length: > MaxLength })
         {
             return $"It is {ValueTexts.Kind(value)}{(text is null ? "" : " that is no date")}";
         }
 
-        // The framework takes a date without an offset for local time.
+        // TryGetDateTimeOffset would treat a timestamp without an offset as local time.
         var hasOffset = text.EndsWith('Z') || (text.Length > 10 && text.AsSpan(10).ContainsAny('+', '-'));
         try
         {
             var problem =
                 hasOffset && value.TokenType == JsonTokenType.String && value.TryGetDateTimeOffset(out var at)
-                    ? TryAccept(at.UtcDateTime, out moment)
-                : NumberPattern().Match(text) is { Success: true } number ? TryReadNumber(number, out moment)
-                : TryReadText(text, out moment);
+                    ? TryAccept(at.UtcDateTime, out timestamp)
+                : NumberPattern().Match(text) is { Success: true } number ? TryReadNumber(number, out timestamp)
+                : TryReadText(text, out timestamp);
             return problem is null ? null : $"It is \"{ValueTexts.Printable(text)}\", which {problem}";
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or OverflowException)
@@ -82,44 +84,44 @@ internal static partial class DateReader
         }
     }
 
-    /// <summary>Takes <paramref name="utc"/> as the date, or as one that was never set.</summary>
-    private static string? TryAccept(DateTime utc, out DateTimeOffset? moment)
+    /// <summary>Checks the year's range, and maps sentinel dates to null.</summary>
+    private static string? TryAccept(DateTime utc, out DateTimeOffset? timestamp)
     {
-        // A time zone moves a midnight by up to a day.
-        var isSet = utc.Year > 1 && !Array.Exists(NeverSet, day => (utc - day).Duration() <= TimeSpan.FromDays(1));
-        moment = isSet ? new DateTimeOffset(utc, TimeSpan.Zero) : null;
+        // A time zone conversion can shift a sentinel date by up to a day.
+        var isSet = utc.Year > 1 && !Array.Exists(SentinelDates, day => (utc - day).Duration() <= TimeSpan.FromDays(1));
+        timestamp = isSet ? new DateTimeOffset(utc, TimeSpan.Zero) : null;
         return isSet && utc.Year is < FirstYear or > LastYear
             ? $"is not between {FirstYear} and {LastYear} in the calendar of ISO 8601"
             : null;
     }
 
-    private static string? TryReadNumber(Match number, out DateTimeOffset? moment)
+    private static string? TryReadNumber(Match number, out DateTimeOffset? timestamp)
     {
-        moment = null;
+        timestamp = null;
         if (!decimal.TryParse(number.Groups["count"].ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var count))
         {
             return "is no date";
         }
 
-        var isOfDotNet = number.Groups["ms"].Success;
-        var unit = isOfDotNet || Math.Abs(count) >= LeastMilliseconds ? TimeSpan.TicksPerMillisecond : TimeSpan.TicksPerSecond;
+        var isDotNet = number.Groups["ms"].Success;
+        var unit = isDotNet || Math.Abs(count) >= MinUnixMillis ? TimeSpan.TicksPerMillisecond : TimeSpan.TicksPerSecond;
         var utc = DateTime.UnixEpoch.AddTicks((long)(count * unit));
-        // Spreadsheets count days, which are small numbers too. So only an exact midnight stands for no date.
-        return !isOfDotNet && utc.Year is > 1 and < FirstYear && !NeverSet.Contains(utc)
+        // Spreadsheet dates are day counts, which look like Unix times in early 1970. Only an exact sentinel means "unset".
+        return !isDotNet && utc.Year is > 1 and < FirstYear && !SentinelDates.Contains(utc)
             ? $"counts neither seconds nor milliseconds since 1970 of a date between {FirstYear} and {LastYear}"
-            : TryAccept(utc, out moment);
+            : TryAccept(utc, out timestamp);
     }
 
-    private static string? TryReadText(string text, out DateTimeOffset? moment)
+    private static string? TryReadText(string text, out DateTimeOffset? timestamp)
     {
-        moment = null;
+        timestamp = null;
         var parts = DatePattern().Match(text);
         if (!parts.Success || (!parts.Groups["year"].Success && !parts.Groups["last"].Success))
         {
             return "is no date with a time";
         }
 
-        // Older forms of dates in e-mail have two digits.
+        // Obsolete email date formats have two-digit years.
         var year =
             parts.Groups["year"].Length == 2
                 ? 2000 + Number(parts, "year")
@@ -138,9 +140,9 @@ internal static partial class DateReader
             (day, month) = month > 12 ? (month, day) : (day, month);
         }
 
-        if (year <= 1 || Array.Exists(NeverSet, never => (never.Year, never.Month, never.Day) == (year, month, day)))
+        if (year <= 1 || Array.Exists(SentinelDates, unset => (unset.Year, unset.Month, unset.Day) == (year, month, day)))
         {
-            // Often without a time or a zone.
+            // An unset date, which often has no time or time zone.
             return null;
         }
 
@@ -156,7 +158,7 @@ internal static partial class DateReader
         }
 
         var (minute, second) = (Number(parts, "minute"), Number(parts, "second"));
-        // 24:00 is the end of a day, and second 60 a leap second: both are the beginning of what follows.
+        // 24:00 (the end of a day) and second 60 (a leap second) are valid, and roll over.
         if (hour > 24 || minute > 59 || second > 60 || (hour == 24 && minute + second > 0))
         {
             return "is no time of day";
@@ -169,7 +171,7 @@ internal static partial class DateReader
             return problem;
         }
 
-        return TryAccept(local - offset, out moment);
+        return TryAccept(local - offset, out timestamp);
     }
 
     private static string? TryReadZone(string zone, DateTime local, out TimeSpan offset)
@@ -185,7 +187,7 @@ internal static partial class DateReader
         {
             offset =
                 new TimeSpan(Number(parts, "hours"), Number(parts, "minutes"), 0) * (parts.Groups["sign"].Value == "+" ? 1 : -1);
-            return offset.Duration().TotalHours > MostHoursFromUtc ? "has an offset that no clock has" : null;
+            return offset.Duration().TotalHours > MaxOffsetHours ? "has an offset that no clock has" : null;
         }
 
         if (parts.Groups["utc"].Success)
@@ -193,31 +195,31 @@ internal static partial class DateReader
             return null;
         }
 
-        if (HoursOfZones.TryGetValue(zone, out var hours))
+        if (ZoneOffsets.TryGetValue(zone, out var hours))
         {
             offset = TimeSpan.FromHours(hours);
             return null;
         }
 
-        if (!PlacePattern().IsMatch(zone) || !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var place))
+        if (!IanaZonePattern().IsMatch(zone) || !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone))
         {
             return "has a time zone that is not known here or stands for several";
         }
 
-        offset = place.GetUtcOffset(local);
-        return place.IsAmbiguousTime(local) ? "came twice there, as the clocks were set back" : null;
+        offset = timeZone.GetUtcOffset(local);
+        return timeZone.IsAmbiguousTime(local) ? "came twice there, as the clocks were set back" : null;
     }
 
-    /// <summary>What PHP makes of a DateTime: an object with <c>date</c> and <c>timezone</c>.</summary>
-    private static string? OfPhp(Utf8JsonReader value)
+    /// <summary>Flattens a JSON-encoded PHP DateTime, which is an object with <c>date</c> and <c>timezone</c>.</summary>
+    private static string? ReadPhpDateTime(Utf8JsonReader value)
     {
         string? date = null, zone = null;
         while (value.Read() && value.TokenType == JsonTokenType.PropertyName)
         {
             var (isDate, isZone) = (value.ValueTextEquals("date"u8), value.ValueTextEquals("timezone"u8));
             value.Read();
-            date = isDate ? ValueTexts.OfScalar(value) : date;
-            zone = isZone ? ValueTexts.OfScalar(value) : zone;
+            date = isDate ? ValueTexts.ScalarText(value) : date;
+            zone = isZone ? ValueTexts.ScalarText(value) : zone;
             value.Skip();
         }
 
@@ -227,7 +229,7 @@ internal static partial class DateReader
     private static int Number(Match parts, string name) =>
         parts.Groups[name] is { Success: true } part ? int.Parse(part.ValueSpan, CultureInfo.InvariantCulture) : 0;
 
-    /// <summary>Seconds or milliseconds since 1970, and how older .NET programs write the latter.</summary>
+    /// <summary>Matches Unix time in seconds or milliseconds, and the legacy .NET format <c>/Date(…)/</c>.</summary>
     [GeneratedRegex(
         @"^ (?: (?<count> -?\d+ (?:\.\d+)? (?:e\+?\d+)? ) | (?<ms> /Date\( ) (?<count> -?\d+ ) (?:[+-]\d{4})? \)/ ) $",
         Options
@@ -252,7 +254,7 @@ internal static partial class DateReader
     )]
     private static partial Regex DatePattern();
 
-    /// <summary>UTC or an offset, maybe with the name of the zone behind it.</summary>
+    /// <summary>Matches UTC or an offset, optionally followed by the time zone's name.</summary>
     [GeneratedRegex(
         """
         ^ (?<utc>UTC|GMT|UT|Z)? \s* (?: (?<sign>[+-]) (?<hours>\d{1,2}) :? (?<minutes>\d\d)? )?
@@ -261,7 +263,9 @@ internal static partial class DateReader
         Options)]
     private static partial Regex OffsetPattern();
 
-    /// <summary>Europe/Berlin and the like, and nothing that could lead to another file.</summary>
+    /// <summary>
+    /// Matches IANA ids such as Europe/Berlin. The id is used as a file path, so the pattern prevents path traversal.
+    /// </summary>
     [GeneratedRegex(@"^ [a-z]+ (?: / [a-z0-9_+-]+ ){1,2} $", Options)]
-    private static partial Regex PlacePattern();
+    private static partial Regex IanaZonePattern();
 }

@@ -1,22 +1,23 @@
 namespace Webhook.Messages;
 
-/// <summary>
-/// The checks that every event passes where it enters, whichever way it comes: one set of rules for senders and nodes.
-/// </summary>
+/// <summary>Validates events. Senders and nodes apply the same rules, whether an event arrives by remoting or by HTTP.</summary>
 public static class EventCheck
 {
     private const string SubscriptionId = "subscription_id";
     private const string EventId = "event_id";
 
-    /// <summary>The event in its one form, or the receipt that says all that is wrong with it; exactly one is not null.</summary>
+    /// <summary>Validates an event's ids and payload.</summary>
+    /// <returns>Either the event in canonical form, or a rejection that describes all errors. The other value is null.</returns>
     public static (RenderedEvent? Canonical, Rejected? Fault) Check(RenderedEvent rendered) =>
         Check(rendered, SubscriptionId, EventId);
 
-    /// <summary>The same for a typed event.</summary>
+    /// <summary>Renders and validates an event.</summary>
+    /// <returns>Either the event in canonical form, or a rejection that describes all errors. The other value is null.</returns>
     public static (RenderedEvent? Canonical, Rejected? Fault) Check(LessonCompleted lesson) =>
         Check(LessonPayload.ToRendered(lesson));
 
-    /// <summary>The same for an event whose ids were checked. Bytes that are in their one form are not copied.</summary>
+    /// <summary>Validates the payload of an event whose ids are already validated. A canonical payload is not copied.</summary>
+    /// <returns>Either the event in canonical form, or a rejection that describes all errors. The other value is null.</returns>
     public static (RenderedEvent? Canonical, Rejected? Fault) CheckPayload(RenderedEvent rendered)
     {
         ArgumentNullException.ThrowIfNull(rendered);
@@ -32,35 +33,35 @@ public static class EventCheck
             : (rendered with { Payload = canonical, TraceParent = Tracing.Checked(rendered.TraceParent) }, null);
     }
 
-    /// <summary>The receipt that says what is wrong with the ids of <paramref name="rendered"/>; null when nothing is.</summary>
+    /// <summary>Validates an event's ids. Returns a rejection, or null if both are valid.</summary>
     public static Rejected? CheckIds(RenderedEvent rendered) =>
-        FaultsOfIds(rendered, SubscriptionId, EventId) is { } faults ? Reject(rendered, LessonPayload.Join(faults)) : null;
+        ValidateIds(rendered, SubscriptionId, EventId) is { } errors ? Reject(rendered, LessonPayload.Join(errors)) : null;
 
-    /// <summary>Checks an event whose sender knows its ids by other names than those of the messages.</summary>
+    /// <summary>Validates an event, and reports errors in its ids under the given field names.</summary>
     internal static (RenderedEvent? Canonical, Rejected? Fault) Check(
         RenderedEvent rendered,
         string subscriptionField,
         string eventField
     ) =>
-        FaultsOfIds(rendered, subscriptionField, eventField) is { } faults
-            ? (null, Reject(rendered, LessonPayload.Join([.. faults, .. LessonPayload.Read(rendered.Payload, out _)])))
+        ValidateIds(rendered, subscriptionField, eventField) is { } errors
+            ? (null, Reject(rendered, LessonPayload.Join([.. errors, .. LessonPayload.Read(rendered.Payload, out _)])))
             : CheckPayload(rendered);
 
-    private static List<PayloadFault>? FaultsOfIds(RenderedEvent rendered, string subscriptionField, string eventField)
+    private static List<PayloadFault>? ValidateIds(RenderedEvent rendered, string subscriptionField, string eventField)
     {
         ArgumentNullException.ThrowIfNull(rendered);
-        List<PayloadFault>? faults = null;
-        if (Ids.CheckSubscriptionId(rendered.SubscriptionId) is { } subscriptionFault)
+        List<PayloadFault>? errors = null;
+        if (Ids.CheckSubscriptionId(rendered.SubscriptionId) is { } subscriptionError)
         {
-            faults = [new PayloadFault(subscriptionField, subscriptionFault)];
+            errors = [new PayloadFault(subscriptionField, subscriptionError)];
         }
 
-        if (Ids.CheckEventId(rendered.EventId) is { } eventFault)
+        if (Ids.CheckEventId(rendered.EventId) is { } eventError)
         {
-            (faults ??= []).Add(new PayloadFault(eventField, eventFault));
+            (errors ??= []).Add(new PayloadFault(eventField, eventError));
         }
 
-        return faults;
+        return errors;
     }
 
     private static Rejected Reject(RenderedEvent rendered, PayloadFault fault) =>

@@ -2,18 +2,22 @@ using System.Text.Json;
 
 namespace Webhook.Messages;
 
-/// <summary>The body of a POST: rendered from a typed event, or brought into canonical form from JSON.</summary>
+/// <summary>
+/// Produces the JSON payload that is delivered to endpoints, from a <see cref="LessonCompleted"/> or from raw JSON.
+/// </summary>
 public static class LessonPayload
 {
     /// <summary>
-    /// The most bytes that are read. Canonical form does without white space and escapes, so that its limit is lower.
+    /// The maximum size of the input. It exceeds the payload limit because canonicalization removes whitespace and escapes.
     /// </summary>
     internal const int LongestJson = 4 * Limits.PayloadBytes;
 
-    /// <summary>The most faults that one answer names.</summary>
-    private const int MaxNamedFaults = 20;
+    /// <summary>The maximum number of errors listed in one rejection.</summary>
+    private const int MaxListedErrors = 20;
 
-    /// <summary>Renders <paramref name="lesson"/> without checking it. Half a surrogate pair becomes U+FFFD.</summary>
+    /// <summary>
+    /// Renders <paramref name="lesson"/> as UTF-8 JSON without validating it. Unpaired surrogates are replaced with U+FFFD.
+    /// </summary>
     public static byte[] Render(LessonCompleted lesson)
     {
         ArgumentNullException.ThrowIfNull(lesson);
@@ -21,24 +25,24 @@ public static class LessonPayload
         return PayloadBuffer.End().ToArray();
     }
 
-    /// <summary><paramref name="lesson"/> as it crosses the wire.</summary>
+    /// <summary>Converts <paramref name="lesson"/> to its wire format without validating it.</summary>
     public static RenderedEvent ToRendered(LessonCompleted lesson)
     {
         ArgumentNullException.ThrowIfNull(lesson);
         return new RenderedEvent(lesson.SubscriptionId, lesson.EventId, Render(lesson));
     }
 
-    /// <summary>Checks <paramref name="json"/> and brings it into canonical form. Never throws, whatever the bytes.</summary>
+    /// <summary>Validates <paramref name="json"/> and converts it to canonical form. Invalid input never throws.</summary>
     /// <param name="json">JSON in UTF-8 or UTF-16, with or without a byte order mark.</param>
     /// <param name="canonical">
-    /// The same data in the one form that is sent: fields in order, those without a value left out, dates as UTC, custom fields
-    /// as they were. Null when there is a fault.
+    /// The canonical payload: fields in a fixed order, empty optional fields omitted, timestamps in UTC and custom fields
+    /// unchanged. Null if the payload is invalid.
     /// </param>
-    /// <returns>Null, or what is wrong: the first wrong field, and a text that names all of them.</returns>
+    /// <returns>Null if the payload is valid. Otherwise, the first invalid field and a message that lists all errors.</returns>
     public static PayloadFault? Parse(ReadOnlyMemory<byte> json, out byte[]? canonical) =>
-        Read(json, out canonical) is { Count: > 0 } faults ? Join(faults) : null;
+        Read(json, out canonical) is { Count: > 0 } errors ? Join(errors) : null;
 
-    /// <summary>The same, with each fault by itself; none for a payload in order.</summary>
+    /// <summary>Like <see cref="Parse"/>, but returns each error separately. The list is empty if the payload is valid.</summary>
     internal static IReadOnlyList<PayloadFault> Read(ReadOnlyMemory<byte> json, out byte[]? canonical)
     {
         canonical = null;
@@ -59,9 +63,9 @@ public static class LessonPayload
                 return [new PayloadFault("", "The payload is empty; write a JSON object with user, lesson and completed_at.")];
             }
 
-            if (PayloadReader.Copy(text, PayloadBuffer.Begin()) is { } faults)
+            if (PayloadReader.Copy(text, PayloadBuffer.Begin()) is { } errors)
             {
-                return faults;
+                return errors;
             }
 
             var written = PayloadBuffer.End();
@@ -82,26 +86,25 @@ public static class LessonPayload
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
-            // Thrown further, it would take along the events beside this one.
+            // Letting the exception escape would fail the other events in the same batch.
             return [new PayloadFault("", "The payload has a value that cannot be read; compare it with the sample payload.")];
         }
     }
 
     /// <summary>
-    /// All of <paramref name="faults"/>, of which there is at least one, as one: the field of the first, and a text that names
-    /// each.
+    /// Merges one or more errors into a single error, with the first error's field and a message that lists them all.
     /// </summary>
-    internal static PayloadFault Join(IReadOnlyList<PayloadFault> faults)
+    internal static PayloadFault Join(IReadOnlyList<PayloadFault> errors)
     {
-        if (faults.Count == 1)
+        if (errors.Count == 1)
         {
-            return faults[0];
+            return errors[0];
         }
 
         var named = string.Join(
-            ' ', faults.Take(MaxNamedFaults).Select(f => f.Field.Length == 0 ? f.Detail : $"{f.Field}: {f.Detail}"));
-        var others = faults.Count > MaxNamedFaults ? $" {faults.Count - MaxNamedFaults} more are not listed." : "";
-        return new PayloadFault(faults[0].Field, $"{faults.Count} fields are wrong. {named}{others}");
+            ' ', errors.Take(MaxListedErrors).Select(f => f.Field.Length == 0 ? f.Detail : $"{f.Field}: {f.Detail}"));
+        var others = errors.Count > MaxListedErrors ? $" {errors.Count - MaxListedErrors} more are not listed." : "";
+        return new PayloadFault(errors[0].Field, $"{errors.Count} fields are wrong. {named}{others}");
     }
 
     private static PayloadFault TooLarge(string bytes, ReadOnlySpan<byte> beginning)
@@ -111,8 +114,10 @@ public static class LessonPayload
     }
 }
 
-/// <summary>What is wrong with a payload.</summary>
-/// <param name="Field">Path of the field, such as <c>lesson.retake_score</c>; empty for the payload as a whole.</param>
-/// <param name="Detail">The value's fault and the remedy.</param>
-/// <param name="TooLarge">Whether the only fault is its size.</param>
+/// <summary>A validation error in a payload.</summary>
+/// <param name="Field">
+/// The field's path, such as <c>lesson.retake_score</c>; empty if the error concerns the whole payload.
+/// </param>
+/// <param name="Detail">A human-readable description of the problem and its fix.</param>
+/// <param name="TooLarge">Whether the payload's size is the only problem.</param>
 public sealed record PayloadFault(string Field, string Detail, bool TooLarge = false);

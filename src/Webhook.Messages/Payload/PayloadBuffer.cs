@@ -4,7 +4,9 @@ using System.Text.Json;
 
 namespace Webhook.Messages;
 
-/// <summary>Where a thread writes payloads, one after the other; grows to the largest that it saw, which is bounded.</summary>
+/// <summary>
+/// A reusable per-thread buffer for writing payloads. It grows to fit the largest payload so far, whose size is bounded.
+/// </summary>
 internal static class PayloadBuffer
 {
     [ThreadStatic]
@@ -13,27 +15,27 @@ internal static class PayloadBuffer
     [ThreadStatic]
     private static Utf8JsonWriter? _writer;
 
-    /// <summary>This thread's writer at the start of a payload; what was written before is forgotten.</summary>
+    /// <summary>Clears this thread's buffer and returns its writer.</summary>
     public static Utf8JsonWriter Begin()
     {
-        Make();
+        Initialize();
         _bytes.ResetWrittenCount();
         _writer.Reset();
         return _writer;
     }
 
-    /// <summary>What this thread wrote since <see cref="Begin"/>; it lies there until the next.</summary>
+    /// <summary>Returns the bytes written since <see cref="Begin"/>. They are valid until this thread calls it again.</summary>
     public static ReadOnlySpan<byte> End()
     {
-        Make();
+        Initialize();
         _writer.Flush();
         return _bytes.WrittenSpan;
     }
 
     [MemberNotNull(nameof(_bytes), nameof(_writer))]
-    private static void Make()
+    private static void Initialize()
     {
         _bytes ??= new ArrayBufferWriter<byte>(1024);
-        _writer ??= new Utf8JsonWriter(_bytes, PayloadJson.Writing);
+        _writer ??= new Utf8JsonWriter(_bytes, PayloadJson.WriterOptions);
     }
 }

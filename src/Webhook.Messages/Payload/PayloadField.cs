@@ -3,104 +3,104 @@ using System.Text.Json;
 
 namespace Webhook.Messages;
 
-/// <summary>A field of the payload: its rule, or the fields of the object that it is.</summary>
-/// <param name="Name">Its name.</param>
-/// <param name="IfAbsent">What happens where there is no value.</param>
-/// <param name="Remedy">What to write, for people.</param>
-/// <param name="Copy">Writes the field in canonical form.</param>
-/// <param name="Scan">The length of a value that is canonical already, or 0; see <see cref="CanonicalPayloadScanner"/>.</param>
-/// <param name="Fields">The fields of the object that it is.</param>
+/// <summary>The schema of one payload field: either a value with its validation rule, or a nested object.</summary>
+/// <param name="Name">The JSON property name.</param>
+/// <param name="IfAbsent">How a missing value is handled.</param>
+/// <param name="Hint">The advice that is appended to error messages.</param>
+/// <param name="Copy">Validates the value and writes it in canonical form.</param>
+/// <param name="Scan">The fast path for canonical values; see <see cref="CanonicalPayloadScanner"/>.</param>
+/// <param name="Fields">The fields of a nested object; otherwise null.</param>
 internal sealed record PayloadField(
-    string Name, IfAbsent IfAbsent, string Remedy, PayloadField.Rule? Copy, PayloadField.Scanner? Scan,
+    string Name, IfAbsent IfAbsent, string Hint, PayloadField.Rule? Copy, PayloadField.Scanner? Scan,
     PayloadField[]? Fields = null)
 {
-    private const string DateRemedy = "write ISO 8601 with Z or an offset, such as 2015-04-28T14:36:24Z";
+    private const string DateHint = "write ISO 8601 with Z or an offset, such as 2015-04-28T14:36:24Z";
 
-    private static readonly PayloadField[] OfUser =
+    private static readonly PayloadField[] UserFields =
     [
         new(
-            "ext_uid", IfAbsent.LeaveOut, "write the customer's id as text, or leave it out", PayloadRules.Text,
+            "ext_uid", IfAbsent.Omit, "write the customer's id as text, or leave it out", PayloadRules.Text,
             CanonicalPayloadScanner.Text),
-        new("id", IfAbsent.Refuse, "write the learner's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("id", IfAbsent.Reject, "write the learner's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
         new(
-            "name", IfAbsent.Refuse, "write the learner's name as text, or \"\" where it was erased", PayloadRules.TextOrEmpty,
+            "name", IfAbsent.Reject, "write the learner's name as text, or \"\" where it was erased", PayloadRules.TextOrEmpty,
             CanonicalPayloadScanner.TextOrEmpty),
         new(
             "email", IfAbsent.WriteEmpty, "write the address as text, or leave it out", PayloadRules.TextOrEmpty,
             CanonicalPayloadScanner.TextOrEmpty),
         new(
-            "custom_fields", IfAbsent.LeaveOut, "write a JSON object such as {\"Department\":\"Sales\"}, or leave it out",
+            "custom_fields", IfAbsent.Omit, "write a JSON object such as {\"Department\":\"Sales\"}, or leave it out",
             PayloadRules.AnyObject, CanonicalPayloadScanner.AnyObject),
     ];
 
-    private static readonly PayloadField[] OfLesson =
+    private static readonly PayloadField[] LessonFields =
     [
-        new("id", IfAbsent.Refuse, "write the lesson's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
-        new("title", IfAbsent.Refuse, "write the lesson's title as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("id", IfAbsent.Reject, "write the lesson's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("title", IfAbsent.Reject, "write the lesson's title as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
         new(
-            "retake_score", IfAbsent.LeaveOut, "write a whole number from 0 to 100, or leave it out", PayloadRules.WholePercent,
-            CanonicalPayloadScanner.WholePercent),
+            "retake_score", IfAbsent.Omit, "write a whole number from 0 to 100, or leave it out", PayloadRules.IntegerPercent,
+            CanonicalPayloadScanner.IntegerPercent),
     ];
 
-    /// <summary>The payload's own, in canonical order.</summary>
-    public static readonly PayloadField[] OfPayload =
+    /// <summary>The top-level fields, in canonical order.</summary>
+    public static readonly PayloadField[] Root =
     [
-        new("user", IfAbsent.Refuse, "write an object with the learner's id and name", null, null, OfUser),
-        new("lesson", IfAbsent.Refuse, "write an object with the lesson's id and title", null, null, OfLesson),
+        new("user", IfAbsent.Reject, "write an object with the learner's id and name", null, null, UserFields),
+        new("lesson", IfAbsent.Reject, "write an object with the lesson's id and title", null, null, LessonFields),
         new(
-            "score", IfAbsent.LeaveOut, "write a number from 0 to 1, such as 0.975, or put a percentage in score_percent",
+            "score", IfAbsent.Omit, "write a number from 0 to 1, such as 0.975, or put a percentage in score_percent",
             PayloadRules.Fraction, CanonicalPayloadScanner.Fraction),
         new(
-            "score_percent", IfAbsent.LeaveOut, "write a number from 0 to 100, such as 97.5, or leave it out",
+            "score_percent", IfAbsent.Omit, "write a number from 0 to 100, such as 97.5, or leave it out",
             PayloadRules.Percent, CanonicalPayloadScanner.Percent),
-        new("started_at", IfAbsent.LeaveOut, $"{DateRemedy}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
-        new("completed_at", IfAbsent.Refuse, DateRemedy, PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new("started_at", IfAbsent.Omit, $"{DateHint}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new("completed_at", IfAbsent.Reject, DateHint, PayloadRules.Date, CanonicalPayloadScanner.Date),
         new(
-            "via_path_id", IfAbsent.LeaveOut, "write the learning path's id as text, or leave it out", PayloadRules.Text,
+            "via_path_id", IfAbsent.Omit, "write the learning path's id as text, or leave it out", PayloadRules.Text,
             CanonicalPayloadScanner.Text),
-        new("assigned_at", IfAbsent.LeaveOut, $"{DateRemedy}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new("assigned_at", IfAbsent.Omit, $"{DateHint}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
         new(
-            "report_card_url", IfAbsent.LeaveOut, "write it like https://example.com/report_cards/1, or leave it out",
-            PayloadRules.WebAddress, CanonicalPayloadScanner.WebAddress),
+            "report_card_url", IfAbsent.Omit, "write it like https://example.com/report_cards/1, or leave it out",
+            PayloadRules.Url, CanonicalPayloadScanner.Url),
     ];
 
-    /// <summary>Writes name and value, or nothing where the value says that there is none.</summary>
+    /// <summary>Writes the property, or nothing if its value is empty or invalid.</summary>
     public delegate RuleResult Rule(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer);
 
-    /// <summary>The length of a canonical value at the start of the bytes, or 0.</summary>
+    /// <summary>Returns the length of the canonical value at the start of the input, or 0.</summary>
     public delegate int Scanner(ReadOnlySpan<byte> from);
 
-    /// <summary>The name as it is written.</summary>
+    /// <summary>The name, pre-encoded for the JSON writer.</summary>
     public JsonEncodedText Encoded { get; } = JsonEncodedText.Encode(Name);
 
-    /// <summary>What stands before the value.</summary>
-    public byte[] Opening { get; } = Encoding.UTF8.GetBytes($"\"{Name}\":");
+    /// <summary>The bytes that precede the value: the quoted name and a colon.</summary>
+    public byte[] Prefix { get; } = Encoding.UTF8.GetBytes($"\"{Name}\":");
 
-    /// <summary>Whether each canonical payload has it.</summary>
-    public bool IsAlwaysSent => IfAbsent != IfAbsent.LeaveOut;
+    /// <summary>Whether every canonical payload contains the field.</summary>
+    public bool IsAlwaysSent => IfAbsent != IfAbsent.Omit;
 }
 
-/// <summary>What happens where a field has no value.</summary>
+/// <summary>How a missing value is handled.</summary>
 internal enum IfAbsent
 {
-    /// <summary>It is not sent either.</summary>
-    LeaveOut,
+    /// <summary>The field is omitted.</summary>
+    Omit,
 
-    /// <summary>It is sent as an empty text.</summary>
+    /// <summary>The field is written as an empty string.</summary>
     WriteEmpty,
 
     /// <summary>The payload is invalid.</summary>
-    Refuse,
+    Reject,
 }
 
-/// <summary>What a rule made of a value.</summary>
-/// <param name="IsAbsent">The value says that there is none; nothing was written.</param>
-/// <param name="Problem">What is wrong with it; nothing was written.</param>
+/// <summary>The result of applying a rule to a value.</summary>
+/// <param name="IsAbsent">Whether the value counts as missing. If so, nothing was written.</param>
+/// <param name="Problem">The error message if the value is invalid. If set, nothing was written.</param>
 internal readonly record struct RuleResult(bool IsAbsent, string? Problem)
 {
     public static readonly RuleResult Written;
 
     public static readonly RuleResult Absent = new(true, null);
 
-    public static RuleResult Wrong(string problem) => new(false, problem);
+    public static RuleResult Invalid(string problem) => new(false, problem);
 }

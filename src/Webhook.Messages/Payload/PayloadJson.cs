@@ -4,50 +4,50 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Messages;
 
-/// <summary>How payloads are written and read.</summary>
+/// <summary>JSON options and helpers for reading and writing payloads.</summary>
 [JsonSerializable(typeof(string))]
 internal sealed partial class PayloadJson : JsonSerializerContext
 {
-    /// <summary>Escapes what JSON demands and nothing more: receivers see text as it was sent.</summary>
-    public static readonly JsonWriterOptions Writing = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    /// <summary>Uses minimal escaping, so that receivers see strings as they were sent.</summary>
+    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
-    /// <summary>How a single text is written: escaped like the rest of the payload.</summary>
-    public static readonly PayloadJson Texts = new(new JsonSerializerOptions { Encoder = Writing.Encoder });
+    /// <summary>Serializes a single string with the same escaping as the rest of the payload.</summary>
+    public static readonly PayloadJson Texts = new(new JsonSerializerOptions { Encoder = WriterOptions.Encoder });
 
-    /// <summary>How an object of any values is read. A repeated name must not lose data silently.</summary>
-    public static readonly JsonDocumentOptions ReadingAny = new()
+    /// <summary>Options for parsing custom fields. Duplicate names are errors, because they would silently lose data.</summary>
+    public static readonly JsonDocumentOptions CustomFieldOptions = new()
     {
         AllowDuplicateProperties = false,
         AllowTrailingCommas = true,
-        MaxDepth = LevelsOfAny,
+        MaxDepth = MaxCustomFieldDepth,
     };
 
-    /// <summary>How deep an object of any values may be nested.</summary>
-    private const int LevelsOfAny = 30;
+    /// <summary>The maximum nesting depth of custom fields.</summary>
+    private const int MaxCustomFieldDepth = 30;
 
-    /// <summary>Nesting is limited by <see cref="ReadingAny"/>, which can name the field.</summary>
-    private static readonly JsonReaderOptions Reading = new() { AllowTrailingCommas = true, MaxDepth = int.MaxValue };
+    /// <summary>No depth limit: <see cref="CustomFieldOptions"/> enforces it, so the error can name the field.</summary>
+    private static readonly JsonReaderOptions ReaderOptions = new() { AllowTrailingCommas = true, MaxDepth = int.MaxValue };
 
-    /// <summary>A reader at the first token of <paramref name="json"/>.</summary>
-    /// <exception cref="JsonException">There is none.</exception>
+    /// <summary>Returns a reader positioned on the first token of <paramref name="json"/>.</summary>
+    /// <exception cref="JsonException">The input does not start with a valid token.</exception>
     public static Utf8JsonReader Open(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json, Reading);
+        var reader = new Utf8JsonReader(json, ReaderOptions);
         reader.Read();
         return reader;
     }
 
-    /// <summary>Why <see cref="ReadingAny"/> does not take an object that is well-formed.</summary>
-    public static string FaultOfAny(ReadOnlySpan<byte> json)
+    /// <summary>Explains why a well-formed object failed to parse with <see cref="CustomFieldOptions"/>.</summary>
+    public static string ExplainCustomFieldError(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json, Reading);
+        var reader = new Utf8JsonReader(json, ReaderOptions);
         var names = new Stack<HashSet<string>>();
         while (reader.Read())
         {
             switch (reader.TokenType)
             {
-                case JsonTokenType.StartObject or JsonTokenType.StartArray when reader.CurrentDepth >= LevelsOfAny:
-                    return $"It is nested deeper than {LevelsOfAny} levels";
+                case JsonTokenType.StartObject or JsonTokenType.StartArray when reader.CurrentDepth >= MaxCustomFieldDepth:
+                    return $"It is nested deeper than {MaxCustomFieldDepth} levels";
                 case JsonTokenType.StartObject:
                     names.Push(new HashSet<string>(StringComparer.Ordinal));
                     break;
@@ -63,11 +63,11 @@ internal sealed partial class PayloadJson : JsonSerializerContext
     }
 
     /// <summary>
-    /// The path of the field that takes the most bytes, of an object that may be cut off or broken; empty where there is none.
+    /// Returns the path of the largest field, or an empty string if there is none. The JSON may be truncated or malformed.
     /// </summary>
     public static string LargestField(ReadOnlySpan<byte> json)
     {
-        var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(Reading));
+        var reader = new Utf8JsonReader(json, isFinalBlock: false, new JsonReaderState(ReaderOptions));
         var (largest, most, path, start, parent) = ("", 0L, "", 0L, "");
         try
         {
@@ -85,7 +85,7 @@ internal sealed partial class PayloadJson : JsonSerializerContext
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // What follows belongs to the field in which the JSON breaks off, or a name is not UTF-8.
+            // The JSON is malformed or a name is not UTF-8. Count the remaining bytes towards the current field.
         }
 
         EndField(json.Length);

@@ -3,23 +3,23 @@ using System.Text.Json;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Copies a payload field by field into canonical form and notes all faults. Nothing is built from the JSON: a pass notes
-/// where each known field's value lies, whatever the order, and the values are copied from there.
+/// Copies a payload into canonical form and collects all validation errors. It builds no object model: one pass locates the value
+/// of each known field, and the values are then copied in canonical order.
 /// </summary>
 internal static class PayloadReader
 {
     /// <summary>
-    /// Writes <paramref name="json"/>, which is valid UTF-8, to <paramref name="writer"/>; what was written is of no use when
-    /// there are faults.
+    /// Writes <paramref name="json"/>, which must be valid UTF-8, to <paramref name="writer"/>. Discard the output if there are
+    /// errors.
     /// </summary>
-    /// <returns>The faults; null for none.</returns>
-    /// <exception cref="JsonException">It is not well-formed.</exception>
+    /// <returns>The validation errors, or null if there are none.</returns>
+    /// <exception cref="JsonException">The JSON is malformed.</exception>
     public static List<PayloadFault>? Copy(ReadOnlyMemory<byte> json, Utf8JsonWriter writer)
     {
         var root = PayloadJson.Open(json.Span);
         if (root.TokenType != JsonTokenType.StartObject)
         {
-            // What is not well-formed either is told first.
+            // Read to the end first, so that a syntax error takes precedence.
             root.Skip();
             root.Read();
             return
@@ -31,43 +31,43 @@ internal static class PayloadReader
             ];
         }
 
-        List<PayloadFault>? faults = null;
-        CopyFields(json, writer, "", PayloadField.OfPayload, ref faults);
-        return faults;
+        List<PayloadFault>? errors = null;
+        CopyFields(json, writer, "", PayloadField.Root, ref errors);
+        return errors;
     }
 
     private static void CopyFields(
-        ReadOnlyMemory<byte> from, Utf8JsonWriter writer, string path, PayloadField[] fields, ref List<PayloadFault>? faults)
+        ReadOnlyMemory<byte> from, Utf8JsonWriter writer, string path, PayloadField[] fields, ref List<PayloadFault>? errors)
     {
         Span<Range> values = stackalloc Range[fields.Length];
         values.Clear();
-        Find(from.Span, path, fields, values, ref faults);
+        Find(from.Span, path, fields, values, ref errors);
         writer.WriteStartObject();
         for (var i = 0; i < fields.Length; i++)
         {
-            CopyField(from[values[i]], writer, path, fields[i], ref faults);
+            CopyField(from[values[i]], writer, path, fields[i], ref errors);
         }
 
         writer.WriteEndObject();
     }
 
-    /// <summary>Copies a field's value, which is empty where the field is missing.</summary>
+    /// <summary>Copies one field. <paramref name="value"/> is empty if the field is missing.</summary>
     private static void CopyField(
-        ReadOnlyMemory<byte> value, Utf8JsonWriter writer, string path, PayloadField field, ref List<PayloadFault>? faults)
+        ReadOnlyMemory<byte> value, Utf8JsonWriter writer, string path, PayloadField field, ref List<PayloadFault>? errors)
     {
         var isAbsent =
-            value.IsEmpty || (field.IfAbsent != IfAbsent.Refuse && ValueTexts.SaysNothing(PayloadJson.Open(value.Span)));
+            value.IsEmpty || (field.IfAbsent != IfAbsent.Reject && ValueTexts.IsPlaceholder(PayloadJson.Open(value.Span)));
         var result = isAbsent ? RuleResult.Absent
             : field.Copy is { } copy ? copy(field.Encoded, value, writer)
-            : CopyObject(value, writer, field, ref faults);
+            : CopyObject(value, writer, field, ref errors);
         if (result.Problem is { } problem)
         {
-            (faults ??= []).Add(new PayloadFault(path + field.Name, $"{problem}; {field.Remedy}."));
+            (errors ??= []).Add(new PayloadFault(path + field.Name, $"{problem}; {field.Hint}."));
         }
-        else if (result.IsAbsent && field.IfAbsent == IfAbsent.Refuse)
+        else if (result.IsAbsent && field.IfAbsent == IfAbsent.Reject)
         {
-            (faults ??= []).Add(
-                new PayloadFault(path + field.Name, $"It is missing{(value.IsEmpty ? "" : " or empty")}; {field.Remedy}."));
+            (errors ??= []).Add(
+                new PayloadFault(path + field.Name, $"It is missing{(value.IsEmpty ? "" : " or empty")}; {field.Hint}."));
         }
         else if (result.IsAbsent && field.IfAbsent == IfAbsent.WriteEmpty)
         {
@@ -76,65 +76,66 @@ internal static class PayloadReader
     }
 
     private static RuleResult CopyObject(
-        ReadOnlyMemory<byte> value, Utf8JsonWriter writer, PayloadField field, ref List<PayloadFault>? faults)
+        ReadOnlyMemory<byte> value, Utf8JsonWriter writer, PayloadField field, ref List<PayloadFault>? errors)
     {
         var reader = PayloadJson.Open(value.Span);
         if (reader.TokenType != JsonTokenType.StartObject)
         {
             return reader.TokenType == JsonTokenType.Null
                 ? RuleResult.Absent
-                : RuleResult.Wrong($"It is {ValueTexts.Kind(reader)}");
+                : RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
         }
 
         writer.WritePropertyName(field.Encoded);
-        CopyFields(value, writer, $"{field.Name}.", field.Fields!, ref faults);
+        CopyFields(value, writer, $"{field.Name}.", field.Fields!, ref errors);
         return RuleResult.Written;
     }
 
     /// <summary>
-    /// Notes in <paramref name="values"/> where the value of each of <paramref name="fields"/> lies in an object.
+    /// Locates the value of each of <paramref name="fields"/> in an object, and stores its range in <paramref name="values"/>.
     /// </summary>
     private static void Find(
-        ReadOnlySpan<byte> from, string path, PayloadField[] fields, Span<Range> values, ref List<PayloadFault>? faults)
+        ReadOnlySpan<byte> from, string path, PayloadField[] fields, Span<Range> values, ref List<PayloadFault>? errors)
     {
         var reader = PayloadJson.Open(from);
         for (var expected = 0; reader.Read() && reader.TokenType == JsonTokenType.PropertyName; expected++)
         {
-            var place = PlaceOf(ref reader, fields, expected);
-            if (place < 0)
+            var index = IndexOf(ref reader, fields, expected);
+            if (index < 0)
             {
-                (faults ??= []).Add(Unknown(path, reader.GetString()!, fields));
+                (errors ??= []).Add(Unknown(path, reader.GetString()!, fields));
             }
-            else if (!values[place].Equals(default))
+            else if (!values[index].Equals(default))
             {
-                (faults ??= []).Add(new PayloadFault(path + fields[place].Name, "It stands twice; write it once."));
+                (errors ??= []).Add(new PayloadFault(path + fields[index].Name, "It stands twice; write it once."));
             }
 
             reader.Read();
             var start = (int)reader.TokenStartIndex;
             reader.Skip();
-            if (place >= 0)
+            if (index >= 0)
             {
-                values[place] = start..(int)reader.BytesConsumed;
-                expected = place;
+                values[index] = start..(int)reader.BytesConsumed;
+                expected = index;
             }
         }
 
-        // Nothing may follow the object.
+        // Throws if there is trailing content after the object.
         reader.Read();
     }
 
     /// <summary>
-    /// The place of the field whose name the reader is at, looked for from the one that is expected; -1 for none.
+    /// Returns the index of the field with the reader's current property name, or -1. The search starts at
+    /// <paramref name="expected"/>.
     /// </summary>
-    private static int PlaceOf(ref Utf8JsonReader name, PayloadField[] fields, int expected)
+    private static int IndexOf(ref Utf8JsonReader name, PayloadField[] fields, int expected)
     {
         for (var i = 0; i < fields.Length; i++)
         {
-            var place = (expected + i) % fields.Length;
-            if (name.ValueTextEquals(fields[place].Encoded.EncodedUtf8Bytes))
+            var index = (expected + i) % fields.Length;
+            if (name.ValueTextEquals(fields[index].Encoded.EncodedUtf8Bytes))
             {
-                return place;
+                return index;
             }
         }
 
@@ -143,11 +144,11 @@ internal static class PayloadReader
 
     private static PayloadFault Unknown(string path, string name, PayloadField[] fields)
     {
-        var meant = Array.Find(fields, f => Letters(f.Name).Equals(Letters(name), StringComparison.OrdinalIgnoreCase));
-        var remedy = meant is null
+        var suggestion = Array.Find(fields, f => Letters(f.Name).Equals(Letters(name), StringComparison.OrdinalIgnoreCase));
+        var hint = suggestion is null
             ? $"known are {string.Join(", ", fields.Select(f => f.Name))}. Own data belongs into user.custom_fields."
-            : $"write {meant.Name}.";
-        return new PayloadFault(path + ValueTexts.Printable(name), $"This field is not known here; {remedy}");
+            : $"write {suggestion.Name}.";
+        return new PayloadFault(path + ValueTexts.Printable(name), $"This field is not known here; {hint}");
 
         static string Letters(string name) => string.Concat(name.Where(char.IsLetter));
     }

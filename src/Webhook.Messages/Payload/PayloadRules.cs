@@ -4,19 +4,19 @@ using System.Text.Json;
 namespace Webhook.Messages;
 
 /// <summary>
-/// How each kind of value is written in canonical form. A rule gets a value's JSON, which is well-formed and valid UTF-8. It does
-/// not get the value of an optional field that says that there is none.
+/// Validates each type of value and writes it in canonical form. The input is well-formed JSON in valid UTF-8. Null and
+/// placeholder values of optional fields are filtered out before a rule runs.
 /// </summary>
 internal static class PayloadRules
 {
     /// <summary>Tolerance of a score, relative to its maximum. Sums of 32-bit floats are off by less.</summary>
     private const decimal RoundingError = 0.000001m;
 
-    /// <summary>Text that is not empty.</summary>
+    /// <summary>Copies a non-empty string.</summary>
     public static RuleResult Text(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
         value.Span.SequenceEqual("\"\""u8) || value.Span[0] == (byte)'n' ? RuleResult.Absent : TextOrEmpty(name, value, writer);
 
-    /// <summary>Text that may be empty. A number is taken as its digits.</summary>
+    /// <summary>Copies a string that may be empty. A number is converted to a string.</summary>
     public static RuleResult TextOrEmpty(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
@@ -35,13 +35,15 @@ internal static class PayloadRules
                 writer.WriteString(name, WithoutZeroFraction(reader.ValueSpan));
                 return RuleResult.Written;
             case JsonTokenType.Number:
-                return RuleResult.Wrong($"It is the number {ValueTexts.Shown(reader)}, which may have lost digits");
+                return RuleResult.Invalid($"It is the number {ValueTexts.Describe(reader)}, which may have lost digits");
             default:
-                return RuleResult.Wrong($"It is {ValueTexts.Kind(reader)}");
+                return RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
         }
     }
 
-    /// <summary>An object of any values, written as it was but for white space. PHP writes an empty one as an array.</summary>
+    /// <summary>
+    /// Copies an arbitrary object, removing only whitespace. Also accepts <c>[]</c>, which is how PHP encodes an empty map.
+    /// </summary>
     public static RuleResult AnyObject(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
@@ -54,55 +56,55 @@ internal static class PayloadRules
 
         if (reader.TokenType != JsonTokenType.StartObject || value.Span[0] != (byte)'{')
         {
-            return RuleResult.Wrong($"It is {ValueTexts.Kind(PayloadJson.Open(value.Span))}");
+            return RuleResult.Invalid($"It is {ValueTexts.Kind(PayloadJson.Open(value.Span))}");
         }
 
         try
         {
-            using var document = JsonDocument.Parse(value, PayloadJson.ReadingAny);
+            using var document = JsonDocument.Parse(value, PayloadJson.CustomFieldOptions);
             writer.WritePropertyName(name);
             document.RootElement.WriteTo(writer);
             return RuleResult.Written;
         }
         catch (JsonException)
         {
-            return RuleResult.Wrong(PayloadJson.FaultOfAny(value.Span));
+            return RuleResult.Invalid(PayloadJson.ExplainCustomFieldError(value.Span));
         }
     }
 
-    /// <summary>A whole number from 0 to 100.</summary>
-    public static RuleResult WholePercent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
+    /// <summary>Copies an integer from 0 to 100.</summary>
+    public static RuleResult IntegerPercent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
         if (!TryScore(reader, 100, out var percent) || Math.Abs(percent - Math.Round(percent)) > 100 * RoundingError)
         {
-            return RuleResult.Wrong($"It is {ValueTexts.Shown(reader)}");
+            return RuleResult.Invalid($"It is {ValueTexts.Describe(reader)}");
         }
 
         writer.WriteNumber(name, (int)Math.Round(percent));
         return RuleResult.Written;
     }
 
-    /// <summary>A decimal number from 0 to 100, its text kept.</summary>
+    /// <summary>Copies a decimal from 0 to 100, preserving its formatting.</summary>
     public static RuleResult Percent(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
         Score(name, value, writer, 100);
 
-    /// <summary>A decimal number from 0 to 1, its text kept.</summary>
+    /// <summary>Copies a decimal from 0 to 1, preserving its formatting.</summary>
     public static RuleResult Fraction(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer) =>
         Score(name, value, writer, 1);
 
-    /// <summary>A moment, written as UTC. One that was never set counts as absent.</summary>
+    /// <summary>Copies a timestamp, converted to UTC. A sentinel date such as 1970-01-01 counts as missing.</summary>
     public static RuleResult Date(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
-        if (ValueTexts.SaysNothing(reader))
+        if (ValueTexts.IsPlaceholder(reader))
         {
             return RuleResult.Absent;
         }
 
         if (DateReader.TryRead(reader, out var at) is { } problem)
         {
-            return RuleResult.Wrong(problem);
+            return RuleResult.Invalid(problem);
         }
 
         if (at is not { } moment)
@@ -115,20 +117,20 @@ internal static class PayloadRules
         return RuleResult.Written;
     }
 
-    /// <summary>An absolute http or https URL.</summary>
-    public static RuleResult WebAddress(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
+    /// <summary>Copies an absolute http or https URL.</summary>
+    public static RuleResult Url(JsonEncodedText name, ReadOnlyMemory<byte> value, Utf8JsonWriter writer)
     {
         var reader = PayloadJson.Open(value.Span);
         if (reader.TokenType != JsonTokenType.String)
         {
-            return RuleResult.Wrong($"It is {ValueTexts.Kind(reader)}");
+            return RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
         }
 
         var text = reader.GetString()!.Trim();
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
             || (url.Scheme != Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttp))
         {
-            return RuleResult.Wrong("It is not an absolute http or https URL");
+            return RuleResult.Invalid("It is not an absolute http or https URL");
         }
 
         writer.WriteString(name, text);
@@ -151,7 +153,7 @@ internal static class PayloadRules
 
         if (!TryScore(reader, max, out var score))
         {
-            return RuleResult.Wrong($"It is {ValueTexts.Shown(reader)}");
+            return RuleResult.Invalid($"It is {ValueTexts.Describe(reader)}");
         }
 
         writer.WriteNumber(name, score);
@@ -165,7 +167,7 @@ internal static class PayloadRules
     private static bool TryScore(Utf8JsonReader value, decimal max, out decimal score)
     {
         score = 0;
-        if (ValueTexts.OfScalar(value) is not { } text)
+        if (ValueTexts.ScalarText(value) is not { } text)
         {
             return false;
         }

@@ -7,23 +7,23 @@ using System.Text.Unicode;
 namespace Webhook.Messages;
 
 /// <summary>
-/// Makes valid UTF-8 of texts and payloads. Half a character, as it stands where a text was cut, becomes U+FFFD.
+/// Converts strings and payloads to valid UTF-8. Partial characters, as left by truncating a string, become U+FFFD.
 /// </summary>
 internal static partial class PayloadText
 {
     private static ReadOnlySpan<byte> ByteOrderMark => [0xEF, 0xBB, 0xBF];
 
-    /// <summary><paramref name="text"/>, half a surrogate pair replaced by U+FFFD.</summary>
+    /// <summary>Replaces unpaired surrogates with U+FFFD.</summary>
     public static string Valid(string text) =>
         text.AsSpan().ContainsAnyInRange('\uD800', '\uDFFF') ? Encoding.UTF8.GetString(Encoding.UTF8.GetBytes(text)) : text;
 
-    /// <summary>Reads <paramref name="bytes"/> as UTF-8 or UTF-16 JSON.</summary>
-    /// <param name="bytes">A payload as it came.</param>
-    /// <param name="json">The same in UTF-8 without a byte order mark.</param>
-    /// <returns>What is wrong, or null.</returns>
+    /// <summary>Decodes JSON from UTF-8 or UTF-16.</summary>
+    /// <param name="bytes">The payload as it was received.</param>
+    /// <param name="json">The payload in UTF-8, without a byte order mark.</param>
+    /// <returns>An error message, or null on success.</returns>
     public static string? TryDecode(ReadOnlyMemory<byte> bytes, out ReadOnlyMemory<byte> json)
     {
-        // JSON begins with an ASCII character, so that a zero byte beside it tells UTF-16.
+        // JSON starts with an ASCII character, so a zero in the first two bytes indicates UTF-16.
         json = bytes.Span switch
         {
             [0xFF, 0xFE, ..] or [not 0, 0, ..] => FromUtf16(Encoding.Unicode, bytes.Span),
@@ -35,7 +35,7 @@ internal static partial class PayloadText
             json = json[ByteOrderMark.Length..];
         }
 
-        if (!Utf8.IsValid(json.Span) && TryReplaceHalves(json.Span, out json) is { } fault)
+        if (!Utf8.IsValid(json.Span) && TryRepairUtf8(json.Span, out json) is { } fault)
         {
             return fault;
         }
@@ -48,10 +48,10 @@ internal static partial class PayloadText
         Encoding.UTF8.GetBytes(encoding.GetString(bytes));
 
     /// <summary>
-    /// Replaces characters that were cut in the middle. A single wrong byte is none: it comes from another encoding, and a
-    /// replacement would damage each letter with an accent.
+    /// Replaces truncated UTF-8 sequences. A single invalid byte is an error instead: it indicates another encoding, and
+    /// replacing it would corrupt every accented letter.
     /// </summary>
-    private static string? TryReplaceHalves(ReadOnlySpan<byte> bytes, out ReadOnlyMemory<byte> json)
+    private static string? TryRepairUtf8(ReadOnlySpan<byte> bytes, out ReadOnlyMemory<byte> json)
     {
         json = default;
         var text = new StringBuilder(bytes.Length);
@@ -60,8 +60,8 @@ internal static partial class PayloadText
             var isValid = Rune.DecodeFromUtf8(bytes[at..], out var character, out var length) == OperationStatus.Done;
             if (bytes[at..] is [0xED, >= 0xA0 and <= 0xBF and var middle, >= 0x80 and <= 0xBF and var last, ..])
             {
-                // Half a surrogate pair, as older encoders write it. Where the other half follows, the two make one character
-                // again.
+                // A surrogate encoded on its own (CESU-8), as some older encoders do. Adjacent halves recombine into one
+                // character.
                 text.Append((char)(0xD000 | ((middle & 0x3F) << 6) | (last & 0x3F)));
                 length = 3;
             }
@@ -84,7 +84,7 @@ internal static partial class PayloadText
         return null;
     }
 
-    /// <summary>Replaces escapes that are half a surrogate pair, such as <c>\ud83d</c> by itself.</summary>
+    /// <summary>Replaces escapes of unpaired surrogates, such as a lone <c>\ud83d</c>.</summary>
     private static ReadOnlyMemory<byte> WithValidEscapes(ReadOnlyMemory<byte> json)
     {
         byte[]? changed = null;
@@ -112,17 +112,19 @@ internal static partial class PayloadText
         return changed ?? json;
     }
 
-    /// <summary>Writes null for NaN outside of texts, where Python and others put it for a missing number.</summary>
+    /// <summary>Replaces NaN outside strings with null. Python and other languages write NaN for a missing number.</summary>
     private static ReadOnlyMemory<byte> WithoutNaN(ReadOnlyMemory<byte> json) =>
         json.Span.IndexOf("NaN"u8) < 0
             ? json
             : Encoding.UTF8.GetBytes(
-                TextOrNaN().Replace(Encoding.UTF8.GetString(json.Span), match => match.Value == "NaN" ? "null" : match.Value));
+                StringOrNaN().Replace(Encoding.UTF8.GetString(json.Span), match => match.Value == "NaN" ? "null" : match.Value));
 
     [GeneratedRegex(@"""(?>(?:[^""\\]+|\\.)*)""?|\bNaN\b", RegexOptions.Singleline)]
-    private static partial Regex TextOrNaN();
+    private static partial Regex StringOrNaN();
 
-    /// <summary>The UTF-16 unit of the escape at the start of <paramref name="json"/>; zero where there is none.</summary>
+    /// <summary>
+    /// Returns the UTF-16 code unit of the escape at the start of <paramref name="json"/>, or zero if there is no such escape.
+    /// </summary>
     private static char Escaped(ReadOnlySpan<byte> json) =>
         json is [(byte)'\\', (byte)'u', _, _, _, _, ..]
         && Utf8Parser.TryParse(json.Slice(2, 4), out ushort unit, out var read, 'x')

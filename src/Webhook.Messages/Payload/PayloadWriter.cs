@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Messages;
 
-/// <summary>Writes a typed event as it is sent.</summary>
+/// <summary>Writes a <see cref="LessonCompleted"/> as JSON.</summary>
 internal static class PayloadWriter
 {
     public static void Write(Utf8JsonWriter writer, LessonCompleted lesson)
@@ -30,7 +30,7 @@ internal static class PayloadWriter
         writer.WriteEndObject();
     }
 
-    /// <summary>Writes ISO 8601 in UTC, with a fraction of a second only where there is one.</summary>
+    /// <summary>Writes an ISO 8601 timestamp in UTC. Fractional seconds are omitted if they are zero.</summary>
     public static void WriteUtc(Utf8JsonWriter writer, DateTimeOffset at)
     {
         Span<byte> text = stackalloc byte["yyyy-MM-ddTHH:mm:ss.fffffffZ".Length];
@@ -49,7 +49,9 @@ internal static class PayloadWriter
         writer.WriteStringValue(text[..length]);
     }
 
-    /// <summary>Callers without nullable reference types may leave out what is required; the checks then name it.</summary>
+    /// <summary>
+    /// Tolerates null, which callers without nullable reference types can pass. Validation reports the missing field.
+    /// </summary>
     private static void WriteUser(Utf8JsonWriter writer, User? user)
     {
         if (user is null)

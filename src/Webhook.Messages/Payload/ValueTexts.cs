@@ -4,13 +4,13 @@ using System.Text.Json;
 
 namespace Webhook.Messages;
 
-/// <summary>Texts of the values that a JSON reader is at.</summary>
+/// <summary>Converts a JSON reader's current value to text, for parsing and for error messages.</summary>
 internal static class ValueTexts
 {
-    /// <summary>The most characters that a message repeats of what it is about.</summary>
-    private const int ShownAtMost = 40;
+    /// <summary>The maximum number of input characters quoted in an error message.</summary>
+    private const int MaxQuotedLength = 40;
 
-    /// <summary>The kind of the value that the reader is at, for people.</summary>
+    /// <summary>Names the value's JSON type for an error message.</summary>
     public static string Kind(Utf8JsonReader value) => value.TokenType switch
     {
         JsonTokenType.StartObject => "an object",
@@ -21,18 +21,16 @@ internal static class ValueTexts
         _ => "true or false",
     };
 
-    /// <summary>The value that the reader is at, for people: its text, or its kind where it has none.</summary>
-    public static string Shown(Utf8JsonReader value) => value.TokenType switch
+    /// <summary>Quotes a string or number for an error message. For other values, names the type.</summary>
+    public static string Describe(Utf8JsonReader value) => value.TokenType switch
     {
         JsonTokenType.Number => Printable(Encoding.UTF8.GetString(value.ValueSpan)),
         JsonTokenType.String => $"\"{Printable(value.GetString()!)}\"",
         _ => Kind(value),
     };
 
-    /// <summary>
-    /// The text of a string without blanks around it and with ASCII digits, or of a number; null for other values.
-    /// </summary>
-    public static string? OfScalar(Utf8JsonReader value) => value.TokenType switch
+    /// <summary>Returns a string or number as trimmed text with ASCII digits; null for other types.</summary>
+    public static string? ScalarText(Utf8JsonReader value) => value.TokenType switch
     {
         JsonTokenType.Number => Encoding.UTF8.GetString(value.ValueSpan),
         JsonTokenType.String => WithAsciiDigits(value.GetString()!.Trim()),
@@ -40,15 +38,15 @@ internal static class ValueTexts
     };
 
     /// <summary>
-    /// Whether the value says that there is none: null, an empty text, or what languages, databases and spreadsheets write for a
+    /// Whether the value is null, an empty string, or a placeholder that languages, databases and spreadsheets write for a
     /// missing value.
     /// </summary>
-    public static bool SaysNothing(Utf8JsonReader value) =>
+    public static bool IsPlaceholder(Utf8JsonReader value) =>
         value.TokenType == JsonTokenType.Null
         || (
             value.TokenType == JsonTokenType.String
-            && value.ValueSpan.Length < ShownAtMost
-            && OfScalar(value)
+            && value.ValueSpan.Length < MaxQuotedLength
+            && ScalarText(value)
                 is ""
                     or "null"
                     or "NULL"
@@ -63,14 +61,14 @@ internal static class ValueTexts
                     or @"\N");
 
     /// <summary>
-    /// The beginning of <paramref name="text"/>, with all that could steer a terminal or hide on it written as an escape.
+    /// Truncates <paramref name="text"/>, and escapes control and invisible characters so that it is safe to print in a terminal.
     /// </summary>
     public static string Printable(string text)
     {
         var shown = new StringBuilder();
         foreach (var character in text.EnumerateRunes())
         {
-            if (shown.Length >= ShownAtMost)
+            if (shown.Length >= MaxQuotedLength)
             {
                 return shown.Append('…').ToString();
             }
@@ -87,7 +85,7 @@ internal static class ValueTexts
         return shown.ToString();
     }
 
-    /// <summary>Java and others print numbers and dates in the digits of the sender's language.</summary>
+    /// <summary>Java and other platforms format numbers and dates with the digits of the sender's locale.</summary>
     private static string WithAsciiDigits(string text) =>
         Ascii.IsValid(text)
             ? text

@@ -1,65 +1,71 @@
 namespace Webhook.Messages;
 
 /// <summary>
-/// The cluster's answer to one <c>LessonCompleted</c> message. At most one is sent for each message received, and only
-/// when the fate of the event is durable.
+/// The cluster's reply to an event: <see cref="Accepted"/>, <see cref="Duplicate"/> or <see cref="Rejected"/>. The cluster sends
+/// at most one receipt each time it receives the event, and only once the outcome is durable.
 /// </summary>
-/// <param name="SubscriptionId">The subscription that the event was for, as the sender wrote it.</param>
-/// <param name="EventId">The event's id, as the sender wrote it.</param>
+/// <param name="SubscriptionId">The subscription id, exactly as it was sent.</param>
+/// <param name="EventId">The event id, exactly as it was sent.</param>
 public abstract record Receipt(string SubscriptionId, string EventId);
 
-/// <summary>The event is in the journal: it will be delivered, whatever dies.</summary>
+/// <summary>The event is stored durably and will be delivered at least once, even after a crash.</summary>
 /// <param name="SubscriptionId">The subscription that owns the event.</param>
 /// <param name="EventId">The event's id.</param>
 public sealed record Accepted(string SubscriptionId, string EventId) : Receipt(SubscriptionId, EventId);
 
-/// <summary>An event with this id and the same payload was accepted before; nothing was stored again.</summary>
+/// <summary>
+/// An event with the same id and payload was already accepted, so this copy was not stored. Treat it as success.
+/// </summary>
 /// <param name="SubscriptionId">The subscription that owns the event.</param>
 /// <param name="EventId">The event's id.</param>
 public sealed record Duplicate(string SubscriptionId, string EventId) : Receipt(SubscriptionId, EventId);
 
-/// <summary>The event was turned away and left no trace but a count.</summary>
+/// <summary>The cluster rejected the event and did not store it.</summary>
 /// <param name="SubscriptionId">The subscription that the event was for.</param>
 /// <param name="EventId">The event's id.</param>
-/// <param name="Reason">Why; only <see cref="RejectReason.Overloaded"/> is worth repeating, and
-/// <see cref="RejectReason.OutboxFull"/> with a <see cref="RetryAfter"/>.</param>
-/// <param name="Field">The field at fault, as a path such as <c>lesson.retake_score</c>; null unless <paramref name="Reason"/> is
-/// <see cref="RejectReason.Invalid"/>.</param>
-/// <param name="Detail">One sentence: what is wrong and what to do about it.</param>
+/// <param name="Reason">
+/// Why the event was rejected. Only <see cref="RejectReason.Overloaded"/>, and <see cref="RejectReason.OutboxFull"/> with a
+/// <see cref="RetryAfter"/>, are worth retrying.
+/// </param>
+/// <param name="Field">
+/// The path of the invalid field, such as <c>lesson.retake_score</c>; null unless <paramref name="Reason"/> is
+/// <see cref="RejectReason.Invalid"/>.
+/// </param>
+/// <param name="Detail">A human-readable description of the problem and its fix. The wording may change.</param>
 public sealed record Rejected(string SubscriptionId, string EventId, RejectReason Reason, string? Field, string Detail)
     : Receipt(SubscriptionId, EventId)
 {
     /// <summary>
-    /// With <see cref="RejectReason.OutboxFull"/>: after how long it is worth handing the event over again, since the endpoint
-    /// takes events and makes room. Null where it took none of late.
+    /// For <see cref="RejectReason.OutboxFull"/>, how long to wait before retrying while the queue drains. Null if the queue is
+    /// not draining, because the endpoint is failing or the subscription is paused.
     /// </summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>Whether the same event may be accepted later.</summary>
+    /// <summary>Whether a retry can succeed.</summary>
     internal bool IsTemporary => Reason == RejectReason.Overloaded || RetryAfter is not null;
 }
 
-/// <summary>Why an event was turned away.</summary>
+/// <summary>Why the cluster rejected an event.</summary>
 public enum RejectReason
 {
     /// <summary>No subscription has this id, or it was cancelled.</summary>
     NoSubscription,
 
-    /// <summary>A field is missing, unknown or out of range; the receipt names it.</summary>
+    /// <summary>A field is missing, unknown or out of range. <see cref="Rejected.Field"/> names it.</summary>
     Invalid,
 
-    /// <summary>The event id was accepted before with another payload.</summary>
+    /// <summary>The event id was already accepted with a different payload.</summary>
     Conflict,
 
     /// <summary>The payload is larger than <see cref="Limits.PayloadBytes"/>.</summary>
     TooLarge,
 
     /// <summary>
-    /// The subscription holds as many events or bytes as it may; where it is making room, the receipt has a
+    /// The subscription's queue has reached its limit of events or bytes. If the queue is draining, the receipt has a
     /// <see cref="Rejected.RetryAfter"/>.
     /// </summary>
     OutboxFull,
 
-    /// <summary>The cluster cannot make the event durable right now; send it again later.</summary>
+    /// <summary>The cluster cannot store the event right now. Retry later.</summary>
     Overloaded,
 }

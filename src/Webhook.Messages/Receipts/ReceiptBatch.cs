@@ -2,13 +2,13 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
 
-/// <summary>Receipts for events that came in batches, as one message; in no order.</summary>
-/// <param name="Receipts">One for each event whose fate has become known since the last batch of receipts.</param>
+/// <summary>Several receipts for batched events in a single message, in no particular order.</summary>
+/// <param name="Receipts">The receipts that were issued since the previous batch.</param>
 public sealed record ReceiptBatch(IReadOnlyList<Receipt> Receipts)
 {
     internal static ReceiptLists Split(ReceiptBatch batch) => new(
-        [.. batch.Receipts.OfType<Accepted>().Select(IdsOf)],
-        [.. batch.Receipts.OfType<Duplicate>().Select(IdsOf)],
+        [.. batch.Receipts.OfType<Accepted>().Select(ToBatched)],
+        [.. batch.Receipts.OfType<Duplicate>().Select(ToBatched)],
         [
             .. batch.Receipts.OfType<Rejected>().Select(static rejected => new BatchedRejection
             {
@@ -32,6 +32,6 @@ public sealed record ReceiptBatch(IReadOnlyList<Receipt> Receipts)
                 }),
         ]);
 
-    private static BatchedReceipt IdsOf(Receipt receipt) =>
+    private static BatchedReceipt ToBatched(Receipt receipt) =>
         new() { SubscriptionId = receipt.SubscriptionId, EventId = receipt.EventId };
 }

@@ -6,12 +6,12 @@ using Akka.Remote.Transport.DotNetty;
 namespace Webhook.Messages;
 
 /// <summary>
-/// TLS for remoting, the same at both ends: each shows a certificate, and takes only one that the cluster's own authority issued.
-/// The machine's trust store has no say: any public authority would issue a certificate to a stranger.
+/// Mutual TLS for Akka remoting, used by both nodes and senders. Only certificates issued by the cluster's own CA are accepted.
+/// The system trust store is ignored, because anyone can get a certificate from a public CA.
 /// </summary>
 public sealed class ClusterTls
 {
-    /// <summary>How long a certificate is accepted after its end, so that nodes can be restarted one by one.</summary>
+    /// <summary>How long an expired certificate is still accepted, to allow for a rolling restart.</summary>
     internal static readonly TimeSpan GracePeriod = TimeSpan.FromDays(30);
 
     private readonly string _authorityPath;
@@ -24,26 +24,29 @@ public sealed class ClusterTls
         _authorities = ReadAuthorities(authorityPath);
     }
 
-    /// <summary>This end's certificate, with its private key.</summary>
+    /// <summary>This process's certificate, with its private key.</summary>
     public X509Certificate2 Certificate { get; }
 
-    /// <summary>When this end's certificate ends, or that of the authority if it is earlier.</summary>
-    internal DateTimeOffset EndsAt => EndOf(Certificate, DateTimeOffset.UtcNow) ?? Certificate.NotAfter;
+    /// <summary>When this process's certificate or its CA certificate expires, whichever is first.</summary>
+    internal DateTimeOffset EndsAt => GetExpiry(Certificate, DateTimeOffset.UtcNow) ?? Certificate.NotAfter;
 
-    /// <summary>Reads the files.</summary>
-    /// <param name="certificatePath">PKCS#12 file with this end's certificate and its private key.</param>
-    /// <param name="password">The file's password; null where it has none.</param>
-    /// <param name="authorityPath">PEM file with the authority's certificate, or several while one replaces another.</param>
-    /// <exception cref="ArgumentException">A file cannot be used; the message says which and why, without the
-    /// password.</exception>
+    /// <summary>Loads and validates the certificate files.</summary>
+    /// <param name="certificatePath">A PKCS#12 file with this process's certificate and private key.</param>
+    /// <param name="password">The password of the PKCS#12 file, or null if it has none.</param>
+    /// <param name="authorityPath">A PEM file with the CA certificate. During a CA rotation it can contain several.</param>
+    /// <exception cref="ArgumentException">
+    /// A file cannot be used. The message names the file's option and the problem, and never contains the password.
+    /// </exception>
     public static ClusterTls Load(string certificatePath, string? password, string authorityPath) =>
         FaultOf(certificatePath, password, authorityPath) is var (isAuthority, fault) && fault is not null
             ? throw new ArgumentException($"{(isAuthority ? "AuthorityPath" : "CertificatePath")} {fault}")
             : Read(certificatePath, password, authorityPath);
 
-    /// <summary>
-    /// What is wrong with the files, as the end of a sentence, and whether it is the authority's; null when nothing is.
-    /// </summary>
+    /// <summary>Validates the certificate files.</summary>
+    /// <returns>
+    /// <c>Fault</c> is an error message to append to the option's name, or null if the files are valid. <c>IsAuthority</c> is
+    /// true if the error concerns the CA file.
+    /// </returns>
     public static (bool IsAuthority, string? Fault) FaultOf(string? certificatePath, string? password, string? authorityPath)
     {
         if (string.IsNullOrEmpty(certificatePath))
@@ -75,15 +78,16 @@ public sealed class ClusterTls
     }
 
     /// <summary>
-    /// Whether the authority issued <paramref name="certificate"/>, and it is valid now or was so within the last 30 days.
+    /// Whether the cluster's CA issued <paramref name="certificate"/>, and the certificate is valid or expired within the last 30
+    /// days.
     /// </summary>
-    public bool IsOfAuthority(X509Certificate2? certificate) => EndOf(certificate, DateTimeOffset.UtcNow) is not null;
+    public bool IsOfAuthority(X509Certificate2? certificate) => GetExpiry(certificate, DateTimeOffset.UtcNow) is not null;
 
     /// <summary>
-    /// When <paramref name="certificate"/> ends, or that of its authority if it is earlier; null where it is not accepted at
-    /// <paramref name="now"/>.
+    /// When <paramref name="certificate"/> or its CA certificate expires, whichever is first; null if the certificate is not
+    /// accepted at <paramref name="now"/>.
     /// </summary>
-    internal DateTimeOffset? EndOf(X509Certificate2? certificate, DateTimeOffset now)
+    internal DateTimeOffset? GetExpiry(X509Certificate2? certificate, DateTimeOffset now)
     {
         if (certificate is null)
         {
@@ -100,13 +104,13 @@ public sealed class ClusterTls
     }
 
     /// <summary>
-    /// What an actor system is started with. Both ends must show a certificate of the cluster's authority. Host names are not
-    /// compared: whoever has such a certificate belongs to the cluster.
+    /// Creates the TLS setup for an actor system. Both peers must present a certificate from the cluster's CA. Host names are not
+    /// verified: any holder of such a certificate is trusted.
     /// </summary>
     public DotNettySslSetup ToSetup() =>
         new(Certificate, suppressValidation: false, requireMutualAuthentication: true, (certificate, _, _, _, log) =>
         {
-            var end = EndOf(certificate, DateTimeOffset.UtcNow);
+            var end = GetExpiry(certificate, DateTimeOffset.UtcNow);
             if (end < DateTimeOffset.UtcNow)
             {
                 log.Warning(
@@ -128,14 +132,14 @@ public sealed class ClusterTls
         chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
         chain.ChainPolicy.CustomTrustStore.AddRange(AllAuthorities());
         chain.ChainPolicy.RevocationMode = X509RevocationMode.NoCheck;
-        // A stranger's certificate must not make this machine fetch what it names.
+        // An untrusted certificate must not be able to make this process fetch URLs.
         chain.ChainPolicy.DisableCertificateDownloads = true;
         var isValid = chain.Build(certificate);
         return (isValid, chain.ChainElements.Select(e => e.Certificate).Append(certificate).Min(c => c.NotAfter));
     }
 
     /// <summary>
-    /// Those of the start, and what the file says now: a node that was restarted may have a certificate of a new authority.
+    /// The CA certificates loaded at startup, plus those in the file now: a restarted peer may already use a new CA.
     /// </summary>
     private X509Certificate2Collection AllAuthorities()
     {

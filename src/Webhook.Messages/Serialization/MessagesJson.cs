@@ -2,12 +2,13 @@ using System.Text.Json.Serialization;
 
 namespace Webhook.Messages.Serialization;
 
-/// <summary>The line of JSON of an event; its payload follows. Nodes that do not know the trace skip it.</summary>
+/// <summary>The JSON header that precedes a single event's payload. Nodes that predate tracing ignore the trace parent.</summary>
 internal sealed record EventIds(string SubscriptionId, string EventId, string? TraceParent = null);
 
-/// <summary>The same of an event in a batch; its payload has <see cref="Length"/> bytes.</summary>
-/// <remarks>Settable, since reading by way of a constructor makes an object of each value and a list of them: it is read for
-/// every event.</remarks>
+/// <summary>The header of one event in a batch. <see cref="Length"/> is the size of its payload in bytes.</summary>
+/// <remarks>
+/// Has setters because it is deserialized for every event, and constructor binding boxes each argument and allocates an array.
+/// </remarks>
 internal sealed class BatchedEvent
 {
     [JsonRequired]
@@ -22,11 +23,11 @@ internal sealed class BatchedEvent
     public string? TraceParent { get; set; }
 }
 
-/// <summary>The line of JSON of a batch; the payloads follow, one directly after the other.</summary>
+/// <summary>The JSON header of a batch. The concatenated payloads follow it.</summary>
 internal sealed record BatchHeader(IReadOnlyList<BatchedEvent> Events);
 
-/// <summary>A receipt in a batch, of a kind that says no more.</summary>
-/// <remarks>Settable, as <see cref="BatchedEvent"/>.</remarks>
+/// <summary>An accepted or duplicate receipt in a batch.</summary>
+/// <remarks>Has setters for the same reason as <see cref="BatchedEvent"/>.</remarks>
 internal sealed class BatchedReceipt
 {
     [JsonRequired]
@@ -36,8 +37,8 @@ internal sealed class BatchedReceipt
     public string EventId { get; set; } = "";
 }
 
-/// <summary>A receipt in a batch that turns an event away.</summary>
-/// <remarks>Settable, as <see cref="BatchedEvent"/>.</remarks>
+/// <summary>A rejection in a batch.</summary>
+/// <remarks>Has setters for the same reason as <see cref="BatchedEvent"/>.</remarks>
 internal sealed class BatchedRejection
 {
     [JsonRequired]
@@ -57,11 +58,11 @@ internal sealed class BatchedRejection
     public string EventId { get; set; } = "";
 }
 
-/// <summary>A batch of receipts, by kind.</summary>
+/// <summary>A batch of receipts, grouped by type.</summary>
 internal sealed record ReceiptLists(
     IReadOnlyList<BatchedReceipt> Accepted, IReadOnlyList<BatchedReceipt> Duplicate, IReadOnlyList<BatchedRejection> Rejected);
 
-/// <summary>How messages are written as JSON; made by the compiler, so no type name is ever read from bytes.</summary>
+/// <summary>Source-generated JSON metadata for the messages. Type names are never read from the wire.</summary>
 [JsonSourceGenerationOptions(
     PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,

@@ -5,20 +5,20 @@ using Akka.Serialization;
 namespace Webhook.Messages.Serialization;
 
 /// <summary>
-/// What senders and nodes say to each other. A <see cref="LessonCompleted"/> is rendered as it is written, and arrives as a
-/// <see cref="RenderedEvent"/>. Hostile bytes raise <see cref="System.Runtime.Serialization.SerializationException"/> and nothing
-/// else.
+/// The Akka serializer for messages between senders and nodes. A <see cref="LessonCompleted"/> is deserialized as a
+/// <see cref="RenderedEvent"/>. Malformed input only ever throws
+/// <see cref="System.Runtime.Serialization.SerializationException"/>.
 /// </summary>
 /// <param name="system">The actor system.</param>
 public sealed class MessagesSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
-    /// <summary>Every record on the wire.</summary>
+    /// <summary>The wire formats of all messages.</summary>
     public static readonly RecordTable Table = new(
         RecordFormat.Of<RenderedEvent, EventIds>(
             "lc1",
             MessagesJson.Default.EventIds,
             e => (new EventIds(e.SubscriptionId, e.EventId, e.TraceParent), e.Payload),
-            // A copy, so that an event that is held long does not hold the whole message.
+            // Copy the payload, so that a long-lived event does not keep the whole message in memory.
             (ids, payload) =>
                 new RenderedEvent(ids.SubscriptionId, ids.EventId, payload.ToArray()) { TraceParent = ids.TraceParent }),
         RecordFormat.Of<EventBatch, BatchHeader>("lb1", MessagesJson.Default.BatchHeader, EventBatch.Split, EventBatch.Join),
@@ -28,7 +28,8 @@ public sealed class MessagesSerializer(ExtendedActorSystem system) : SerializerW
         RecordFormat.Of("rr1", MessagesJson.Default.Rejected));
 
     /// <summary>
-    /// Names and binds the serializer, and refuses those that create what the bytes name; for senders and nodes alike.
+    /// HOCON for both senders and nodes. It registers this serializer, and disables Akka's serializers that instantiate types
+    /// named in a message.
     /// </summary>
     public static Config Config { get; } = ConfigurationFactory.ParseString($$"""
         akka.actor {
@@ -47,7 +48,7 @@ public sealed class MessagesSerializer(ExtendedActorSystem system) : SerializerW
         }
         """);
 
-    /// <summary>Part of the wire format, so never changed.</summary>
+    /// <summary>The serializer id. It is part of the wire format and never changes.</summary>
     public override int Identifier => 8401;
 
     /// <inheritdoc />

@@ -1,9 +1,9 @@
 namespace Webhook.Messages.Serialization;
 
-/// <summary>Payloads one after the other, as a record of several events has them behind its header.</summary>
+/// <summary>Builds the block of payloads that follows the header of a record with several events.</summary>
 internal static class PayloadBlock
 {
-    /// <summary>The payloads of <paramref name="items"/>, in their order.</summary>
+    /// <summary>Concatenates the payloads of <paramref name="items"/>.</summary>
     public static byte[] Of<T>(IReadOnlyList<T> items, Func<T, ReadOnlyMemory<byte>> payloadOf)
     {
         var payloads = new byte[items.Sum(item => payloadOf(item).Length)];

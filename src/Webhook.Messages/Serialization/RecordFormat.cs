@@ -5,8 +5,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Webhook.Messages.Serialization;
 
 /// <summary>
-/// How one type is written: a line of JSON, then, where it carries a payload, a line feed and the payload's bytes untouched.
-/// The type comes from a manifest in a fixed table, never from the bytes.
+/// The serialized format of one type: a line of JSON, optionally followed by a line feed and the raw payload. The type is looked
+/// up by manifest in a fixed table, and is never read from the data.
 /// </summary>
 public abstract class RecordFormat
 {
@@ -16,44 +16,46 @@ public abstract class RecordFormat
         Type = type;
     }
 
-    /// <summary>The short versioned name that stands beside the bytes.</summary>
+    /// <summary>The short, versioned name that identifies this format and is stored with the data.</summary>
     public string Manifest { get; }
 
-    /// <summary>The type that is written.</summary>
+    /// <summary>The type that this format serializes.</summary>
     public Type Type { get; }
 
-    /// <summary>Which values are written in this format; null for all of <see cref="Type"/>.</summary>
-    internal Func<object, bool>? Needs { get; private set; }
+    /// <summary>Selects the values that are written in this format; null for every value of <see cref="Type"/>.</summary>
+    internal Func<object, bool>? Condition { get; private set; }
 
     /// <summary>
-    /// This format, written only where <paramref name="needs"/> says so: for fields that older versions do not know, while all
-    /// else stays readable for them.
+    /// Restricts writing in this format to values that match <paramref name="needs"/>. Use it when adding fields, so that values
+    /// without them stay readable by older versions.
     /// </summary>
     public RecordFormat OnlyIf<T>(Func<T, bool> needs)
         where T : class
     {
-        Needs = value => needs((T)value);
+        Condition = value => needs((T)value);
         return this;
     }
 
-    /// <summary>A type without a payload.</summary>
+    /// <summary>Creates a format for a type without a payload.</summary>
     public static RecordFormat Of<T>(string manifest, JsonTypeInfo<T> json)
         where T : class => Of<T, T>(manifest, json, static value => value, static value => value);
 
-    /// <summary>A type without a payload, written by way of <typeparamref name="TShape"/>.</summary>
+    /// <summary>Creates a format for a type without a payload that is serialized as a <typeparamref name="TShape"/>.</summary>
     /// <param name="manifest">The manifest.</param>
-    /// <param name="json">How the shape is written.</param>
-    /// <param name="to">Gives a value its shape.</param>
-    /// <param name="from">Gives the value back.</param>
+    /// <param name="json">The JSON metadata of the serialized type.</param>
+    /// <param name="to">Converts a value to the serialized type.</param>
+    /// <param name="from">Converts the serialized type back to a value.</param>
     public static RecordFormat Of<T, TShape>(string manifest, JsonTypeInfo<TShape> json, Func<T, TShape> to, Func<TShape, T> from)
         where T : class
         where TShape : class => new Shaped<T, TShape>(manifest, json, to, from);
 
-    /// <summary>A type with a payload, written by way of a header <typeparamref name="THeader"/> that leaves it out.</summary>
+    /// <summary>
+    /// Creates a format for a type that is serialized as a <typeparamref name="THeader"/> followed by a raw payload.
+    /// </summary>
     /// <param name="manifest">The manifest.</param>
-    /// <param name="json">How the header is written.</param>
-    /// <param name="split">Takes a value apart.</param>
-    /// <param name="join">Puts it together; the payload it is given belongs to it.</param>
+    /// <param name="json">The JSON metadata of the header.</param>
+    /// <param name="split">Splits a value into its header and payload.</param>
+    /// <param name="join">Rebuilds the value. The value may keep the payload's memory.</param>
     public static RecordFormat Of<T, THeader>(
         string manifest,
         JsonTypeInfo<THeader> json,
@@ -62,18 +64,18 @@ public abstract class RecordFormat
         where T : class
         where THeader : class => new WithPayload<T, THeader>(manifest, json, split, join);
 
-    /// <summary>The bytes of <paramref name="value"/>, which must be of <see cref="Type"/>.</summary>
+    /// <summary>Serializes <paramref name="value"/>, which must be an instance of <see cref="Type"/>.</summary>
     public abstract byte[] Write(object value);
 
-    /// <summary>The value in <paramref name="bytes"/>.</summary>
-    /// <exception cref="SerializationException">The bytes are not a record of this format.</exception>
+    /// <summary>Deserializes a value.</summary>
+    /// <exception cref="SerializationException">The data is not valid in this format.</exception>
     public object Read(byte[] bytes)
     {
         try
         {
             return ReadUnguarded(bytes);
         }
-        // A null inside a list passes the reader and surfaces only where the value is put together.
+        // The JSON reader accepts null list elements, which only fail when the value is constructed.
         catch (Exception e)
             when (e is JsonException or ArgumentException or FormatException or InvalidOperationException or OverflowException
             or NotSupportedException or NullReferenceException)
@@ -92,7 +94,7 @@ public abstract class RecordFormat
         where T : class
         where TShape : class
     {
-        private readonly JsonTypeInfo<TShape> _reading = StrictReading.Of(json);
+        private readonly JsonTypeInfo<TShape> _reading = StrictReading.Create(json);
 
         public override byte[] Write(object value) => JsonSerializer.SerializeToUtf8Bytes(to((T)value), json);
 
@@ -109,7 +111,7 @@ public abstract class RecordFormat
         where THeader : class
     {
         private const byte LineFeed = (byte)'\n';
-        private readonly JsonTypeInfo<THeader> _reading = StrictReading.Of(json);
+        private readonly JsonTypeInfo<THeader> _reading = StrictReading.Create(json);
 
         public override byte[] Write(object value)
         {

@@ -3,34 +3,34 @@ using System.Runtime.Serialization;
 
 namespace Webhook.Messages.Serialization;
 
-/// <summary>All formats that a serializer knows. A manifest once written stays in the table for ever.</summary>
+/// <summary>
+/// The formats that a serializer supports. Once a released version has written a manifest, it must stay in the table.
+/// </summary>
 public sealed class RecordTable
 {
     private readonly FrozenDictionary<string, RecordFormat> _byManifest;
     private readonly FrozenDictionary<Type, RecordFormat[]> _byType;
 
-    /// <summary>
-    /// A table of <paramref name="formats"/>; the last one for a type that takes the value is the one that is written.
-    /// </summary>
+    /// <summary>Creates a table. If several formats apply to a value, the last one is used for writing.</summary>
     public RecordTable(params IReadOnlyList<RecordFormat> formats)
     {
         _byManifest = formats.ToFrozenDictionary(f => f.Manifest, StringComparer.Ordinal);
         _byType = formats.GroupBy(f => f.Type).ToFrozenDictionary(g => g.Key, g => g.Reverse().ToArray());
     }
 
-    /// <summary>Every manifest, for tests that keep a golden file of each.</summary>
+    /// <summary>All manifests in the table. Tests use this to check that each has a golden file.</summary>
     public IEnumerable<string> Manifests => _byManifest.Keys;
 
-    /// <summary>The manifest of <paramref name="value"/>'s type.</summary>
+    /// <summary>Returns the manifest under which <paramref name="value"/> is written.</summary>
     /// <exception cref="SerializationException">The type is not in the table.</exception>
     public string ManifestOf(object value) => FormatOf(value).Manifest;
 
-    /// <summary>The bytes of <paramref name="value"/>.</summary>
+    /// <summary>Serializes <paramref name="value"/>.</summary>
     /// <exception cref="SerializationException">The type is not in the table.</exception>
     public byte[] Write(object value) => FormatOf(value).Write(value);
 
-    /// <summary>The value in <paramref name="bytes"/>.</summary>
-    /// <exception cref="SerializationException">The manifest is unknown, or the bytes are not of its format.</exception>
+    /// <summary>Deserializes a value in the format that <paramref name="manifest"/> identifies.</summary>
+    /// <exception cref="SerializationException">The manifest is unknown, or the data is not valid in its format.</exception>
     public object Read(byte[] bytes, string manifest) =>
         _byManifest.TryGetValue(manifest, out var format)
             ? format.Read(bytes)
@@ -39,10 +39,10 @@ public sealed class RecordTable
 
     private RecordFormat FormatOf(object value)
     {
-        // Each event passes here several times, so nothing is allocated.
+        // Hot path: this runs several times per event, so it must not allocate.
         foreach (var format in _byType.GetValueOrDefault(value.GetType(), []))
         {
-            if (format.Needs?.Invoke(value) != false)
+            if (format.Condition?.Invoke(value) != false)
             {
                 return format;
             }

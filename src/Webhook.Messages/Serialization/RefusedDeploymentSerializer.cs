@@ -5,13 +5,13 @@ using Akka.Serialization;
 namespace Webhook.Messages.Serialization;
 
 /// <summary>
-/// Stands in the place of the serializer of remote deployment, by which a peer has this process create an actor of whatever
-/// type it names. Nothing is deployed that way here.
+/// Disables remote deployment by replacing its serializer. Remote deployment would let a peer create an actor of any type in this
+/// process.
 /// </summary>
 /// <param name="system">The actor system.</param>
 public sealed class RefusedDeploymentSerializer(ExtendedActorSystem system) : Serializer(system)
 {
-    /// <summary>The identifier that the refused serializer has on the wire.</summary>
+    /// <summary>The id of the Akka serializer that this one replaces.</summary>
     public override int Identifier => 3;
 
     /// <inheritdoc />

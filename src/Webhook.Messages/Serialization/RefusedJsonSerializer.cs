@@ -5,22 +5,22 @@ using Akka.Serialization;
 namespace Webhook.Messages.Serialization;
 
 /// <summary>
-/// Stands in the place of Akka's default serializer, which makes objects of whatever type the bytes name: whoever reaches the
-/// port could run code. Every type that is sent here has a serializer of its own.
+/// Disables Akka's default JSON serializer by replacing it. That serializer instantiates any type named in a message, which
+/// allows remote code execution. All of our messages have explicit serializers.
 /// </summary>
 public sealed class RefusedJsonSerializer : Serializer
 {
-    /// <summary>A serializer for a system that has no settings for the refused one.</summary>
+    /// <summary>Used by Akka when there are no settings for the JSON serializer.</summary>
     public RefusedJsonSerializer(ExtendedActorSystem system)
         : base(system)
     {
     }
 
-    /// <summary>Akka hands over the refused serializer's settings where it has some; they mean nothing here.</summary>
+    /// <summary>Used by Akka when there are settings for the JSON serializer. The settings are ignored.</summary>
     public RefusedJsonSerializer(ExtendedActorSystem system, Akka.Configuration.Config settings)
         : base(system) => _ = settings;
 
-    /// <summary>The identifier that the refused serializer has on the wire.</summary>
+    /// <summary>The id of the Akka serializer that this one replaces.</summary>
     public override int Identifier => 1;
 
     /// <inheritdoc />

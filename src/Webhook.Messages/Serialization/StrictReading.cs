@@ -5,28 +5,30 @@ using System.Text.Json.Serialization.Metadata;
 namespace Webhook.Messages.Serialization;
 
 /// <summary>
-/// Reads only what the writer can have written, where the framework's reader would make half an object of less.
+/// Makes deserialization reject incomplete records, from which System.Text.Json would build partially initialized objects.
 /// </summary>
 internal static class StrictReading
 {
     private static readonly FiniteNumber Finite = new();
 
-    /// <summary><paramref name="json"/> for reading; writing goes on without it, on the compiler's own path.</summary>
-    public static JsonTypeInfo<T> Of<T>(JsonTypeInfo<T> json)
+    /// <summary>
+    /// Returns a strict copy of <paramref name="json"/> for reading. Write with the original, which keeps the source-generated
+    /// fast path.
+    /// </summary>
+    public static JsonTypeInfo<T> Create<T>(JsonTypeInfo<T> json)
     {
         var options = new JsonSerializerOptions(json.Options)
         {
-            TypeInfoResolver = json.OriginatingResolver!.WithAddedModifier(Tighten),
+            TypeInfoResolver = json.OriginatingResolver!.WithAddedModifier(MakeStrict),
         };
         return (JsonTypeInfo<T>)options.GetTypeInfo(typeof(T));
     }
 
-    private static void Tighten(JsonTypeInfo type)
+    private static void MakeStrict(JsonTypeInfo type)
     {
         foreach (var property in type.Properties)
         {
-            // What may not be null may not be missing either. A field that was added later is nullable or has a default, and may
-            // be.
+            // Non-nullable properties are required. Properties that were added later are nullable or have a default.
             property.IsRequired |=
                 !property.PropertyType.IsValueType
                 && property.AssociatedParameter is { IsNullable: false, HasDefaultValue: false };
@@ -34,7 +36,7 @@ internal static class StrictReading
         }
     }
 
-    /// <summary>Refuses a number such as 1e999, which is read as infinity and could never be written again.</summary>
+    /// <summary>Rejects numbers such as 1e999, which are read as infinity and could not be serialized again.</summary>
     private sealed class FiniteNumber : JsonConverter<double>
     {
         public override double Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>

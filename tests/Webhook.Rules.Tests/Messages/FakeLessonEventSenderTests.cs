@@ -9,7 +9,7 @@ public sealed class FakeLessonEventSenderTests
     private readonly FakeLessonEventSender _sender = new();
 
     [Fact]
-    public async Task A_test_sees_what_was_sent_and_gets_the_receipts_of_a_cluster()
+    public async Task Fake_records_sent_events_and_returns_the_same_receipts_as_a_cluster()
     {
         var wrong = Lesson with { EventId = "event-2", Lesson = new Lesson("1", "") };
         Assert.Equal(new Accepted("customer-1", "event-1"), await _sender.SendAsync(Lesson));
@@ -21,7 +21,7 @@ public sealed class FakeLessonEventSenderTests
     }
 
     [Fact]
-    public async Task A_test_may_answer_itself_and_a_cancelled_call_sends_nothing()
+    public async Task Receipt_can_be_overridden_and_a_cancelled_call_sends_nothing()
     {
         _sender.Answer = e => e.SubscriptionId == "nobody" ? new Rejected("nobody", e.EventId, RejectReason.NoSubscription, null, "") : null;
         Assert.IsType<Rejected>(await _sender.SendAsync(Lesson with { SubscriptionId = "nobody" }));

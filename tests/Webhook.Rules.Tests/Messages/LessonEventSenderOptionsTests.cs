@@ -8,7 +8,7 @@ public sealed class LessonEventSenderOptionsTests
     [Theory]
     [InlineData(typeof(LessonEventSenderOptions))]
     [InlineData(typeof(SenderTlsOptions))]
-    public void The_configuration_binding_generator_can_set_each_option_after_it_has_made_the_object(Type options)
+    public void Every_option_is_settable_by_the_configuration_binding_generator(Type options)
     {
         Assert.NotNull(Activator.CreateInstance(options));
         Assert.Null(options.GetCustomAttributes(typeof(RequiredMemberAttribute), false).SingleOrDefault());

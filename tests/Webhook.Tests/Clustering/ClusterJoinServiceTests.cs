@@ -14,7 +14,7 @@ namespace Webhook.Tests.Clustering;
 [SuppressMessage("Design", "CA1001", Justification = "Disposed by DisposeAsync.")]
 public sealed class ClusterJoinServiceTests : IAsyncLifetime
 {
-    // Higher than any address of loopback, so that the sizes decide.
+    // Sorts after every loopback address, so that the cluster sizes decide.
     private const string B = "akka.tcp://webhook@node-b:4053";
     private const string C = "akka.tcp://webhook@node-c:4053";
 
@@ -55,7 +55,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_of_the_smaller_of_two_clusters_on_one_database_ends_itself()
+    public async Task Member_of_the_smaller_cluster_shuts_down_in_a_split_brain()
     {
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
@@ -64,7 +64,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_of_the_greater_one_says_so_and_stays()
+    public async Task Member_of_the_larger_cluster_logs_the_split_brain_and_keeps_running()
     {
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
@@ -73,7 +73,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_member_whose_place_another_process_took_ends_itself()
+    public async Task Member_that_was_replaced_by_another_process_shuts_down()
     {
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
@@ -104,7 +104,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         return _join.StartAsync(CancellationToken.None);
     }
 
-    /// <summary>Lets the clock run, with members elsewhere that go on writing themselves down.</summary>
+    /// <summary>Advances the clock while the given members keep writing heartbeats.</summary>
     private Task UntilAsync(Func<bool> condition, string what, params string[] elsewhere) => Eventually.TrueAsync(
         async () =>
         {

@@ -47,7 +47,7 @@ public sealed class MemberTableTests : IDisposable
     [Theory]
     [InlineData(-2)]
     [InlineData(2)]
-    public async Task A_member_that_was_not_seen_for_an_hour_is_forgotten(int hours)
+    public async Task Row_without_a_heartbeat_for_an_hour_is_deleted(int hours)
     {
         await SeenAsync(B, TimeSpan.FromHours(hours));
         await _table.SeenAsync(A, "a", CancellationToken.None);
@@ -66,7 +66,7 @@ public sealed class MemberTableTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_one_process_claims_the_founding_and_the_dead_are_deleted_when_it_founds()
+    public async Task Only_one_process_gets_the_claim_and_bootstrapping_deletes_dead_members()
     {
         await _table.SeenAsync(B, "dead", CancellationToken.None);
         Assert.False(await _table.ClaimAsync(A, "a", [], founds: false, CancellationToken.None));
@@ -79,7 +79,7 @@ public sealed class MemberTableTests : IDisposable
     }
 
     [Fact]
-    public async Task A_member_that_wrote_its_row_since_is_not_dead()
+    public async Task Member_with_a_new_heartbeat_blocks_the_claim()
     {
         await SeenAsync(B, TimeSpan.FromSeconds(-10));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);

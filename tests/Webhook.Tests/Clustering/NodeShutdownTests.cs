@@ -10,14 +10,14 @@ namespace Webhook.Tests.Clustering;
 public sealed class NodeShutdownTests
 {
     [Fact]
-    public async Task The_host_gives_a_shutdown_all_the_time_that_its_phases_may_take()
+    public async Task Host_shutdown_timeout_covers_all_coordinated_shutdown_phases()
     {
         await using var node = await ApiNode.StartAsync();
         Assert.InRange(CoordinatedShutdown.Get(node.System).TotalTimeout, TimeSpan.FromSeconds(30), NetworkSetup.ShutdownTimeout);
     }
 
     [Fact]
-    public async Task A_member_carries_the_version_of_its_program()
+    public async Task Member_reports_the_application_version()
     {
         await using var node = await ApiNode.StartAsync();
         Assert.Equal(
@@ -26,7 +26,7 @@ public sealed class NodeShutdownTests
     }
 
     [Fact]
-    public async Task A_closed_gateway_tells_senders_to_send_again()
+    public async Task Closed_gateway_tells_senders_to_retry()
     {
         await using var node = await ApiNode.StartAsync();
         var gateway = node.System.ActorSelection($"/user/{LessonGateway.Name}");

@@ -13,24 +13,24 @@ public sealed class PresenceTimerTests
     public PresenceTimerTests() => _timer = new PresenceTimer<string>(_clock);
 
     [Fact]
-    public void Each_thing_has_been_there_since_it_was_first_seen()
+    public void Presence_is_measured_from_the_first_observation()
     {
         _timer.Observe(["a"]);
         _clock.Advance(Second);
         _timer.Observe(["a", "b"]);
         _clock.Advance(Second);
-        Assert.Equal((2 * Second, Second, TimeSpan.Zero), (_timer.Of("a"), _timer.Of("b"), _timer.Of("c")));
+        Assert.Equal((2 * Second, Second, TimeSpan.Zero), (_timer.Elapsed("a"), _timer.Elapsed("b"), _timer.Elapsed("c")));
     }
 
     [Fact]
-    public void What_was_away_begins_at_zero()
+    public void Absence_resets_the_timer()
     {
         _timer.Observe(["a"]);
         _clock.Advance(Second);
         _timer.Observe([]);
-        Assert.Equal(TimeSpan.Zero, _timer.Of("a"));
+        Assert.Equal(TimeSpan.Zero, _timer.Elapsed("a"));
         _timer.Observe(["a"]);
         _clock.Advance(Second);
-        Assert.Equal(Second, _timer.Of("a"));
+        Assert.Equal(Second, _timer.Elapsed("a"));
     }
 }

@@ -15,7 +15,7 @@ public sealed class ProcessIdentityTests
     }
 
     [Fact]
-    public void It_does_not_know_what_became_of_any_other()
+    public void Process_does_not_replace_one_on_another_port_or_machine()
     {
         Assert.False(_process.Replaces(ProcessIdentity.ListeningOn("127.0.0.1", 14053).Text));
         Assert.False(_process.Replaces(ProcessIdentity.ListeningOn("127.0.0.2", 4053).Text));

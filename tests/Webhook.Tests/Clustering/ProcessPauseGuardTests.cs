@@ -30,7 +30,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
     }
 
     [Fact]
-    public async Task A_pause_ends_the_process_though_nobody_writes()
+    public async Task Pause_terminates_the_process_even_without_database_activity()
     {
         var time = new JumpingTime();
         var ended = new TaskCompletionSource<TimeSpan>();
@@ -41,9 +41,9 @@ public sealed class ProcessPauseGuardTests : IDisposable
     }
 
     [Fact]
-    public async Task A_pause_right_after_the_watch_looked_is_not_taken_for_a_beat()
+    public async Task Pause_right_after_the_clock_was_read_is_detected()
     {
-        // Read once as the watch is made and once as it looks for the first time.
+        // The clock is read once in the constructor and once by the first check.
         var time = new JumpingTime { AfterReads = (2, TimeSpan.FromSeconds(11)) };
         var ended = new TaskCompletionSource<TimeSpan>();
         using var guard = new ProcessPauseGuard(Limit, time, ended.SetResult);
@@ -52,7 +52,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
     }
 
     [Fact]
-    public void A_shorter_pause_is_none()
+    public void Pause_below_the_limit_is_ignored()
     {
         var time = new JumpingTime();
         using var guard = new ProcessPauseGuard(Limit, time, _ => Assert.Fail("It ended."));
@@ -61,16 +61,16 @@ public sealed class ProcessPauseGuardTests : IDisposable
     }
 
     [Fact]
-    public void The_limit_is_the_time_after_which_others_take_over() =>
+    public void Limit_equals_the_split_brain_resolvers_stable_after() =>
         Assert.Equal(TimeSpan.FromSeconds(10), PeerFailure.StableAfter);
 
-    /// <summary>The system's time, with jumps.</summary>
+    /// <summary>The system clock, with simulated jumps.</summary>
     private sealed class JumpingTime : TimeProvider
     {
         private long _ahead;
         private int _reads;
 
-        /// <summary>After which read the time jumps, and how far.</summary>
+        /// <summary>The read after which the clock jumps, and by how much.</summary>
         public (int Reads, TimeSpan By) AfterReads { get; init; }
 
         public override long GetTimestamp()

@@ -14,7 +14,7 @@ public sealed class SeedNodePolicyTests
         Assert.Equal([C], SeedNodePolicy.Contacts(A, [A, B], [Member(A), Member(C)]));
 
     [Fact]
-    public void Nobody_asks_a_member_that_speaks_another_protocol() =>
+    public void Member_with_a_different_TLS_setting_is_not_contacted() =>
         Assert.Empty(SeedNodePolicy.Contacts(A, [A, B], [Member(C.WithProtocol("akka.ssl.tcp"))]));
 
     [Fact]
@@ -37,12 +37,12 @@ public sealed class SeedNodePolicyTests
         Assert.Equal(JoinObstacle.Searching, SeedNodePolicy.ObstacleFor(C, [A, B], [Member(B)], [], TimeSpan.FromSeconds(2)));
 
     [Fact]
-    public void The_first_seed_node_founds_at_once_the_others_later_and_nodes_that_are_no_seed_node_never()
+    public void First_seed_node_bootstraps_immediately_other_seed_nodes_later_and_other_nodes_never()
     {
-        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.FoundingDelays(A, []));
-        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.FoundingDelays(A, [A, B]));
-        Assert.Equal((SeedNodePolicy.HeadStart, SeedNodePolicy.MemberWindow), SeedNodePolicy.FoundingDelays(B, [A, B]));
-        Assert.Null(SeedNodePolicy.FoundingDelays(C, [A, B]));
+        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.BootstrapDelays(A, []));
+        Assert.Equal((TimeSpan.Zero, TimeSpan.Zero), SeedNodePolicy.BootstrapDelays(A, [A, B]));
+        Assert.Equal((SeedNodePolicy.HeadStart, SeedNodePolicy.MemberWindow), SeedNodePolicy.BootstrapDelays(B, [A, B]));
+        Assert.Null(SeedNodePolicy.BootstrapDelays(C, [A, B]));
     }
 
     [Theory]
@@ -52,10 +52,10 @@ public sealed class SeedNodePolicyTests
     [InlineData("b", "a", true)]
     [InlineData("d a", "c b", false)]
     [InlineData("c b", "d a", true)]
-    public void Of_two_clusters_on_one_database_the_smaller_ends_or_that_without_the_lowest_address(string own, string foreign, bool givesWay)
+    public void Smaller_cluster_shuts_down_and_the_lowest_address_wins_a_tie(string own, string foreign, bool mustStop)
     {
-        Assert.Equal(givesWay, SeedNodePolicy.GivesWay(own.Split(' '), foreign.Split(' ')));
-        Assert.Equal(!givesWay, SeedNodePolicy.GivesWay(foreign.Split(' '), own.Split(' ')));
+        Assert.Equal(mustStop, SeedNodePolicy.MustShutDown(own.Split(' '), foreign.Split(' ')));
+        Assert.Equal(!mustStop, SeedNodePolicy.MustShutDown(foreign.Split(' '), own.Split(' ')));
     }
 
     private static MemberHeartbeat Member(Address address) => new($"{address}", Process: null, SeenAt: 0, Recent: true);

@@ -16,7 +16,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     [InlineData(ServiceDatabases.Sqlite)]
     [InlineData(ServiceDatabases.PostgreSql)]
     [InlineData(ServiceDatabases.MariaDb)]
-    public async Task An_event_is_handed_over_when_its_lesson_is_committed_and_never_when_it_is_rolled_back(string kind)
+    public async Task Event_is_sent_after_commit_and_never_after_rollback(string kind)
     {
         var database = await databases.NewAsync(kind);
         await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster);
@@ -37,7 +37,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     [InlineData(ServiceDatabases.Sqlite)]
     [InlineData(ServiceDatabases.PostgreSql)]
     [InlineData(ServiceDatabases.MariaDb)]
-    public async Task Subscriptions_that_are_full_or_silent_hold_up_no_other_and_keep_their_order(string kind)
+    public async Task Full_or_unresponsive_subscriptions_keep_their_order_and_do_not_block_others(string kind)
     {
         var database = await databases.NewAsync(kind);
         var isStuck = true;
@@ -56,10 +56,10 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
             await database.UntilHandedOverAsync();
         }
 
-        // A stop on a busy machine may repeat events that had their receipts.
+        // On a busy machine, stopping can resend events that already had receipts.
         Assert.All(_cluster.Rendered.Where(e => e.SubscriptionId != "full").GroupBy(e => e.SubscriptionId), ofOne =>
             Assert.Equal(ofOne.Select(NumberOf).Distinct().Order(), ofOne.Select(NumberOf).Distinct()));
-        // The first one was tried before.
+        // The first event was already attempted.
         Assert.Equal(Enumerable.Range(0, 1_100).Prepend(0), _cluster.Rendered.Where(e => e.SubscriptionId == "full").Select(NumberOf));
     }
 
@@ -67,7 +67,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     [InlineData(ServiceDatabases.Sqlite)]
     [InlineData(ServiceDatabases.PostgreSql)]
     [InlineData(ServiceDatabases.MariaDb)]
-    public async Task A_refused_event_never_disturbs_its_transaction_and_stays_for_30_days_with_its_reason_which_is_logged_once(string kind)
+    public async Task Rejected_event_does_not_fail_its_transaction_and_is_logged_once_and_kept_for_30_days(string kind)
     {
         var database = await databases.NewAsync(kind);
         _cluster.Answer = e => e.SubscriptionId == "nobody" ? new Rejected("nobody", e.EventId, RejectReason.NoSubscription, null, "") : null;
@@ -189,7 +189,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     }
 
     [Fact]
-    public async Task One_instance_hands_over_and_when_it_ends_another_goes_on()
+    public async Task One_instance_dispatches_and_another_takes_over_when_it_stops()
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql);
         var (first, second) = (new FakeLessonEventSender(), new FakeLessonEventSender());
@@ -223,7 +223,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     }
 
     [Fact]
-    public async Task A_host_hands_over_and_says_once_that_the_table_is_missing()
+    public async Task Hosted_dispatcher_logs_a_missing_table_once_and_then_sends()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
         await database.ExecuteAsync("DROP TABLE lesson_outbox");
@@ -245,7 +245,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     }
 
     [Fact]
-    public async Task An_instance_that_only_stands_by_logs_each_outage_too()
+    public async Task Standby_instance_also_logs_each_outage()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
         await using var first = await ServiceInstance.StartAsync(database.Connect, _cluster);
@@ -262,7 +262,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
 
     private static int NumberOf(RenderedEvent e) => int.Parse(e.EventId.Split('-')[1], System.Globalization.CultureInfo.InvariantCulture);
 
-    /// <summary>As a <see cref="LessonEventSender"/> whose cluster says nothing to some events.</summary>
+    /// <summary>Simulates a <see cref="LessonEventSender"/> that never gets a receipt for some events.</summary>
     private sealed class SilentSender(ILessonEventSender cluster, Func<RenderedEvent, bool> isSilent) : ILessonEventSender
     {
         public Task<Receipt> SendAsync(LessonCompleted lesson, CancellationToken cancellation = default) => throw new NotSupportedException();

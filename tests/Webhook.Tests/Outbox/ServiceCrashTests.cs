@@ -9,7 +9,7 @@ namespace Webhook.Tests.Outbox;
 
 public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode shared) : IClassFixture<ServiceDatabases>, IClassFixture<SharedNode>
 {
-    /// <summary>More than a service needs to hand over what the test commits.</summary>
+    /// <summary>More than a service needs to send everything that the test commits.</summary>
     private const int MostUses = 200;
 
     [Theory]
@@ -30,7 +30,7 @@ public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode sha
             {
                 var handedOver = database.UntilHandedOverAsync();
                 isAlive = await Task.WhenAny(life.Ended, handedOver) == handedOver;
-                // The end of the service has no effect any more.
+                // The service finished its work before the crash point.
                 life.End();
             }
 
@@ -48,7 +48,7 @@ public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode sha
             }
         }
 
-        // The lease, reading, each event before and after the cluster has it, deletion.
+        // The crash points: the lease, the read, before and after each event is accepted, and the deletion.
         Assert.InRange(uses, 15, MostUses);
     }
 
@@ -79,7 +79,7 @@ public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode sha
         await Eventually.TrueAsync(() => !committed.Except(endpoint.All.Select(post => post.WebhookId)).Any(), "each committed event arrives");
     }
 
-    /// <summary>The life of a process, which ends before a certain use of the database or the cluster. From then on it does nothing.</summary>
+    /// <summary>Simulates a process that crashes before a given database or cluster call, and does nothing afterwards.</summary>
     private sealed class Life(int uses)
     {
         private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -114,7 +114,7 @@ public sealed class ServiceCrashTests(ServiceDatabases databases, SharedNode sha
             {
                 life.Use();
                 var receipt = await cluster.SendAsync(rendered, cancellation);
-                // The cluster has the event, and nobody knows.
+                // The cluster has accepted the event, but the receipt is lost.
                 life.Use();
                 return receipt;
             }

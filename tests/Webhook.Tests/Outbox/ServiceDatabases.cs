@@ -8,7 +8,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
-/// <summary>Databases of services that have an outbox.</summary>
+/// <summary>Creates service databases with an outbox table.</summary>
 public sealed class ServiceDatabases : IDisposable
 {
     public const string Sqlite = "SQLite";
@@ -22,7 +22,7 @@ public sealed class ServiceDatabases : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
-    /// <summary>A new one with an empty outbox.</summary>
+    /// <summary>Creates a database with an empty outbox.</summary>
     internal async Task<ServiceDatabase> NewAsync(string kind)
     {
         var text = kind switch
@@ -42,7 +42,7 @@ public sealed class ServiceDatabases : IDisposable
     }
 }
 
-/// <summary>One of them.</summary>
+/// <summary>A service's database.</summary>
 /// <param name="Connect">Creates a closed connection.</param>
 internal sealed record ServiceDatabase(Func<DbConnection> Connect)
 {
@@ -70,13 +70,13 @@ internal sealed record ServiceDatabase(Func<DbConnection> Connect)
         await command.ExecuteNonQueryAsync();
     }
 
-    /// <summary>As if ten seconds had passed since the instance that has the lease died.</summary>
+    /// <summary>Expires the lease, as if its holder had crashed ten seconds ago.</summary>
     public Task EndLeaseAsync() => ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2000-01-01 00:00:00' WHERE id = 0");
 
-    /// <summary>The reasons of refused events, in their order.</summary>
+    /// <summary>The reasons of the rejected events, in row order.</summary>
     public Task<List<string>> ReasonsAsync() => ReadAsync("SELECT reason FROM lesson_outbox WHERE reason IS NOT NULL ORDER BY id");
 
-    /// <summary>Waits until no event waits.</summary>
+    /// <summary>Waits until the outbox has no unsent events.</summary>
     public Task UntilHandedOverAsync() => Eventually.TrueAsync(
         async () => await ReadAsync("SELECT count(*) FROM lesson_outbox WHERE expires_at IS NULL") is ["0"], "no event waits in the outbox");
 

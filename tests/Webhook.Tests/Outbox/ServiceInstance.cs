@@ -8,13 +8,13 @@ namespace Webhook.Tests.Outbox;
 /// <summary>An instance of a service that has an outbox.</summary>
 internal sealed class ServiceInstance : IAsyncDisposable
 {
-    private readonly HandOverService _handOver;
+    private readonly OutboxDispatcher _dispatcher;
 
     private ServiceInstance(Func<DbConnection> connect, ILessonEventSender cluster)
     {
         Outbox = new LessonOutbox(connect);
         Table = new OutboxTable(connect);
-        _handOver = new HandOverService(Table, Outbox, cluster, Log);
+        _dispatcher = new OutboxDispatcher(Table, Outbox, cluster, Log);
     }
 
     public LessonOutbox Outbox { get; }
@@ -26,13 +26,13 @@ internal sealed class ServiceInstance : IAsyncDisposable
     public static async Task<ServiceInstance> StartAsync(Func<DbConnection> connect, ILessonEventSender cluster)
     {
         var instance = new ServiceInstance(connect, cluster);
-        await instance._handOver.StartAsync(CancellationToken.None);
+        await instance._dispatcher.StartAsync(CancellationToken.None);
         return instance;
     }
 
     public async ValueTask DisposeAsync()
     {
-        await _handOver.StopAsync(CancellationToken.None);
-        _handOver.Dispose();
+        await _dispatcher.StopAsync(CancellationToken.None);
+        _dispatcher.Dispose();
     }
 }

@@ -42,7 +42,7 @@ public sealed class ActivityHistoryTests : IDisposable
     }
 
     [Fact]
-    public void Attempts_are_told_apart_by_outcome_and_late_ones_counted()
+    public void Attempts_are_counted_by_outcome_and_lateness()
     {
         var attempt = new AttemptRecord("1", 7, _clock.GetUtcNow(), 1.5, Outcome.Delivered, 200, null, null, false);
         _meter.Recorded(new EventsDelivered([new EventDelivered(attempt, true)], _clock.GetUtcNow()), SubscriptionState.Initial);
@@ -67,7 +67,7 @@ public sealed class ActivityHistoryTests : IDisposable
     }
 
     [Fact]
-    public void Another_nodes_counts_in_the_same_process_are_not_this_ones()
+    public void Counts_of_another_node_in_the_same_process_are_ignored()
     {
         using var other = new ServiceCollection().AddMetrics().BuildServiceProvider();
         new WebhookMeter(other.GetRequiredService<IMeterFactory>()).Answered(new Accepted("a", "1"));

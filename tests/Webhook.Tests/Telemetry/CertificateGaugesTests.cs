@@ -16,7 +16,7 @@ public sealed class CertificateGaugesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_renewed_certificate_is_shown_by_the_running_node_which_warns_once_a_day_from_14_days_before_the_end_on()
+    public async Task Renewed_certificate_is_reloaded_and_expiry_is_logged_daily_from_14_days_before()
     {
         using var authority = ShortKeys.Open(_folder.Path);
         var (site, node) = (authority.Issue("site"), authority.Issue("node"));
@@ -34,18 +34,18 @@ public sealed class CertificateGaugesTests : IDisposable
         var port = new Uri(app.Urls.Single()).Port;
         Assert.Equal("CN=site", await ShownAsync(port));
         File.Move(authority.Issue("renewed"), site, overwrite: true);
-        gauges.Look();
+        gauges.Check();
         Assert.Equal("CN=renewed", await ShownAsync(port));
 
         var meters = app.Services.GetRequiredService<System.Diagnostics.Metrics.IMeterFactory>();
         using var remaining = new MetricCollector<double>(meters, WebhookMeter.Name, "webhook.certificate.remaining");
         using var first = X509CertificateLoader.LoadPkcs12FromFile(node, null);
         clock.Later = first.NotAfter.AddDays(-15) - DateTime.Now;
-        gauges.Look();
+        gauges.Check();
         Assert.Empty(gauges.Warnings);
         clock.Later += TimeSpan.FromDays(2);
-        gauges.Look();
-        gauges.Look();
+        gauges.Check();
+        gauges.Check();
         Assert.Equal(2, gauges.Warnings.Count);
         Assert.All(gauges.Warnings, warning => Assert.Single(log, warning));
         Assert.StartsWith("The certificate for remoting ends on ", gauges.Warnings[1], StringComparison.Ordinal);

@@ -28,7 +28,7 @@ public sealed class DeliveryLogTests
     }
 
     [Fact]
-    public void Under_load_so_many_lines_a_second_are_written_and_the_rest_is_counted_and_failures_have_lines_of_their_own()
+    public void Deliveries_and_failures_are_rate_limited_separately_and_suppressed_lines_are_counted()
     {
         var log = Log();
         for (var i = 0; i < 1_000; i++)

@@ -13,7 +13,7 @@ public sealed class LogSetupTests
     [InlineData("json", true, "--Logging:Console:FormatterName=json")]
     [InlineData("systemd", true, "--Logging:Console:FormatterName=systemd")]
     [InlineData("simple", false, "--Logging:Console:FormatterOptions:SingleLine=false")]
-    public void The_console_logs_a_line_each_unless_the_frameworks_own_settings_ask_for_another_format(string formatter, bool isSingleLine, params string[] settings)
+    public void Console_uses_single_line_output_unless_configured_otherwise(string formatter, bool isSingleLine, params string[] settings)
     {
         var builder = WebApplication.CreateBuilder(settings);
         builder.AddWebhookLogging();

@@ -6,7 +6,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Telemetry;
 
-// A process of its own: the exporter listens to all meters of the name in its process, those of other tests' actors, too.
+// Use a separate process: the exporter listens to every meter with this name, including those of other tests.
 public sealed class MetricsEndpointTests
 {
     private const string Operator = "operator-key-of-the-metrics-test";
@@ -74,7 +74,7 @@ public sealed class MetricsEndpointTests
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    /// <summary>Without the label that names the meter, which every line carries.</summary>
+    /// <summary>Omits the meter's label, which every line carries.</summary>
     private static string Plain(string text) => System.Text.RegularExpressions.Regex.Replace(
         System.Text.RegularExpressions.Regex.Replace(text, "otel_scope_[a-z_]+=\"[^\"]*\",?", ""), @"\{\}|,(?=\})", "");
 }

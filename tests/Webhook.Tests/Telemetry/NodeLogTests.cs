@@ -8,16 +8,16 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Telemetry;
 
-/// <summary>What an operator reads on the console.</summary>
+/// <summary>The node's console output.</summary>
 public sealed partial class NodeLogTests
 {
     [Fact]
-    public async Task A_healthy_start_has_no_errors_and_ends_with_the_dashboards_address_and_neither_a_sender_that_leaves_nor_an_end_by_SIGHUP_is_one()
+    public async Task Startup_logs_the_dashboard_URL_and_neither_a_disconnecting_sender_nor_SIGHUP_logs_an_error()
     {
         using var node = new NodeProcess(new NodeSetup
         {
             Environment = new Dictionary<string, string> { ["Logging__LogLevel__Akka"] = "Warning" },
-            // Tests that run under nohup would have the node ignore SIGHUP, too.
+            // If the tests run under nohup, the node would inherit the ignored SIGHUP.
             Launcher = OperatingSystem.IsLinux() ? ["env", "--default-signal=HUP"] : [],
         });
         await node.StartAsync();
@@ -34,12 +34,12 @@ public sealed partial class NodeLogTests
     }
 
     [Fact]
-    public async Task A_node_under_nohup_whose_log_nobody_reads_takes_events_and_ends_by_SIGTERM_but_not_by_SIGHUP()
+    public async Task Node_under_nohup_with_blocked_output_accepts_events_ignores_SIGHUP_and_stops_on_SIGTERM()
     {
         Linux.Require("/proc");
         using var folder = new TempFolder();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        // Opened for reading, too, so that the pipe has a reader, which never reads.
+        // Open the pipe for reading too, so that it has a reader that never reads.
         const string Script = "mkfifo \"$0\" && exec nohup \"$@\" 1<>\"$0\" 2>&1";
         using var node = new NodeProcess(new NodeSetup { Launcher = ["bash", "-c", Script, Path.Combine(folder.Path, "log")], LogLevel = "Trace" });
         await node.StartAsync();
@@ -69,7 +69,7 @@ public sealed partial class NodeLogTests
     }
 
     [Fact]
-    public async Task A_connection_that_closes_is_no_error()
+    public async Task Closed_connection_is_not_logged_as_an_error()
     {
         using var log = new LogLines();
         await using var node = await ApiNode.StartAsync(null, services => services.AddSingleton<ILoggerProvider>(log));

@@ -6,7 +6,7 @@ namespace Webhook.Tests.Telemetry;
 public sealed class NonBlockingWriterTests
 {
     [Fact]
-    public async Task Lines_that_nobody_reads_are_dropped_and_counted_and_their_number_is_told_when_they_are_read_again()
+    public async Task Lines_are_dropped_while_the_output_is_blocked_and_reported_when_it_recovers()
     {
         using var reader = new ManualResetEventSlim();
         using var read = new MemoryStream();

@@ -12,7 +12,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Telemetry;
 
-/// <summary>Which signals leave a node, by the standard environment variables.</summary>
+/// <summary>The standard OpenTelemetry environment variables decide which signals are exported.</summary>
 [Collection(nameof(WholeProcess))]
 public sealed class OtlpExportTests
 {
@@ -44,7 +44,7 @@ public sealed class OtlpExportTests
     }
 
     [Fact]
-    public async Task A_receiver_that_hangs_delays_the_end_of_a_node_by_seconds_only()
+    public async Task Unresponsive_collector_delays_shutdown_by_only_seconds()
     {
         using var receiver = new TcpListener(IPAddress.Loopback, 0);
         receiver.Start();
@@ -57,7 +57,7 @@ public sealed class OtlpExportTests
             source.StartActivity("webhook post")?.Dispose();
         }
 
-        // By themselves the three exporters take 15 s.
+        // With their default timeouts, the three exporters would take 15 s.
         await Task.Run(async () =>
         {
             await TelemetrySetup.ShutDownAsync(node);

@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 
 namespace Webhook.Tests.Telemetry;
 
-/// <summary>A real receiver of OTLP over HTTP: keeps the spans, and counts what else comes.</summary>
+/// <summary>An OTLP/HTTP collector that keeps spans and counts the exports of each signal.</summary>
 internal sealed class OtlpReceiver : LoopbackServer
 {
     private readonly ConcurrentQueue<ReceivedSpan> _spans = new();

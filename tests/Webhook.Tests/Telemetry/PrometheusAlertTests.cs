@@ -51,7 +51,7 @@ public sealed partial class PrometheusAlertTests
         await SendAsync(node, "event-1");
         await SendAsync(node, "event-2");
 
-        // The alerts of the file itself; only the time for which a fault must last is left out.
+        // Use the real alert rules, without their "for" durations.
         await using var prometheus = await PrometheusServer.StartAsync(Lasting().Replace(Rules, ""), $"127.0.0.1:{node.Setup.HttpPort}", Key);
         IReadOnlyDictionary<string, string> firing = new Dictionary<string, string>();
         await Eventually.TrueAsync(

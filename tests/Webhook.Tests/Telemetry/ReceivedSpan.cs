@@ -5,7 +5,7 @@ namespace Webhook.Tests.Telemetry;
 /// <summary>A span as OTLP carries it; ids in lower-case hex.</summary>
 internal sealed record ReceivedSpan(string Name, string TraceId, string SpanId, string ParentId, IReadOnlyDictionary<string, string> Tags, IReadOnlyList<string> Links)
 {
-    /// <summary>How the header <c>traceparent</c> begins; flags follow.</summary>
+    /// <summary>The span's <c>traceparent</c> header, without the trailing flags.</summary>
     public string TraceParent => $"00-{TraceId}-{SpanId}";
 
     /// <summary>The spans of an <c>ExportTraceServiceRequest</c>.</summary>
@@ -25,7 +25,7 @@ internal sealed record ReceivedSpan(string Name, string TraceId, string SpanId, 
 
     private static string Hex(byte[] bytes) => Convert.ToHexStringLower(bytes);
 
-    /// <summary>The values of one field of a protobuf message that have a length: bytes, text and messages.</summary>
+    /// <summary>The values of a length-delimited protobuf field: bytes, strings or messages.</summary>
     private static IEnumerable<byte[]> Parts(byte[] message, int field)
     {
         for (var at = 0; at < message.Length;)

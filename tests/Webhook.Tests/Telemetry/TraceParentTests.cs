@@ -21,7 +21,7 @@ public sealed class TraceParentTests
     [InlineData("nonsense", null)]
     [InlineData("", null)]
     [InlineData(null, null)]
-    public void A_malformed_traceparent_is_left_out_and_the_event_is_taken_all_the_same(string? given, string? kept)
+    public void Malformed_traceparent_is_ignored_and_the_event_is_accepted(string? given, string? kept)
     {
         var (canonical, fault) = EventCheck.Check(LessonPayload.ToRendered(Lessons.Sample("a", "e")) with { TraceParent = given });
         Assert.Null(fault);
@@ -29,7 +29,7 @@ public sealed class TraceParentTests
     }
 
     [Fact]
-    public void It_crosses_the_wire_and_stays_in_journal_and_snapshot_and_nothing_is_written_where_there_is_none()
+    public void Traceparent_survives_the_wire_journal_and_snapshot_and_is_omitted_if_absent()
     {
         var rendered = new RenderedEvent("a", "e", "{}"u8.ToArray()) { TraceParent = Parent };
         Assert.Equal(Parent, ((RenderedEvent)Copy(MessagesSerializer.Table, rendered)).TraceParent);
@@ -43,7 +43,7 @@ public sealed class TraceParentTests
     }
 
     [Fact]
-    public void A_node_that_knows_a_field_more_or_less_reads_the_same_event()
+    public void Event_is_readable_with_missing_or_unknown_header_fields()
     {
         var read = (RenderedEvent)MessagesSerializer.Table.Read("{\"subscription_id\":\"a\",\"event_id\":\"e\",\"a_later_field\":1}\n{}"u8.ToArray(), "lc1");
         Assert.Equal(("a", "e", null), (read.SubscriptionId, read.EventId, read.TraceParent));

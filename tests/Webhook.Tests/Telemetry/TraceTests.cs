@@ -34,7 +34,7 @@ public sealed class TraceTests
         {
             ShouldListenTo = source => source.Name == Tracing.SourceName,
             Sample = (ref ActivityCreationOptions<ActivityContext> _) => ActivitySamplingResult.AllDataAndRecorded,
-            // Other tests' senders in this process are heard, too.
+            // The listener also sees senders of other tests in this process.
             ActivityStopped = activity => sent = activity.GetTagItem(Tracing.SubscriptionTag) is "traced" ? activity.Context : sent,
         };
         ActivitySource.AddActivityListener(listener);
@@ -47,7 +47,7 @@ public sealed class TraceTests
             () => $"the spans of a hand-over and of two POSTs; there are {string.Join(", ", receiver.Spans)}",
             TimeSpan.FromSeconds(20));
 
-        // A sender that waits long for its receipt hands over again: the hand-over that was written is the one followed.
+        // A slow receipt causes a retry. Follow the send that was persisted.
         var spans = receiver.Spans;
         var journal = Assert.Single(spans, s => s.Name == "webhook journal");
         var accept = Assert.Single(spans, s => s.SpanId == journal.ParentId);
@@ -61,7 +61,7 @@ public sealed class TraceTests
             (gateway.ParentId, accept.ParentId, journal.ParentId, first.ParentId));
         Assert.NotEqual(accept.TraceId, retry.TraceId);
         Assert.Equal(("", $"{accept.TraceId}-{accept.SpanId}"), (retry.ParentId, Assert.Single(retry.Links)));
-        // Behind them stand two digits of flags, which differ with the runtime.
+        // The two trailing flag digits differ between runtimes.
         Assert.Equal([first.TraceParent, retry.TraceParent], endpoint.All.Select(r => r.Headers["traceparent"][..^3]));
         Assert.Equal(("traced", "event-1", "failed"), (first.Tags[Tracing.SubscriptionTag], first.Tags[Tracing.EventTag], first.Tags["webhook.outcome"]));
 

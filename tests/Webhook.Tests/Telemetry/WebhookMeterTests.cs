@@ -6,7 +6,7 @@ using Webhook.Tests.Actors;
 
 namespace Webhook.Tests.Telemetry;
 
-/// <summary>What an actor counts, in virtual time.</summary>
+/// <summary>The metrics that a subscription actor records, in virtual time.</summary>
 public sealed class WebhookMeterTests : ActorSpec
 {
     [Fact]
@@ -40,7 +40,7 @@ public sealed class WebhookMeterTests : ActorSpec
     }
 
     [Fact]
-    public void A_success_of_a_subscription_that_was_created_anew_meanwhile_is_in_no_record_and_counts_nowhere()
+    public void Delivery_from_before_the_subscription_was_recreated_is_not_recorded_or_counted()
     {
         var actor = StartSubscription();
         Accept(actor, 1);
@@ -57,7 +57,7 @@ public sealed class WebhookMeterTests : ActorSpec
     }
 
     [Fact]
-    public void An_endpoint_that_stays_dead_is_suspended_for_the_first_time_once()
+    public void Dead_endpoint_counts_as_a_first_suspension_only_once()
     {
         var actor = StartSubscription();
         for (var time = 1; time <= 2; time++)
@@ -78,7 +78,7 @@ public sealed class WebhookMeterTests : ActorSpec
     }
 
     [Fact]
-    public void Waiting_for_a_retry_is_no_lateness_and_neither_is_a_suspension_but_a_late_start_is()
+    public void Lateness_counts_a_late_start_but_not_retry_waits_or_suspensions()
     {
         var actor = StartSubscription();
         Accept(actor, 1);

@@ -12,7 +12,7 @@ public sealed class CustomFieldsTests
     private const string Json = """{"price":2.50,"count":3,"whole":2.0,"huge":123456789012345678901234567890,"at":"2015-04-28T14:36:24+02:00","tags":["a",null,true],"of":{"$type":"System.IO.FileInfo","é":"\"<é>\""}}""";
 
     [Fact]
-    public void Tokens_of_Json_NET_are_sent_as_they_were_written_when_they_were_parsed_as_the_comment_says()
+    public void Json_NET_tokens_are_preserved_with_the_documented_parser_settings()
     {
         using var reader = new JsonTextReader(new StringReader(Json)) { FloatParseHandling = FloatParseHandling.Decimal, DateParseHandling = DateParseHandling.None };
         var parsed = JObject.Load(reader);
@@ -21,14 +21,14 @@ public sealed class CustomFieldsTests
     }
 
     [Fact]
-    public void Json_NET_s_defaults_change_numbers_and_dates_while_they_parse_as_the_comment_warns()
+    public void Json_NET_defaults_alter_numbers_and_dates_as_documented()
     {
         var parsed = JObject.Parse("""{"price":2.50,"at":"2015-04-28T14:36:24.500Z"}""");
         Assert.Equal("""{"price":2.5,"at":"2015-04-28T14:36:24.5Z"}""", Sent(new CustomFields().Add(parsed)));
     }
 
     [Fact]
-    public void Values_that_were_never_parsed_are_sent_as_JSON_whatever_they_are()
+    public void Tokens_built_in_code_are_written_as_valid_JSON()
     {
         var fields = new JObject
         {
@@ -50,17 +50,17 @@ public sealed class CustomFieldsTests
     }
 
     [Fact]
-    public void Half_a_character_costs_no_event_in_JSON_text_either() =>
+    public void Unpaired_surrogate_in_raw_JSON_is_replaced() =>
         Assert.Equal("""{"a":"b�"}""", Sent(new CustomFields().AddJson("a", "\"b\ud83d\"")));
 
     [Fact]
-    public void What_JSON_does_not_have_is_refused()
+    public void Non_JSON_tokens_throw()
     {
         Assert.ThrowsAny<JsonException>(() => new CustomFields().Add("date", new JConstructor("Date", 1)));
         Assert.ThrowsAny<JsonException>(() => new CustomFields().Add("raw", new JRaw("{")));
     }
 
-    /// <summary>The custom fields of an event as its endpoint gets them.</summary>
+    /// <summary>The event's custom fields as the endpoint receives them.</summary>
     private static string Sent(CustomFields fields)
     {
         var lesson = Lessons.Sample("customer-1", "event-1");

@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>What is taken for plain is not read any further, so it must have been right.</summary>
+/// <summary>A payload that the scanner accepts skips the full reader, so the scanner must never accept an invalid one.</summary>
 public sealed class CanonicalPayloadScannerTests
 {
     private static readonly string[] Texts =
@@ -34,7 +34,7 @@ public sealed class CanonicalPayloadScannerTests
         "\"https://a/%zz\"", "\"https://a/ b\"", "\"https://a\\\\b/\"", "\"https://exämple.com/ä\"", "\"ftp://a/\"", "\"/1\"", "\"https://a?b\"", "\"https://a#b\"", $"\"https://{new string('a', 63)}/\"", $"\"https://{new string('a', 64)}/\"", "1",
     ];
 
-    /// <summary>Payloads whose fields are mostly right, in order, and without white space; each may be missing.</summary>
+    /// <summary>Generates compact payloads whose fields are in order and mostly valid. Any field may be missing.</summary>
     private static readonly Gen<string> Payload = Gen.Select(
         Gen.Select(Field("ext_uid", Texts), Field("id", Texts), Field("name", Texts), Field("email", Texts), Field("custom_fields", Objects)),
         Gen.Select(Field("id", Texts), Field("title", Texts), Field("retake_score", Numbers)),
@@ -50,7 +50,7 @@ public sealed class CanonicalPayloadScannerTests
         });
 
     [Fact]
-    public void A_payload_that_is_not_read_further_would_have_passed_unchanged()
+    public void Payload_accepted_by_the_scanner_is_unchanged_by_the_full_reader()
     {
         var plain = 0;
         Payload.Sample(
@@ -66,7 +66,7 @@ public sealed class CanonicalPayloadScannerTests
     }
 
     [Fact]
-    public void So_would_one_with_some_of_its_bytes_changed() =>
+    public void Mutated_payload_accepted_by_the_scanner_is_unchanged_by_the_full_reader() =>
         Gen.Select(Payload, Gen.Select(Gen.Int[0, 1_000], Gen.Byte[32, 127]).Array[1, 3]).Sample(
             (json, changes) =>
             {
@@ -81,7 +81,7 @@ public sealed class CanonicalPayloadScannerTests
             iter: 50_000);
 
     [Fact]
-    public void Events_as_they_are_rendered_are_plain()
+    public void Rendered_events_take_the_fast_path()
     {
         var lesson = Lessons.Sample("customer-1", "event-1");
         var fields = new CustomFields().Add("Abteilung", "Öffentlichkeitsarbeit").Add("Anteil", 2.50m).Add("befristet", value: false);
@@ -98,7 +98,7 @@ public sealed class CanonicalPayloadScannerTests
     }
 
     [Fact]
-    public void One_that_is_too_large_is_not()
+    public void Oversized_payload_does_not_take_the_fast_path()
     {
         var lesson = Lessons.Sample("customer-1", "event-1");
         var rest = Limits.PayloadBytes - LessonPayload.Render(lesson with { Lesson = lesson.Lesson with { Title = "" } }).Length;
@@ -119,7 +119,7 @@ public sealed class CanonicalPayloadScannerTests
         return true;
     }
 
-    /// <summary>A field with a value that is mostly the first; seldom none.</summary>
+    /// <summary>Generates a field that usually has the first value, and is occasionally missing.</summary>
     private static Gen<string?> Field(string name, string[] values) =>
         Gen.Int[0, (values.Length * 8) - 1].Select(i => i == 1 ? null : $"\"{name}\":{(i < values.Length ? values[i] : values[0])}");
 

@@ -8,7 +8,7 @@ public sealed class PayloadProperties
 {
     private static readonly byte[] Sample = LessonPayload.Render(Lessons.Sample("customer-1", "event-1"));
 
-    /// <summary>Not blank: that says of an optional field that there is none.</summary>
+    /// <summary>Never blank, because a blank optional field counts as missing.</summary>
     private static readonly Gen<string> Text = Gen.OneOf(Gen.Char['\0', '\uD7FF'], Gen.Char['\uE000', '\uFFFF']).Array[1, 20].Select(c => new string(c))
         .Where(text => !string.IsNullOrWhiteSpace(text));
 
@@ -27,7 +27,7 @@ public sealed class PayloadProperties
         });
 
     [Fact]
-    public void What_is_rendered_is_in_its_one_form() => Lesson.Sample(lesson =>
+    public void Rendered_payload_is_canonical() => Lesson.Sample(lesson =>
     {
         var rendered = LessonPayload.Render(lesson);
         Assert.Null(LessonPayload.Parse(rendered, out var canonical));
@@ -63,7 +63,7 @@ public sealed class PayloadProperties
             iter: 20_000);
 
     [Fact]
-    public void Ids_hold_nothing_but_what_they_may() => Gen.String.Sample(id =>
+    public void Valid_ids_contain_only_allowed_characters() => Gen.String.Sample(id =>
     {
         var fine = id.Length is >= 1 and <= 128 && id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') && char.IsAsciiLetterOrDigit(id[0]);
         return (Ids.CheckSubscriptionId(id) is null) == fine;
@@ -91,7 +91,7 @@ public sealed class PayloadProperties
     }
 
     [Fact]
-    public void A_fault_never_repeats_what_it_complains_about_at_length()
+    public void Error_message_does_not_echo_long_input()
     {
         var json = Encoding.UTF8.GetBytes($$"""{"user":{"id":"1","name":"N","email":""},"lesson":{"id":"1","title":"T","retake_score":{{new string('9', 500)}}},"completed_at":"2015-04-28T14:36:24Z"}""");
         Assert.True(LessonPayload.Parse(json, out _)!.Detail.Length < 200);

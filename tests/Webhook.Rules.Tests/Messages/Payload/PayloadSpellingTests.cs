@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>Spellings of one event that other languages, databases and editors produce: all are sent alike.</summary>
+/// <summary>Other languages, databases and editors encode the same event differently. All variants are delivered identically.</summary>
 public sealed class PayloadSpellingTests
 {
     private const string Canonical = """{"user":{"id":"1","name":"N","email":""},"lesson":{"id":"12","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""";
@@ -34,7 +34,7 @@ public sealed class PayloadSpellingTests
     [InlineData("\"completed_at\"", "\"score\":\"\",\"via_path_id\":\"\",\"completed_at\"")]
     [InlineData("\"completed_at\"", "\"score\":NaN,\"via_path_id\":\"None\",\"completed_at\"")]
     [InlineData("24Z\"}", "24Z\",}")]
-    public void Ids_as_numbers_and_fields_without_a_value_make_no_difference(string part, string instead) => Assert.Equal(Canonical, Sent(With(part, instead)));
+    public void Numeric_ids_and_empty_fields_are_normalized(string part, string instead) => Assert.Equal(Canonical, Sent(With(part, instead)));
 
     [Theory]
     [InlineData("0", "0")]
@@ -87,7 +87,7 @@ public sealed class PayloadSpellingTests
     [InlineData("\\N")]
     [InlineData("<NA>")]
     [InlineData("None")]
-    public void A_word_for_a_missing_value_leaves_out_each_optional_field_and_is_kept_where_a_value_is_needed(string word)
+    public void Placeholder_omits_an_optional_field_but_is_kept_in_a_required_field(string word)
     {
         var json = $"\"{word.Replace("\\", "\\\\", StringComparison.Ordinal)}\"";
         Assert.Equal(Canonical, Sent(With("\"email\":\"\"", $"\"email\":{json},\"ext_uid\":{json},\"custom_fields\":{json}")
@@ -129,7 +129,7 @@ public sealed class PayloadSpellingTests
     [InlineData("۲۰۱۵-۰۴-۲۸ ۱۸:۰۶:۲۴+۰۳:۳۰")]
     [InlineData("２０１５-０４-２８T１４:３６:２４Z")]
     [InlineData("2015-04-28T16:36:24+𞥐𞥒:𞥐𞥐")]
-    public void A_date_is_read_as_languages_print_it(string text) =>
+    public void Common_date_formats_are_accepted(string text) =>
         Assert.Equal(Canonical, Sent(With("2015-04-28T14:36:24Z", text.Replace("\n", "\\n", StringComparison.Ordinal))));
 
     [Theory]
@@ -140,7 +140,7 @@ public sealed class PayloadSpellingTests
     [InlineData("""{"date":"2015-04-28 14:36:24.000000","timezone_type":3,"timezone":"UTC"}""")]
     [InlineData("""{"date":"2015-04-28 16:36:24.000000","timezone_type":3,"timezone":"Europe/Berlin"}""")]
     [InlineData("""{"date":"2015-04-28 16:36:24.000000","timezone_type":1,"timezone":"+02:00"}""")]
-    public void A_date_may_be_a_count_since_1970_or_an_object_of_PHP(string json) => Assert.Equal(Canonical, Sent(With("\"2015-04-28T14:36:24Z\"", json)));
+    public void Unix_time_and_PHP_DateTime_objects_are_accepted(string json) => Assert.Equal(Canonical, Sent(With("\"2015-04-28T14:36:24Z\"", json)));
 
     [Theory]
     [InlineData("2015-04-28T14:36Z", "2015-04-28T14:36:00Z")]
@@ -151,7 +151,7 @@ public sealed class PayloadSpellingTests
     [InlineData("2016-12-31T23:59:60Z", "2017-01-01T00:00:00Z")]
     [InlineData("12/12/2015 00:00 UTC", "2015-12-12T00:00:00Z")]
     [InlineData("12/28/2015 12:30 AM UTC", "2015-12-28T00:30:00Z")]
-    public void A_date_keeps_what_it_says(string text, string sent) =>
+    public void Date_keeps_its_value_when_normalized(string text, string sent) =>
         Assert.Equal(With("2015-04-28T14:36:24Z", sent), Sent(With("2015-04-28T14:36:24Z", text)));
 
     [Theory]
@@ -172,7 +172,7 @@ public sealed class PayloadSpellingTests
     [InlineData("true", "true or false")]
     [InlineData("[2015,4,28,14,36,24]", "array")]
     [InlineData("{}", "object")]
-    public void A_date_that_could_mean_another_moment_is_refused_with_the_reason(string json, string reason)
+    public void Ambiguous_date_is_rejected_with_the_reason(string json, string reason)
     {
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"2015-04-28T14:36:24Z\"", json)), out _);
         Assert.Equal("completed_at", fault?.Field);
@@ -205,7 +205,7 @@ public sealed class PayloadSpellingTests
     [InlineData("\"Thu, 01 Jan 1970 00:00:00 GMT\"")]
     [InlineData("\"/Date(-3600000)/\"")]
     [InlineData("""{"date":"1970-01-01 00:00:00.000000","timezone_type":3,"timezone":"UTC"}""")]
-    public void A_date_that_was_never_set_is_absent_and_no_completion(string json)
+    public void Sentinel_date_counts_as_missing_and_is_rejected_for_completed_at(string json)
     {
         Assert.Equal(Canonical, Sent(With("\"completed_at\"", $"\"started_at\":{json},\"completed_at\"")));
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"2015-04-28T14:36:24Z\"", json)), out _);
@@ -224,7 +224,7 @@ public sealed class PayloadSpellingTests
     [InlineData("\"1989-12-31T23:59:59Z\"")]
     [InlineData("\"2101-01-01T00:00:00Z\"")]
     [InlineData("42122.6")]
-    public void A_date_outside_1990_to_2100_is_refused_in_every_spelling(string json)
+    public void Date_outside_1990_to_2100_is_rejected_in_every_format(string json)
     {
         foreach (var field in new[] { "started_at", "completed_at" })
         {
@@ -249,7 +249,7 @@ public sealed class PayloadSpellingTests
     [InlineData("84.99999999999999", "85")]
     [InlineData("100.00000000000001", "100")]
     [InlineData("-0.00000000000001", "0")]
-    public void A_retake_score_is_a_whole_number_however_it_is_written(string json, string sent) =>
+    public void Retake_score_is_normalized_to_an_integer(string json, string sent) =>
         Assert.Equal(With("\"T\"", $"\"T\",\"retake_score\":{sent}"), Sent(With("\"T\"", $"\"T\",\"retake_score\":{json}")));
 
     [Theory]
@@ -290,7 +290,7 @@ public sealed class PayloadSpellingTests
     [Theory]
     [InlineData("NaN")]
     [InlineData("\\\\\\\"NaN")]
-    public void Not_a_number_within_a_text_stays(string written) =>
+    public void NaN_inside_a_string_is_preserved(string written) =>
         Assert.Equal(With("\"N\"", $"\"{written}\""), Sent(With("\"N\"", $"\"{written}\"")));
 
     [Theory]
@@ -322,7 +322,7 @@ public sealed class PayloadSpellingTests
     }
 
     [Fact]
-    public void All_wrong_fields_are_named_at_once_with_what_to_write()
+    public void All_invalid_fields_are_reported_together_with_hints()
     {
         var fault = LessonPayload.Parse("""{"user":{"id":true,"nmae":"N","customFields":{}},"completed_at":"soon"}"""u8.ToArray(), out _);
         Assert.Equal("user.nmae", fault?.Field);
@@ -341,7 +341,7 @@ public sealed class PayloadSpellingTests
     }
 
     [Fact]
-    public void A_name_that_stands_twice_is_named()
+    public void Duplicate_property_name_is_reported()
     {
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"email\":\"\"", """ "email":"","custom_fields":{"a":[{"b":1,"c":3,"\u0062":2}]} """)), out _);
         Assert.Equal("user.custom_fields", fault?.Field);

@@ -26,7 +26,7 @@ public sealed class PayloadTests
         """{"user":{"id":"1","name":"Zoë ✓ <b> & 'q'","email":""},"lesson":{"id":"1","title":"T"},"score_percent":2.50,"completed_at":"2015-04-28T14:36:24.5Z"}""")]
     [InlineData("""{"user":{"id":"1","name":"N","email":"","custom_fields":{"z":2.50,"a":[1e2,{"b":null}],"\u0041":true}},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""",
         """{"user":{"id":"1","name":"N","email":"","custom_fields":{"z":2.50,"a":[1e2,{"b":null}],"A":true}},"lesson":{"id":"1","title":"T"},"completed_at":"2015-04-28T14:36:24Z"}""")]
-    public void JSON_is_brought_into_its_one_form(string json, string canonical)
+    public void JSON_is_converted_to_canonical_form(string json, string canonical)
     {
         Assert.Null(LessonPayload.Parse(Encoding.UTF8.GetBytes(json), out var bytes));
         Assert.Equal(canonical, Encoding.UTF8.GetString(bytes!));
@@ -77,11 +77,11 @@ public sealed class PayloadTests
     [InlineData("{}x")]
     [InlineData("{\"user\":")]
     [InlineData(Least + "{}")]
-    public void What_is_no_JSON_object_is_a_fault_of_the_whole(string json) =>
+    public void Input_that_is_not_a_JSON_object_is_rejected_without_a_field(string json) =>
         Assert.Equal("", LessonPayload.Parse(Encoding.UTF8.GetBytes(json), out _)?.Field);
 
     [Fact]
-    public void Broken_UTF_8_is_a_fault_of_the_whole_and_never_replaced_silently()
+    public void Invalid_UTF_8_is_rejected_and_never_replaced_silently()
     {
         var json = Encoding.UTF8.GetBytes(Sample);
         json[Encoding.UTF8.GetByteCount(Sample[..Sample.IndexOf("Custom Field Value", StringComparison.Ordinal)])] = 0xFF;
@@ -110,7 +110,7 @@ public sealed class PayloadTests
     [InlineData("\"id\":\"1\",\"name\"", "\"id\":\"1\",\"\\u0069d\":\"1\",\"name\"", "user.id")]
     [InlineData("\"lesson\":{", "\"lesson\":null,\"lesson\":{", "lesson")]
     [InlineData("\"email\":\"\"", "\"email\":\"\",\"custom_fields\":{\"a\":[{\"b\":1,\"b\":2}]}", "user.custom_fields")]
-    public void A_name_given_twice_is_a_fault_and_the_field_is_named(string part, string instead, string field)
+    public void Duplicate_name_is_rejected_with_its_field(string part, string instead, string field)
     {
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(Least.Replace(part, instead, StringComparison.Ordinal)), out _);
         Assert.Equal(field, fault?.Field);
@@ -122,7 +122,7 @@ public sealed class PayloadTests
     [InlineData(30, null)]
     [InlineData(31, "user.custom_fields")]
     [InlineData(300, "user.custom_fields")]
-    public void Custom_fields_are_nested_at_most_30_levels_and_the_fault_names_limit_and_field(int levels, string? field)
+    public void Custom_fields_nested_deeper_than_30_levels_are_rejected_with_limit_and_field(int levels, string? field)
     {
         var deep = string.Concat(Enumerable.Repeat("{\"a\":", levels)) + "1" + new string('}', levels);
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(Least.Replace("\"email\":\"\"", $"\"email\":\"\",\"custom_fields\":{deep}", StringComparison.Ordinal)), out _);
@@ -131,7 +131,7 @@ public sealed class PayloadTests
     }
 
     [Fact]
-    public void The_largest_payload_is_64_KiB_and_a_larger_one_is_answered_with_limit_and_field()
+    public void Payload_over_64_KiB_is_rejected_with_limit_and_field()
     {
         Assert.Null(LessonPayload.Parse(Fill(Limits.PayloadBytes), out var bytes));
         Assert.Equal(Limits.PayloadBytes, bytes!.Length);
@@ -144,7 +144,7 @@ public sealed class PayloadTests
     }
 
     [Fact]
-    public void One_that_is_too_large_is_called_so_even_if_a_name_is_in_another_encoding()
+    public void Oversized_payload_is_TooLarge_even_if_a_name_is_not_UTF_8()
     {
         var payload = Encoding.Latin1.GetBytes($"{{\"prénom\":\"{new string('x', 10 * Limits.PayloadBytes)}\"}}");
         Assert.True(LessonPayload.Parse(payload, out _)!.TooLarge);

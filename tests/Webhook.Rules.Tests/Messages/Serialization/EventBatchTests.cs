@@ -41,7 +41,7 @@ public sealed class EventBatchTests
     [InlineData("{\"events\":[{\"subscription_id\":null,\"event_id\":\"1\",\"length\":2}]}\n{}")]
     [InlineData("{\"events\":[null]}\n{}")]
     [InlineData("{\"events\":null}\n{}")]
-    public void A_batch_whose_lengths_are_not_its_payloads_is_refused_whole(string record) =>
+    public void Batch_with_wrong_payload_lengths_fails_to_deserialize(string record) =>
         Assert.Throws<SerializationException>(() => MessagesSerializer.Table.Read(System.Text.Encoding.UTF8.GetBytes(record), "lb1"));
 
     [Theory]
@@ -56,6 +56,6 @@ public sealed class EventBatchTests
     [InlineData("{\"accepted\":[],\"duplicate\":[]}")]
     [InlineData("{\"accepted\":[],\"duplicate\":[],\"rejected\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"detail\":\"Why.\"}]}")]
     [InlineData("{\"accepted\":[],\"duplicate\":[],\"rejected\":[{\"subscription_id\":\"a\",\"event_id\":\"1\",\"reason\":\"Conflict\"}]}")]
-    public void A_batch_of_receipts_with_half_a_receipt_is_refused_whole(string record) =>
+    public void Receipt_batch_with_an_incomplete_receipt_fails_to_deserialize(string record) =>
         Assert.Throws<SerializationException>(() => MessagesSerializer.Table.Read(System.Text.Encoding.UTF8.GetBytes(record), "rb1"));
 }

@@ -24,7 +24,7 @@ public sealed class ActorBatcherTests : TestKit
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void What_is_left_when_a_batch_was_full_is_sent_as_well(bool isBusy)
+    public void Items_left_over_from_a_full_batch_are_sent(bool isBusy)
     {
         var sent = 0;
         var batcher = new ActorBatcher<int>(8, 100, _ => 1, batch => sent += batch.Count, _clock);
@@ -40,7 +40,7 @@ public sealed class ActorBatcherTests : TestKit
         Enumerable.Range(0, 9).ToList().ForEach(i => batcher.Add(i, TestActor));
         Assert.Equal(before + 8, sent);
         _clock.Advance(ActorBatcher<int>.Delay);
-        // One for the batch that was full already, and one for what is left.
+        // One flush for the full batch, and one for the remainder.
         ExpectMsg<Flush>();
         ExpectMsg<Flush>();
         batcher.Send();
@@ -49,7 +49,7 @@ public sealed class ActorBatcherTests : TestKit
     }
 
     [Fact]
-    public void What_comes_alone_goes_on_at_once()
+    public void Single_item_is_sent_immediately()
     {
         var batcher = new ActorBatcher<int>(8, 100, _ => 1, _ => { }, _clock);
         for (var i = 0; i < 20; i++)
@@ -62,7 +62,7 @@ public sealed class ActorBatcherTests : TestKit
     }
 
     [Fact]
-    public void While_much_comes_a_batch_waits_a_moment_for_more_however_short_the_batches_were()
+    public void Batch_waits_for_more_items_under_load_even_after_small_batches()
     {
         var batches = new List<IReadOnlyList<int>>();
         var batcher = new ActorBatcher<int>(8, 100, _ => 1, batches.Add, _clock);
@@ -83,7 +83,7 @@ public sealed class ActorBatcherTests : TestKit
         batcher.Send();
         Assert.Equal([16, 17], batches[^1]);
 
-        // That much came once does not delay what comes alone later.
+        // An earlier burst does not delay a later single item.
         _clock.Advance(TimeSpan.FromSeconds(1));
         batcher.Add(came, TestActor);
         ExpectMsg<Flush>();

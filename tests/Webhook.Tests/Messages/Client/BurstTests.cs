@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>More events for one customer than a subscription may hold.</summary>
+/// <summary>A burst of more events than one subscription's queue can hold.</summary>
 public class BurstTests
 {
     private const int Events = 12_000;
@@ -11,7 +11,7 @@ public class BurstTests
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromMinutes(5);
 
     [Fact]
-    public async Task All_events_of_an_import_arrive_and_a_hundred_other_customers_of_its_sender_do_not_wait_for_it()
+    public async Task Bulk_import_arrives_completely_without_blocking_other_subscriptions()
     {
         using var isFull = new ManualResetEventSlim();
         var arrived = new ConcurrentDictionary<string, int>();

@@ -7,7 +7,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>When the cluster client, which only asks the nodes that it knows, is replaced by one that begins with the contact points again.</summary>
+/// <summary>A cluster client contacts only the nodes it knows, so a silent client is replaced by one that starts from the contact points.</summary>
 public sealed class EventSenderActorTests : TestKit
 {
     private readonly FakeTimeProvider _clock = new();
@@ -29,49 +29,49 @@ public sealed class EventSenderActorTests : TestKit
     }
 
     [Fact]
-    public void Where_no_receipt_comes_for_long_a_repeated_event_goes_by_another_client_and_the_silent_one_ends()
+    public void Retry_after_a_long_silence_replaces_the_cluster_client()
     {
-        var first = Repeat();
+        var first = Retry();
         Watch(first);
         Pass(EventSenderActor.SilenceTimeout);
-        var second = Repeat();
+        var second = Retry();
         Assert.NotEqual(first, second);
         ExpectTerminated(first);
-        // It gets as long, too.
+        // The new client gets the full timeout too.
         Pass(EventSenderActor.SilenceTimeout - TimeSpan.FromSeconds(1));
-        Assert.Equal(second, Repeat());
+        Assert.Equal(second, Retry());
         Pass(TimeSpan.FromSeconds(1));
-        Assert.NotEqual(second, Repeat());
+        Assert.NotEqual(second, Retry());
     }
 
     [Fact]
-    public void Another_client_begins_with_what_the_one_before_had_learnt_too()
+    public void Replacement_client_starts_with_the_discovered_nodes()
     {
         var (first, second) = (Node(1), Node(2));
         _actor.Tell(new ContactPoints([first]));
         _actor.Tell(new ContactPointAdded(second));
         _actor.Tell(new ContactPointRemoved(first));
-        Repeat();
+        Retry();
         Pass(EventSenderActor.SilenceTimeout);
-        Repeat();
+        Retry();
         Assert.Equal([second], _beganWith);
 
         static ActorPath Node(int number) => ActorPath.Parse($"akka.tcp://webhook@10.0.0.{number}:4053/system/receptionist");
     }
 
     [Fact]
-    public void Where_receipts_come_the_client_stays_though_some_events_are_repeated()
+    public void Client_is_kept_while_receipts_arrive_despite_retries()
     {
-        var first = Repeat();
+        var first = Retry();
         _clock.Advance(10 * EventSenderActor.SilenceTimeout);
         _silence = TimeSpan.FromSeconds(1);
-        Assert.Equal(first, Repeat());
+        Assert.Equal(first, Retry());
     }
 
     [Fact]
-    public void A_new_event_alone_does_not_begin_another()
+    public void New_event_does_not_replace_the_client()
     {
-        var first = Repeat();
+        var first = Retry();
         Pass(10 * EventSenderActor.SilenceTimeout);
         _actor.Tell(new RenderedEvent("customer-1", "event-2", "{}"u8.ToArray()));
         _clients.ExpectMsg<ClusterClient.Send>();
@@ -84,15 +84,15 @@ public sealed class EventSenderActorTests : TestKit
         _silence += time;
     }
 
-    /// <summary>Has an event sent again; gives the client that it went by.</summary>
-    private IActorRef Repeat()
+    /// <summary>Retries an event, and returns the client that sent it.</summary>
+    private IActorRef Retry()
     {
-        _actor.Tell(new EventSenderActor.Repeat(new RenderedEvent("customer-1", "event-1", "{}"u8.ToArray())));
+        _actor.Tell(new EventSenderActor.Retry(new RenderedEvent("customer-1", "event-1", "{}"u8.ToArray())));
         _clients.FishForMessage<ClusterClient.Send>(_ => true);
         return _clients.Sender;
     }
 
-    /// <summary>Shows what it gets as its own.</summary>
+    /// <summary>A stub client that forwards its messages, with itself as the sender.</summary>
     private sealed class Client(IActorRef shownTo) : UntypedActor
     {
         protected override void OnReceive(object message) => shownTo.Tell(message, Self);

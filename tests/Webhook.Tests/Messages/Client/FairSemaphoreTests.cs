@@ -8,7 +8,7 @@ public class FairSemaphoreTests
     private readonly List<Task> _waiting = [];
 
     [Fact]
-    public async Task Subscriptions_get_a_place_by_turns_however_many_events_one_of_them_has()
+    public async Task Slots_are_granted_round_robin_across_subscriptions()
     {
         await _semaphore.WaitAsync("busy", default);
         Wait("busy", "busy", "busy", "other", "third", "other");
@@ -26,7 +26,7 @@ public class FairSemaphoreTests
     }
 
     [Fact]
-    public async Task Whoever_waits_no_longer_takes_no_place()
+    public async Task Cancelled_waiter_takes_no_slot()
     {
         using var cancel = new CancellationTokenSource();
         await _semaphore.WaitAsync("a", default);

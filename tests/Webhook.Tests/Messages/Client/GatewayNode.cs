@@ -8,7 +8,7 @@ using Webhook.Messages.Serialization;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>The least that a sender talks to: a real cluster of one with a gateway that answers as the test says.</summary>
+/// <summary>A real single-node cluster with a scripted gateway.</summary>
 internal sealed class GatewayNode : IAsyncDisposable
 {
     private readonly ActorSystem _system;
@@ -17,10 +17,10 @@ internal sealed class GatewayNode : IAsyncDisposable
 
     public int Port => Akka.Cluster.Cluster.Get(_system).SelfAddress.Port!.Value;
 
-    /// <summary>Starts it, on <paramref name="port"/> or a free one.</summary>
-    /// <param name="answer">What to answer an event with; null for nothing.</param>
-    /// <param name="port">0 for a free one.</param>
-    /// <param name="takesBatch">Sees each batch; false for a node that does not know them.</param>
+    /// <summary>Starts the node on <paramref name="port"/>, or on a free port.</summary>
+    /// <param name="answer">Returns the receipt for an event, or null for no reply.</param>
+    /// <param name="port">The port, or 0 for a free port.</param>
+    /// <param name="takesBatch">Called for each batch. Return false to simulate a node without batch support.</param>
     public static async Task<GatewayNode> StartAsync(Func<RenderedEvent, Receipt?> answer, int port = 0, Func<EventBatch, bool>? takesBatch = null)
     {
         var config = ConfigurationFactory.ParseString($$"""

@@ -14,7 +14,7 @@ public sealed class PendingReceiptsTests : IDisposable
     public void Dispose() => _receipts.Dispose();
 
     [Fact]
-    public async Task Who_hears_nothing_in_time_is_told_and_may_wait_again()
+    public async Task Wait_times_out_and_can_be_renewed()
     {
         using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
         Assert.Null(await wait.ReceiptAsync(Short, CancellationToken.None).WaitAsync(Long));
@@ -26,7 +26,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_cluster_that_nobody_waited_for_has_not_been_silent()
+    public async Task Idle_time_does_not_count_as_silence()
     {
         var idle = TimeSpan.FromMilliseconds(500);
         await Eventually.TrueAsync(() => _receipts.Silence >= idle, "nothing has come for a while");
@@ -39,7 +39,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_silence_goes_on_where_one_after_the_other_gives_up()
+    public async Task Silence_continues_across_abandoned_calls()
     {
         var first = await _receipts.AddAsync(Event, CancellationToken.None);
         var enough = TimeSpan.FromMilliseconds(500);
@@ -50,7 +50,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_receipt_that_comes_behind_a_time_out_or_behind_another_is_kept()
+    public async Task Late_receipt_is_kept_for_the_next_wait()
     {
         using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
         Assert.Null(await wait.ReceiptAsync(Short, CancellationToken.None).WaitAsync(Long));
@@ -60,7 +60,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task The_next_of_an_id_begins_when_the_one_before_has_ended_and_not_when_it_waits_again()
+    public async Task Second_call_with_the_same_id_waits_until_the_first_is_disposed()
     {
         var first = await _receipts.AddAsync(Event, CancellationToken.None);
         var second = _receipts.AddAsync(Event, CancellationToken.None).AsTask();
@@ -74,7 +74,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task Disposing_ends_all_that_wait_and_those_that_would_wait_again()
+    public async Task Disposing_cancels_pending_and_renewed_waits()
     {
         using var waiting = await _receipts.AddAsync(Event, CancellationToken.None);
         var receipt = waiting.ReceiptAsync(Long, CancellationToken.None);
@@ -87,7 +87,7 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
-    public async Task A_caller_who_gives_up_ends_alone()
+    public async Task Cancelling_one_call_does_not_affect_others()
     {
         using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
         using var given = new CancellationTokenSource();

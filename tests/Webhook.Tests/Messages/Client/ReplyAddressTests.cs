@@ -5,7 +5,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>A sender whose receipts could not reach it says so at once, where every event would wait for ever.</summary>
+/// <summary>A sender that nodes could not reply to fails at startup instead of retrying forever.</summary>
 public sealed class ReplyAddressTests
 {
     [Theory]
@@ -15,8 +15,8 @@ public sealed class ReplyAddressTests
     [InlineData("0.0.0.0", null, "127.0.0.1", "HostName is 0.0.0.0")]
     [InlineData("::", null, "127.0.0.1", "HostName is ::")]
     [InlineData("0.0.0.0", "127.0.0.1", "[2001:db8::1]", "PublicHostName is 127.0.0.1")]
-    public void An_address_that_leads_nowhere_is_refused(string hostName, string? publicHostName, string node, string fault) =>
-        Assert.StartsWith(fault, FaultFor(hostName, publicHostName, node), StringComparison.Ordinal);
+    public void Unreachable_reply_address_is_rejected(string hostName, string? publicHostName, string node, string fault) =>
+        Assert.StartsWith(fault, Validate(hostName, publicHostName, node), StringComparison.Ordinal);
 
     [Theory]
     [InlineData("127.0.0.1", null, "127.0.0.1")]
@@ -24,12 +24,12 @@ public sealed class ReplyAddressTests
     [InlineData("127.0.0.1", null, "this-machine")]
     [InlineData("127.0.0.1", null, "unknown")]
     [InlineData("127.0.0.1", "sender-1", "192.0.2.1")]
-    public void One_that_may_lead_here_is_taken(string hostName, string? publicHostName, string node) => Assert.Null(FaultFor(hostName, publicHostName, node));
+    public void Potentially_reachable_reply_address_is_accepted(string hostName, string? publicHostName, string node) => Assert.Null(Validate(hostName, publicHostName, node));
 
     [Fact]
-    public void A_node_at_any_address_of_this_machine_reaches_loopback() => Assert.All(
+    public void Loopback_is_accepted_for_a_node_on_any_local_address() => Assert.All(
         NetworkInterface.GetAllNetworkInterfaces().SelectMany(i => i.GetIPProperties().UnicastAddresses).Where(a => a.Address.AddressFamily == AddressFamily.InterNetwork),
-        own => Assert.Null(FaultFor("127.0.0.1", null, own.Address.ToString())));
+        own => Assert.Null(Validate("127.0.0.1", null, own.Address.ToString())));
 
     [Theory]
     [InlineData("0.0.0.0", "127.0.0.1:4053", "HostName is 0.0.0.0")]
@@ -39,12 +39,12 @@ public sealed class ReplyAddressTests
     [InlineData("127.0.0.1", "http://127.0.0.1:80", "ContactPoints holds 'http://127.0.0.1:80'")]
     public void Options_that_cannot_work_are_refused_before_anything_connects(string hostName, string contactPoint, string fault)
     {
-        // The first thing that a sender does.
+        // This is the first validation that a sender runs.
         var refused = Assert.Throws<ArgumentException>(() => SenderSystem.Receptionists(Options(hostName, null, contactPoint)).ToList());
         Assert.StartsWith(fault, refused.Message, StringComparison.Ordinal);
     }
 
-    private static string? FaultFor(string hostName, string? publicHostName, string node) => ReplyAddress.FaultFor(node, Options(hostName, publicHostName), name => name switch
+    private static string? Validate(string hostName, string? publicHostName, string node) => ReplyAddress.Validate(node, Options(hostName, publicHostName), name => name switch
     {
         "this-machine" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.9"), IPAddress.Loopback }),
         "node-1" => Task.FromResult(new[] { IPAddress.Parse("192.0.2.1") }),

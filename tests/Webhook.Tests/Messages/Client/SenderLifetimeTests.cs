@@ -6,14 +6,14 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-/// <summary>A sender in the programs that people have: desktop programs, tools, services with a container.</summary>
+/// <summary>The sender's lifetime in desktop applications, command-line tools and services with dependency injection.</summary>
 public sealed class SenderLifetimeTests
 {
     private const string Id = "customer-1";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
     [Fact]
-    public async Task Blocking_on_a_thread_whose_context_runs_nothing_meanwhile_ends()
+    public async Task Blocking_on_a_single_threaded_context_does_not_deadlock()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
         var receipt = new TaskCompletionSource<Receipt>();
@@ -31,7 +31,7 @@ public sealed class SenderLifetimeTests
     }
 
     [Fact]
-    public async Task A_container_makes_one_and_may_be_disposed_without_waiting()
+    public async Task Service_provider_creates_a_singleton_and_can_be_disposed_synchronously()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
         LessonEventSender sender;
@@ -47,7 +47,7 @@ public sealed class SenderLifetimeTests
     }
 
     [Fact]
-    public async Task Events_under_way_get_their_receipts_before_a_disposed_sender_ends()
+    public async Task Disposing_waits_for_outstanding_receipts()
     {
         var isAnswering = false;
         await using var node = await GatewayNode.StartAsync(e => Volatile.Read(ref isAnswering) ? Accept(e) : null);
@@ -61,7 +61,7 @@ public sealed class SenderLifetimeTests
     }
 
     [Fact]
-    public async Task Silence_and_its_end_are_logged_once_with_the_reason()
+    public async Task Lost_and_restored_connection_are_each_logged_once()
     {
         int port;
         await using (var node = await GatewayNode.StartAsync(Accept))
@@ -84,7 +84,7 @@ public sealed class SenderLifetimeTests
     }
 
     [Fact]
-    public async Task A_logger_that_fails_once_still_gets_the_line()
+    public async Task Log_entry_is_retried_after_the_logger_throws()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
         var log = new FailingLogger();
@@ -98,7 +98,7 @@ public sealed class SenderLifetimeTests
     }
 
     [Fact]
-    public async Task A_contact_point_by_a_name_that_the_node_does_not_go_by_is_explained()
+    public async Task Contact_point_that_differs_from_the_public_host_name_is_diagnosed()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
         var log = new FakeLogger<LessonEventSender>();
@@ -144,7 +144,7 @@ public sealed class SenderLifetimeTests
         }
     }
 
-    /// <summary>As that of a window whose thread is blocked: what is posted is never run.</summary>
+    /// <summary>Simulates a blocked UI thread: posted callbacks never run.</summary>
     private sealed class StandingContext : SynchronizationContext
     {
         public override void Post(SendOrPostCallback d, object? state)

@@ -23,7 +23,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task An_event_is_sent_again_until_a_receipt_arrives_and_Overloaded_is_none()
+    public async Task Event_is_retried_after_timeouts_and_Overloaded()
     {
         await using var node = await GatewayNode.StartAsync(e =>
         {
@@ -37,13 +37,13 @@ public sealed class SenderTests
         });
         await using var sender = Connect(node.Port);
         Assert.IsType<Duplicate>(await sender.SendAsync(Lessons.Sample(Id, "event-1")).WaitAsync(WaitTimeout));
-        // One more where a receipt took long.
+        // A slow receipt can cause an extra retry.
         Assert.True(_arrived.Count >= 3);
         Assert.Single(_arrived.Distinct());
     }
 
     [Fact]
-    public async Task An_event_that_waits_for_room_is_sent_again_and_leaves_its_place_to_other_subscriptions()
+    public async Task Event_for_a_full_queue_is_retried_and_frees_its_slot_meanwhile()
     {
         var hasRoom = false;
         await using var node = await GatewayNode.StartAsync(e => e.SubscriptionId == "full" && !Volatile.Read(ref hasRoom)
@@ -58,7 +58,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task A_subscription_that_never_answers_does_not_hold_up_the_others()
+    public async Task Unresponsive_subscription_does_not_block_others()
     {
         await using var node = await GatewayNode.StartAsync(e => e.SubscriptionId == "silent" ? null : Accept(e));
         await using var sender = Connect(node.Port, maxInFlight: 1);
@@ -70,7 +70,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task An_event_is_not_repeated_where_no_room_is_to_be_expected()
+    public async Task OutboxFull_without_RetryAfter_is_not_retried()
     {
         await using var node = await GatewayNode.StartAsync(e => new Rejected(e.SubscriptionId, e.EventId, RejectReason.OutboxFull, null, "It is full."));
         await using var sender = Connect(node.Port);
@@ -78,7 +78,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task Events_that_are_handed_over_together_share_messages_and_get_a_receipt_each()
+    public async Task Concurrent_events_are_batched_and_each_gets_a_receipt()
     {
         var batches = new ConcurrentQueue<EventBatch>();
         await using var node = await GatewayNode.StartAsync(Accept, takesBatch: batch =>
@@ -87,7 +87,7 @@ public sealed class SenderTests
             return true;
         });
         await using var sender = Connect(node.Port, maxInFlight: 5_000);
-        // The largest events too: what is in one frame must fit it.
+        // Include the largest events, to check that every batch fits in a frame.
         var large = Lessons.Sample(Id, "x") with { User = new User("1", new string('n', 60_000), "a@example.com") };
         var lessons = Enumerable.Range(0, 2_000).Select(i => (i % 100 == 0 ? large : Lessons.Sample(Id, "x")) with { EventId = $"event-{i}" }).ToList();
         var receipts = await Task.WhenAll(lessons.Select(l => Task.Run(() => sender.SendAsync(l)))).WaitAsync(WaitTimeout);
@@ -95,13 +95,13 @@ public sealed class SenderTests
         Assert.NotEmpty(batches);
         Assert.All(batches, batch => Assert.InRange(batch.Events.Count, 2, 120));
         Assert.All(batches, batch => Assert.InRange(batch.Events.Sum(e => e.Payload.Length), 0, 80_000));
-        // What is slow to be answered is repeated, but never in a batch.
+        // Events with slow receipts are retried, but never in a batch.
         Assert.Distinct(batches.SelectMany(batch => batch.Events).Select(e => e.EventId));
         Assert.Equal(2_000, _arrived.Distinct().Count());
     }
 
     [Fact]
-    public async Task A_node_that_does_not_know_batches_gets_their_events_one_by_one()
+    public async Task Node_without_batch_support_receives_the_events_individually()
     {
         var isRefused = false;
         await using var node = await GatewayNode.StartAsync(Accept, takesBatch: _ => !(isRefused = true));
@@ -116,7 +116,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task A_wrong_event_is_rejected_at_once_with_no_node_in_sight()
+    public async Task Invalid_event_is_rejected_without_contacting_a_node()
     {
         using var silent = new SilentNode();
         await using var sender = Connect(silent.Port);
@@ -129,7 +129,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task The_same_id_with_two_payloads_at_once_gets_an_answer_each()
+    public async Task Concurrent_calls_with_the_same_id_each_get_their_own_receipt()
     {
         await using var node = await GatewayNode.StartAsync(e =>
         {
@@ -147,7 +147,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task Callers_wait_for_a_place_when_as_many_as_may_are_in_flight()
+    public async Task Calls_beyond_MaxInFlight_wait_for_a_slot()
     {
         var answering = false;
         await using var node = await GatewayNode.StartAsync(e =>
@@ -164,7 +164,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task A_cancelled_call_ends_and_gives_its_place_back()
+    public async Task Cancelled_call_releases_its_slot()
     {
         await using var node = await GatewayNode.StartAsync(e => e.EventId == "event-1" ? null : Accept(e));
         await using var sender = Connect(node.Port, maxInFlight: 1);
@@ -177,7 +177,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task A_caller_knows_its_own_cancellation_by_its_token_whatever_the_call_was_waiting_for()
+    public async Task Cancellation_exception_always_carries_the_callers_token()
     {
         await using var node = await GatewayNode.StartAsync(e =>
         {
@@ -202,7 +202,7 @@ public sealed class SenderTests
     [Theory]
     [InlineData("127.0.0.1", "Port is ")]
     [InlineData("192.0.2.1", "HostName is 192.0.2.1, ")]
-    public void A_port_that_is_taken_or_an_address_that_is_not_this_machines_is_one_sentence_that_names_the_option(string host, string begin)
+    public void Bind_failure_names_the_option(string host, string begin)
     {
         using var taken = new SilentNode();
         var options = new LessonEventSenderOptions { ContactPoints = [$"127.0.0.1:{taken.Port}"], HostName = host, Port = taken.Port };
@@ -212,7 +212,7 @@ public sealed class SenderTests
     }
 
     [Fact]
-    public async Task Disposing_ends_what_waits_for_a_receipt_with_a_clear_exception()
+    public async Task Disposing_fails_pending_calls_with_ObjectDisposedException()
     {
         using var silent = new SilentNode();
         var sender = Connect(silent.Port);
@@ -258,7 +258,7 @@ public sealed class SenderTests
         return new Accepted(rendered.SubscriptionId, rendered.EventId);
     }
 
-    /// <summary>A port of this test's own at which nobody answers.</summary>
+    /// <summary>A port reserved for this test, on which nothing responds.</summary>
     private sealed class SilentNode : IDisposable
     {
         private readonly TcpListener _listener = new(IPAddress.Loopback, 0);

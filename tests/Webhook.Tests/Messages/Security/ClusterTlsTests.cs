@@ -10,7 +10,7 @@ public sealed class ClusterTlsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public void A_certificate_of_the_authority_is_accepted_for_30_days_after_its_end_and_no_other_ever()
+    public void Only_certificates_from_the_CA_are_accepted_with_a_30_day_grace_period()
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "ours"));
         using var strangers = ShortKeys.Open(Path.Combine(_folder.Path, "theirs"));
@@ -19,16 +19,16 @@ public sealed class ClusterTlsTests : IDisposable
         DateTimeOffset end = tls.Certificate.NotAfter;
 
         Assert.Equal(end, tls.EndsAt);
-        Assert.Equal(end, tls.EndOf(tls.Certificate, end.AddDays(-1)));
-        Assert.Equal(end, tls.EndOf(tls.Certificate, end.AddDays(29)));
-        Assert.Null(tls.EndOf(tls.Certificate, end.AddDays(31)));
-        Assert.Null(tls.EndOf(tls.Certificate, tls.Certificate.NotBefore.AddHours(-1)));
-        Assert.Null(tls.EndOf(strange, end.AddDays(-1)));
-        Assert.Null(tls.EndOf(strange, end.AddDays(1)));
+        Assert.Equal(end, tls.GetExpiry(tls.Certificate, end.AddDays(-1)));
+        Assert.Equal(end, tls.GetExpiry(tls.Certificate, end.AddDays(29)));
+        Assert.Null(tls.GetExpiry(tls.Certificate, end.AddDays(31)));
+        Assert.Null(tls.GetExpiry(tls.Certificate, tls.Certificate.NotBefore.AddHours(-1)));
+        Assert.Null(tls.GetExpiry(strange, end.AddDays(-1)));
+        Assert.Null(tls.GetExpiry(strange, end.AddDays(1)));
     }
 
     [Fact]
-    public void A_new_authority_counts_as_soon_as_its_certificate_is_in_the_file()
+    public void New_CA_is_trusted_as_soon_as_it_is_in_the_file()
     {
         using var old = ShortKeys.Open(Path.Combine(_folder.Path, "old"));
         using var next = ShortKeys.Open(Path.Combine(_folder.Path, "next"));

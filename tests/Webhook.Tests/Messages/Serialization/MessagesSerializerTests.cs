@@ -28,7 +28,7 @@ public sealed class MessagesSerializerTests : TestKit
 
     [Theory]
     [MemberData(nameof(Messages))]
-    public void A_message_is_written_and_read_as_it_always_was(object message) => GoldenFile.Check(MessagesSerializer.Table, "messages", message);
+    public void Wire_format_matches_the_golden_file(object message) => GoldenFile.Check(MessagesSerializer.Table, "messages", message);
 
     public static TheoryData<object> Repeatable()
     {
@@ -38,7 +38,7 @@ public sealed class MessagesSerializerTests : TestKit
 
     [Theory]
     [MemberData(nameof(Repeatable))]
-    public void When_to_repeat_an_event_is_written_and_read_as_it_always_was(object message) =>
+    public void RetryAfter_keeps_its_wire_format(object message) =>
         GoldenFile.Check(MessagesSerializer.Table, "messages", message, "retry");
 
     [Fact]
@@ -70,7 +70,7 @@ public sealed class MessagesSerializerTests : TestKit
         });
 
     [Fact]
-    public void A_type_without_a_serializer_of_its_own_is_refused_both_ways()
+    public void Default_JSON_serializer_is_disabled_in_both_directions()
     {
         var serializer = Assert.IsType<RefusedJsonSerializer>(Sys.Serialization.FindSerializerFor(new Dictionary<string, string>()));
         Assert.Equal(1, serializer.Identifier);

@@ -9,7 +9,7 @@ namespace Webhook.Tests.Clustering;
 public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
 {
     [Fact]
-    public async Task A_node_that_was_frozen_until_it_was_downed_ends_itself_on_waking_and_nothing_is_lost()
+    public async Task Node_that_was_downed_while_paused_exits_on_resume_and_loses_no_events()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var ids = await cluster.SubscribeAsync(30);
@@ -25,12 +25,12 @@ public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
         Assert.Contains("This node stood still for", frozen.Output, StringComparison.Ordinal);
         await load.SettleAsync(cluster);
         output.WriteLine($"{load.Receipts.Count} receipts, {cluster.Endpoint.Duplicates} duplicates");
-        // One for each subscription can have been in flight when the node froze.
+        // One event per subscription may have been in flight when the node was paused.
         Assert.InRange(cluster.Endpoint.Duplicates, 0, ids.Count);
     }
 
     [Fact]
-    public async Task A_downed_node_ends_with_an_exit_code_for_its_supervisor_even_while_a_request_hangs_and_may_come_back()
+    public async Task Downed_node_exits_with_an_error_code_despite_a_hanging_request_and_can_rejoin()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var downed = cluster.Nodes[1];

@@ -7,11 +7,11 @@ namespace Webhook.Tests.Clustering;
 
 public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
-    /// <summary>No port that a process of the system's own could have: nobody listens there.</summary>
+    /// <summary>Nothing listens at this address.</summary>
     private const string Silent = "127.0.0.1:1";
 
     [Fact]
-    public async Task No_seed_node_founds_a_cluster_while_the_database_sees_members_that_it_cannot_reach()
+    public async Task No_seed_node_bootstraps_while_unreachable_members_write_heartbeats()
     {
         var shared = await postgres.NewDatabaseAsync();
         using var seen = new CancellationTokenSource();
@@ -29,7 +29,7 @@ public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task Without_the_first_seed_node_just_one_of_the_others_founds_the_cluster()
+    public async Task Exactly_one_other_seed_node_bootstraps_if_the_first_is_missing()
     {
         var shared = await postgres.NewDatabaseAsync();
         NodeSetup[] setups = [new() { Database = shared }, new() { Database = shared }];
@@ -46,7 +46,7 @@ public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task Of_many_processes_that_claim_the_founding_at_the_same_moment_one_succeeds()
+    public async Task Exactly_one_of_many_concurrent_claims_succeeds()
     {
         var members = new MemberTable(Open(await postgres.NewDatabaseAsync()));
         await members.ReadAsync(TimeSpan.Zero, CancellationToken.None);
@@ -56,7 +56,7 @@ public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<Share
         Assert.Single(await members.ReadAsync(TimeSpan.Zero, CancellationToken.None));
     }
 
-    /// <summary>Writes a row again and again, as a member of version 0.3 does.</summary>
+    /// <summary>Writes heartbeats as a member of version 0.3 does.</summary>
     private static async Task SeeOlderAsync(NodeDatabase shared, string address, CancellationToken until)
     {
         var database = Open(shared);

@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Clustering;
 
-/// <summary>A sender outside the cluster that keeps every subscription busy, each event after the receipt of the one before.</summary>
+/// <summary>An external sender that keeps every subscription busy, sending each event after the previous receipt.</summary>
 internal sealed class Load : IAsyncDisposable
 {
     private readonly CancellationTokenSource _enough = new();
@@ -26,8 +26,8 @@ internal sealed class Load : IAsyncDisposable
     public static Load Start(ThreeNodes cluster, IReadOnlyList<string> ids) => new(cluster, ids);
 
     /// <summary>
-    /// Between two events of a subscription. A trickle is enough to see what happens to traffic; some are fast enough that successes
-    /// share records.
+    /// The pause between a subscription's events. Low traffic is enough here, but some subscriptions are fast enough that their
+    /// deliveries share journal records.
     /// </summary>
     public static TimeSpan PauseOf(int place) => TimeSpan.FromMilliseconds(place % 15 == 0 ? 100 : 1_000);
 

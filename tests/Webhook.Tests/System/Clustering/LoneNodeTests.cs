@@ -6,11 +6,11 @@ namespace Webhook.Tests.Clustering;
 public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     [Fact]
-    public Task A_second_one_never_becomes_ready_and_ends_with_what_to_do_also_in_a_container_with_the_same_address() =>
+    public Task Second_single_node_never_becomes_ready_and_exits_with_advice_even_with_the_same_address() =>
         Task.WhenAll(EndsOnAnotherPortAsync(), EndsInAnotherContainerAsync());
 
     [Fact]
-    public async Task After_a_crash_the_same_one_starts_at_once_another_when_the_row_of_the_dead_one_stands_still_and_a_third_when_that_has_ended()
+    public async Task Replacement_starts_immediately_on_the_same_port_and_otherwise_after_the_heartbeat_stops()
     {
         Linux.Require("/proc");
         var shared = await postgres.NewDatabaseAsync();
@@ -51,7 +51,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
         var setup = new NodeSetup
         {
             Database = NodeDatabase.Sqlite(folder.File),
-            // A loopback interface for each, as containers have it.
+            // Gives each node its own loopback interface, as in containers.
             Launcher = ["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""],
         };
         using var first = new NodeProcess(setup);

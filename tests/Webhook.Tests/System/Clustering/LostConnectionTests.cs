@@ -12,7 +12,7 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
     private const int Senders = 20;
 
     [Fact]
-    public async Task While_the_server_ends_all_connections_again_and_again_nothing_is_refused_or_sent_twice_and_no_shard_restarts()
+    public async Task Dropped_database_connections_cause_no_rejections_duplicates_or_shard_restarts()
     {
         var database = await postgres.NewDatabaseAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -23,7 +23,7 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
         var sending = Task.WhenAll(Enumerable.Range(0, Senders).Select(sender => SendAsync(sender, enough.Token)));
         for (var round = 0; round < Rounds; round++)
         {
-            // Some of them idle, some at work.
+            // Some of the connections are idle and some are busy.
             var target = answers.Count + 100;
             await EndAllAsync(database);
             await Eventually.TrueAsync(() => answers.Count >= target || sending.IsCompleted, () => $"100 more answers; the node printed:\n{node.Output}", seconds: 60);
@@ -36,7 +36,7 @@ public sealed class LostConnectionTests(SharedPostgres postgres) : IClassFixture
         Assert.Equal(0, endpoint.Duplicates);
         Assert.DoesNotContain(node.Output.Split('\n'), line => line.Contains("shard", StringComparison.OrdinalIgnoreCase) && line.Contains("restart", StringComparison.OrdinalIgnoreCase));
 
-        // A new subscription for every few events: each is a write to what its shard remembers.
+        // Create a subscription every few events, because each creation writes to the shard's remembered entities.
         async Task SendAsync(int sender, CancellationToken enough)
         {
             for (var i = 0; !enough.IsCancellationRequested; i++)

@@ -27,17 +27,17 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
             () => orphans.TrueForAll(id => cluster.Endpoint.OrderOf(id).Count > before[id]), () => $"orphans deliver again; {cluster.Output}", seconds: 90);
         output.WriteLine($"all {orphans.Count} subscriptions of the killed node delivered again after {watch.Elapsed.TotalSeconds:0.0} s");
         await load.SettleAsync(cluster);
-        // Each had ten delivered before the kill; a few of those can have been without a record.
+        // Each subscription had ten deliveries before the kill, and a few of them may not have been recorded.
         Assert.InRange(cluster.Endpoint.Duplicates, 0, orphans.Count * 4);
     }
 
     [Fact]
-    public async Task A_rolling_restart_under_load_loses_nothing_repeats_nothing_and_no_sender_sees_an_error()
+    public async Task Rolling_restart_under_load_causes_no_loss_duplicates_or_sender_errors()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var ids = await cluster.SubscribeAsync(Subscriptions);
         await using var load = Load.Start(cluster, ids);
-        // The oldest hands the coordinator over; the other one only its shards.
+        // The oldest node hands off the coordinator; the other node hands off only its shards.
         foreach (var node in new[] { await cluster.BusiestAsync(ids), trio.Oldest })
         {
             await load.MoreAsync(100, cluster);

@@ -7,14 +7,14 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Clustering;
 
-/// <summary>Nodes that reach PostgreSQL through PgBouncer, with no setting for it.</summary>
+/// <summary>Nodes that connect to PostgreSQL through PgBouncer without any special settings.</summary>
 public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     private const int Subscriptions = 20;
     private const int EventsEach = 5;
 
     [Fact]
-    public async Task A_connection_string_that_a_pooler_refuses_is_answered_with_what_to_write_instead()
+    public async Task Connection_string_that_a_pooler_rejects_is_reported_with_the_fix()
     {
         await using var pooler = await PgBouncer.StartAsync(await postgres.NewDatabaseAsync(), PoolMode.Transaction, connections: 1);
         var lines = new LogLines();
@@ -28,7 +28,7 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
         await starting;
     }
 
-    /// <summary>In transaction mode few server connections serve all; in session mode each of the nodes' connections needs one.</summary>
+    /// <summary>Transaction mode shares a few server connections; session mode needs one for each client connection.</summary>
     [Theory]
     [InlineData(PoolMode.Transaction, 4)]
     [InlineData(PoolMode.Session, 45)]

@@ -17,7 +17,7 @@ public sealed class RestoreTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task Restoring_an_older_state_repeats_what_was_delivered_since_takes_up_due_work_and_forgets_what_came_later()
+    public async Task Restore_redelivers_later_deliveries_resumes_due_work_and_loses_later_changes()
     {
         await using var server = await PostgresServer.StartNewAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -109,7 +109,7 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IClassFixture
     private static Task<IReadOnlyList<MemberHeartbeat>> MembersAsync(INode node) =>
         new MemberTable(Open(node.Setup.Database!)).ReadAsync(TimeSpan.Zero, CancellationToken.None);
 
-    /// <summary>A new database with the member table as a dump has it.</summary>
+    /// <summary>Creates a database with a copy of the member table, as a restored dump would have.</summary>
     private async Task<NodeDatabase> CopyMembersAsync(INode source)
     {
         var row = Assert.Single(await MembersAsync(source));

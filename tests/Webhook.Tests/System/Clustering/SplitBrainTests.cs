@@ -8,21 +8,21 @@ using Webhook.Cluster.Clustering;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>
-/// The network between five members fails, who wait half as long as in production. All cases run at the same time, each on members
-/// of its own: they hardly do anything but wait.
+/// Network partitions among five members, with half the production timeouts. The scenarios mostly wait, so they run
+/// concurrently, each in its own cluster.
 /// </summary>
 public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture<SplitBrainTests.Cases>
 {
     private static readonly TimeSpan StableAfter = PeerFailure.StableAfter / 2;
 
     [Fact]
-    public Task Nodes_that_are_lost_one_after_the_other_do_not_end_the_healthy_majority() => cases.LostInTurn;
+    public Task Losing_nodes_one_by_one_does_not_down_the_healthy_majority() => cases.LostInTurn;
 
     [Fact]
-    public Task The_smaller_side_of_a_split_ends_itself_though_its_own_network_never_comes_to_rest() => cases.RestlessSide;
+    public Task Minority_side_of_a_partition_exits_even_if_its_network_keeps_flapping() => cases.RestlessSide;
 
     [Fact]
-    public Task Two_nodes_whose_network_comes_and_goes_do_not_end_the_cluster() => cases.TwoThatComeAndGo;
+    public Task Two_flapping_nodes_do_not_bring_down_the_cluster() => cases.TwoThatComeAndGo;
 
     private static async Task LoseInTurnAsync(FiveMembers members)
     {
@@ -72,14 +72,14 @@ public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture
             await members.MendAsync([3], [0, 1, 2, 4]);
         }
 
-        // A healthy node that did not reach one of the two when it was decided may have to go with it.
+        // A healthy node that could not reach one of the two flapping nodes at decision time may be downed with it.
         await Eventually.TrueAsync(
             () => healthy.Any(n => members.SeenBy(n) is var seen && seen.Intersect(healthy).Count() > healthy.Length / 2 && seen.All(m => members.SeenBy(m).SequenceEqual(seen))),
             () => $"one cluster; {members.Views}",
             seconds: 60);
     }
 
-    /// <summary>All cases, which begin when the first test does.</summary>
+    /// <summary>Starts all scenarios when the first test runs.</summary>
     public sealed class Cases
     {
         public Task LostInTurn { get; } = FiveMembers.RunAsync(LoseInTurnAsync);
@@ -122,7 +122,7 @@ public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture
 
         public async ValueTask DisposeAsync() => await Task.WhenAll(_nodes.Select(n => n.Terminate()));
 
-        /// <summary>The members that a node reaches, itself among them; none when some are not reached, or when it has ended.</summary>
+        /// <summary>The members that a node sees, including itself; empty if any is unreachable or the node has exited.</summary>
         public int[] SeenBy(int node)
         {
             var cluster = ClusterOf(_nodes[node]);

@@ -4,7 +4,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Clustering;
 
-/// <summary>What one test does with three nodes: subscriptions and an endpoint of its own, which outlives the nodes.</summary>
+/// <summary>One test's subscriptions and endpoint on a three-node cluster. The endpoint outlives the nodes.</summary>
 internal sealed class ThreeNodes : IAsyncDisposable
 {
     private static int _tests;
@@ -24,14 +24,14 @@ internal sealed class ThreeNodes : IAsyncDisposable
 
     public string Output => _trio.Output;
 
-    /// <summary>Takes nodes that tests share, all of them up.</summary>
+    /// <summary>Uses the shared nodes, once all of them are up.</summary>
     public static async Task<ThreeNodes> TakeAsync(NodeTrio trio, TimeSpan endpointDelay = default)
     {
         await trio.MakeWholeAsync();
         return new ThreeNodes(trio, await ScriptedEndpoint.StartAsync(delay: endpointDelay));
     }
 
-    /// <summary>Creates <paramref name="count"/> subscriptions through all nodes in turn; gives their ids.</summary>
+    /// <summary>Creates <paramref name="count"/> subscriptions, round-robin across the nodes, and returns their ids.</summary>
     public async Task<IReadOnlyList<string>> SubscribeAsync(int count)
     {
         var ids = Enumerable.Range(0, count).Select(i => $"customer-{_test}-{i}").ToList();
@@ -43,14 +43,14 @@ internal sealed class ThreeNodes : IAsyncDisposable
         return ids;
     }
 
-    /// <summary>Those of <paramref name="ids"/> that live on <paramref name="node"/>.</summary>
+    /// <summary>The subscriptions among <paramref name="ids"/> that <paramref name="node"/> hosts.</summary>
     public async Task<List<string>> HeldByAsync(NodeProcess node, IReadOnlyList<string> ids)
     {
         var places = await Task.WhenAll(ids.Select(PlaceOfAsync));
         return [.. ids.Where((_, i) => places[i] == node.ContactPoint)];
     }
 
-    /// <summary>The node beside the oldest that holds most of <paramref name="ids"/>; one that joined just now may have none yet.</summary>
+    /// <summary>The node, other than the oldest, that hosts most of <paramref name="ids"/>. A node that just joined may host none.</summary>
     public async Task<NodeProcess> BusiestAsync(IReadOnlyList<string> ids)
     {
         var places = await Task.WhenAll(ids.Select(PlaceOfAsync));

@@ -8,21 +8,21 @@ using Webhook.Messages;
 namespace Webhook.Outbox;
 
 /// <summary>
-/// Hands events over while this instance of the service has the lease. Two instances that both think so do no harm: the cluster
-/// knows which events it has, and each instance keeps their order.
+/// Sends the events in one database's outbox while this instance of the service holds the lease. The lease only avoids duplicate
+/// work. If two instances both believe they hold it, the cluster deduplicates the events and each instance preserves their order.
 /// </summary>
-internal sealed class HandOverService(
+internal sealed class OutboxDispatcher(
     OutboxTable table, LessonOutbox outbox, ILessonEventSender sender, ILogger<LessonOutbox> logger) : BackgroundService
 {
     private static readonly TimeSpan LeaseInterval = OutboxTable.Lease / 3;
     private static readonly TimeSpan PurgeInterval = TimeSpan.FromHours(1);
-    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly Counter<long> Refused = new Meter(Tracing.SourceName).CreateCounter<long>(
+    private static readonly Counter<long> Rejections = new Meter(Tracing.SourceName).CreateCounter<long>(
         "webhook.outbox.refused", "{event}", "Events of the outbox that the cluster refused for good, by reason");
 
-    /// <summary>For people, who see it in the table, and unique.</summary>
+    /// <summary>Identifies this instance in the lease row. Unique, and readable for operators.</summary>
     private readonly string _owner =
         OutboxTable.ToAscii($"{Environment.MachineName}, process {Environment.ProcessId}, {Guid.NewGuid():N}");
 
@@ -38,11 +38,11 @@ internal sealed class HandOverService(
         {
             try
             {
-                await table.EndLeaseAsync(_owner, cancellationToken).ConfigureAwait(false);
+                await table.ReleaseLeaseAsync(_owner, cancellationToken).ConfigureAwait(false);
             }
             catch (Exception)
             {
-                // It ends by itself.
+                // The lease expires on its own.
             }
         }
     }
@@ -54,7 +54,7 @@ internal sealed class HandOverService(
         {
             try
             {
-                await HandOverAsync(stoppingToken).ConfigureAwait(false);
+                await DispatchAsync(stoppingToken).ConfigureAwait(false);
                 NoteSuccess();
                 await Task.Delay(LeaseInterval, stoppingToken).ConfigureAwait(false);
             }
@@ -69,42 +69,42 @@ internal sealed class HandOverService(
                 }
 
                 _isFailing = true;
-                await Task.Delay(LongestPause, stoppingToken).ConfigureAwait(false);
+                await Task.Delay(MaxPollInterval, stoppingToken).ConfigureAwait(false);
             }
         }
     }
 
-    /// <summary>Hands events over until another instance has the lease.</summary>
-    private async Task HandOverAsync(CancellationToken stopping)
+    /// <summary>Polls the table and sends its events until another instance holds the lease.</summary>
+    private async Task DispatchAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var handOver = new HandOver(table, sender, Report, end.Token);
+        var session = new DispatchSession(table, sender, Report, end.Token);
         try
         {
-            var (pause, added) = (ShortestPause, outbox.NextAdded);
+            var (pause, added) = (MinPollInterval, outbox.NextAdded);
             while (await HasLeaseAsync(stopping).ConfigureAwait(false))
             {
-                var begin = Stopwatch.GetTimestamp();
-                var isBusy = await handOver.StepAsync().ConfigureAwait(false);
+                var start = Stopwatch.GetTimestamp();
+                var isBusy = await session.StepAsync().ConfigureAwait(false);
                 NoteSuccess();
-                // A step takes long while very many events wait, and must not keep the database busy.
-                var took = Stopwatch.GetElapsedTime(begin);
-                await Task.Delay(took > ShortestPause ? took : ShortestPause, stopping).ConfigureAwait(false);
+                // With a large backlog each step is slow. Pause for as long as it took, to limit the load on the database.
+                var took = Stopwatch.GetElapsedTime(start);
+                await Task.Delay(took > MinPollInterval ? took : MinPollInterval, stopping).ConfigureAwait(false);
                 if (isBusy || await Task.WhenAny(added, Task.Delay(pause, stopping)).ConfigureAwait(false) == added)
                 {
-                    (pause, added) = (ShortestPause, outbox.NextAdded);
+                    (pause, added) = (MinPollInterval, outbox.NextAdded);
                 }
                 else
                 {
                     stopping.ThrowIfCancellationRequested();
-                    pause = 2 * pause < LongestPause ? 2 * pause : LongestPause;
+                    pause = 2 * pause < MaxPollInterval ? 2 * pause : MaxPollInterval;
                 }
             }
         }
         finally
         {
             await end.CancelAsync().ConfigureAwait(false);
-            await handOver.EndAsync().ConfigureAwait(false);
+            await session.EndAsync().ConfigureAwait(false);
         }
     }
 
@@ -134,12 +134,12 @@ internal sealed class HandOverService(
         }
     }
 
-    private void Report(StoredEvent stored, Rejected refusal)
+    private void Report(StoredEvent stored, Rejected rejection)
     {
-        var reason = JsonNamingPolicy.SnakeCaseLower.ConvertName($"{refusal.Reason}");
-        Refused.Add(1, new KeyValuePair<string, object?>("reason", reason));
+        var reason = JsonNamingPolicy.SnakeCaseLower.ConvertName($"{rejection.Reason}");
+        Rejections.Add(1, new KeyValuePair<string, object?>("reason", reason));
         logger.LogWarning(
             "{Event} of {Subscription} was refused and stays in the table lesson_outbox for {Days} days. {Reason}: {Detail}",
-            stored.Event.EventId, stored.Event.SubscriptionId, OutboxTable.Retention.Days, refusal.Reason, refusal.Detail);
+            stored.Event.EventId, stored.Event.SubscriptionId, OutboxTable.Retention.Days, rejection.Reason, rejection.Detail);
     }
 }

@@ -4,7 +4,7 @@ using Webhook.Cluster.Clustering;
 
 namespace Webhook.Tests.Clustering;
 
-public sealed class FoundingClaimTests
+public sealed class BootstrapClaimTests
 {
     private static readonly Address A = Address.Parse("akka.tcp://webhook@node-a:4053");
     private static readonly Address B = Address.Parse("akka.tcp://webhook@node-b:4053");
@@ -14,29 +14,29 @@ public sealed class FoundingClaimTests
     private readonly ProcessIdentity _process = ProcessIdentity.ListeningOn("node-a", 4053);
 
     [Fact]
-    public void The_first_seed_node_claims_and_founds_at_once_where_no_other_member_is_known()
+    public void First_seed_node_bootstraps_immediately_if_there_are_no_other_members()
     {
         var claim = ClaimOf(A, [A, B]);
         Assert.True(claim.Observe([]));
-        Assert.True(claim.IsMature);
+        Assert.True(claim.CanBootstrap);
     }
 
     [Fact]
-    public void It_claims_nothing_while_the_database_does_not_answer() => Assert.False(ClaimOf(A, [A, B]).Observe(rows: null));
+    public void No_claim_is_made_while_the_database_is_unavailable() => Assert.False(ClaimOf(A, [A, B]).Observe(rows: null));
 
     [Fact]
-    public void Another_seed_node_leaves_the_first_some_time_and_holds_its_claim_for_a_while()
+    public void Other_seed_nodes_give_the_first_a_head_start_and_hold_their_claim()
     {
         var claim = ClaimOf(B, [A, B]);
         Assert.False(claim.Observe([]));
         _clock.Advance(SeedNodePolicy.HeadStart);
         Assert.True(claim.Observe([]));
-        claim.NoteClaim(claimed: true);
-        Assert.False(claim.IsMature);
+        claim.RecordClaim(claimed: true);
+        Assert.False(claim.CanBootstrap);
         _clock.Advance(SeedNodePolicy.MemberWindow);
-        Assert.True(claim.IsMature);
-        claim.NoteClaim(claimed: false);
-        Assert.False(claim.IsMature);
+        Assert.True(claim.CanBootstrap);
+        claim.RecordClaim(claimed: false);
+        Assert.False(claim.CanBootstrap);
     }
 
     [Fact]
@@ -55,7 +55,7 @@ public sealed class FoundingClaimTests
     }
 
     [Fact]
-    public void After_the_database_was_away_every_member_has_its_whole_window_again()
+    public void Database_outage_restarts_every_heartbeat_timeout()
     {
         var claim = ClaimOf(A, [A, B]);
         claim.Observe([Seen(1)]);
@@ -66,7 +66,7 @@ public sealed class FoundingClaimTests
     }
 
     [Fact]
-    public void A_node_without_seed_nodes_waits_less_for_one_of_its_kind_than_for_one_of_version_0_3()
+    public void Single_node_uses_a_shorter_heartbeat_timeout_except_for_version_0_3()
     {
         var claim = ClaimOf(A, []);
         claim.Observe([Seen(1), Seen(1, "0123 elsewhere")]);
@@ -76,13 +76,13 @@ public sealed class FoundingClaimTests
     }
 
     [Fact]
-    public void The_own_row_and_that_of_the_process_that_had_the_same_port_count_for_nothing()
+    public void Own_row_and_the_row_of_the_previous_process_on_the_same_port_are_ignored()
     {
         var earlier = ProcessIdentity.ListeningOn("node-a", 4053).Text;
         Assert.True(ClaimOf(A, []).Observe([Seen(1, _process.Text), Seen(1, earlier)]));
     }
 
-    private FoundingClaim ClaimOf(Address self, IReadOnlyList<Address> seeds) => new(self, seeds, _process, _clock);
+    private BootstrapClaim ClaimOf(Address self, IReadOnlyList<Address> seeds) => new(self, seeds, _process, _clock);
 
     private static MemberHeartbeat Seen(long at, string? process = null) => new(process is null ? $"{B}" : $"{A}", process, at, Recent: true);
 }

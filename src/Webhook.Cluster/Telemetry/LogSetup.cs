@@ -23,6 +23,29 @@ internal static class LogSetup
     };
 
     /// <summary>Adds the default settings. The host registers the console logger.</summary>
-    public static void AddWebhookLogging(this WebApplicationBuilder builder) =>
+    public static void AddWebhookLogging(this WebApplicationBuilder builder)
+    {
         builder.Configuration.Sources.Insert(0, new MemoryConfigurationSource { InitialData = Defaults });
+
+        // The simple format needs a space after the timestamp. The systemd format gets no timestamp, because journald adds one.
+        var configured = builder.Configuration.GetSection("Logging:Console:FormatterOptions");
+        builder.Services.PostConfigure<SimpleConsoleFormatterOptions>(options => AddTimestamp(options, configured, " "));
+        builder.Services.PostConfigure<JsonConsoleFormatterOptions>(options => AddTimestamp(options, configured, ""));
+    }
+
+    /// <summary>
+    /// Adds an ISO 8601 timestamp in UTC, unless the operator has configured a format or local time. An empty format turns the
+    /// timestamp off.
+    /// </summary>
+    private static void AddTimestamp(ConsoleFormatterOptions options, IConfiguration configured, string separator)
+    {
+        if (configured[nameof(options.TimestampFormat)] is { } format)
+        {
+            options.TimestampFormat = format.Length == 0 ? null : format;
+            return;
+        }
+
+        options.UseUtcTimestamp |= configured[nameof(options.UseUtcTimestamp)] is null;
+        options.TimestampFormat = $"yyyy-MM-dd'T'HH':'mm':'ss.fff{(options.UseUtcTimestamp ? "'Z'" : "zzz")}{separator}";
+    }
 }

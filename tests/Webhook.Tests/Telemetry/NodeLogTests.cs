@@ -30,7 +30,8 @@ public sealed partial class NodeLogTests
 
         node.HangUp();
         Assert.Equal(0, await node.ExitedAsync());
-        Assert.False(node.Output.Contains("\nfail:", StringComparison.Ordinal), node.Output);
+        Assert.False(node.Output.Contains(" fail: ", StringComparison.Ordinal), node.Output);
+        Assert.Matches(@"(?m)^\d{4}-\d\d-\d\dT[\d:.]{12}Z info: ", node.Output);
     }
 
     [Fact]

@@ -13,7 +13,7 @@ tests:
         alertname: WebhookUndeliveredGrowing
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: '300 events are undelivered, a fifth more than 15 minutes ago.', runbook: docs/monitoring.md#webhookundeliveredgrowing }
+            exp_annotations: { summary: '300 events are queued, over 20% more than 15 minutes ago.', runbook: docs/monitoring.md#webhookundeliveredgrowing }
       - { eval_time: 45m, alertname: WebhookUndeliveredGrowing, exp_alerts: [] }
 
   - interval: 1m
@@ -27,7 +27,7 @@ tests:
         alertname: WebhookAttemptsLate
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: 'One attempt in a hundred begins 28s after it could.', runbook: docs/monitoring.md#webhookattemptslate }
+            exp_annotations: { summary: 'Delivery attempts are starting 28s late (99th percentile).', runbook: docs/monitoring.md#webhookattemptslate }
 
   - interval: 1m
     input_series:
@@ -39,7 +39,7 @@ tests:
         alertname: WebhookEventsTurnedAway
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: '6 events were turned away within five minutes: their subscriptions hold as many as they may.', runbook: docs/monitoring.md#webhookeventsturnedaway }
+            exp_annotations: { summary: '6 events were rejected in the last 5 minutes because their queues are full. They are lost unless the senders retry them.', runbook: docs/monitoring.md#webhookeventsturnedaway }
       - { eval_time: 20m, alertname: WebhookEventsTurnedAway, exp_alerts: [] }
 
   - interval: 1m
@@ -52,7 +52,7 @@ tests:
         alertname: WebhookSubscriptionsSuspended
         exp_alerts:
           - exp_labels: { severity: info }
-            exp_annotations: { summary: '2 subscriptions deliver nothing: their endpoints failed the first attempt and every retry.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
+            exp_annotations: { summary: 'Failing subscriptions: 2. Their endpoints failed the first attempt and every retry.', runbook: docs/monitoring.md#webhooksubscriptionssuspended }
 
   - interval: 1m
     input_series:
@@ -64,7 +64,7 @@ tests:
         alertname: WebhookManySuspensions
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: '30 subscriptions were suspended within 15 minutes: look for a cause that they share.', runbook: docs/monitoring.md#webhookmanysuspensions }
+            exp_annotations: { summary: '30 subscriptions were suspended in the last 15 minutes. Look for a common cause.', runbook: docs/monitoring.md#webhookmanysuspensions }
 
   - interval: 30s
     input_series:
@@ -78,15 +78,15 @@ tests:
         alertname: WebhookJournalFailing
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 'The journal does not work for a: events are turned away as overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
+            exp_annotations: { summary: 'The journal is failing on a: events are being rejected as Overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
           - exp_labels: { severity: critical, instance: b }
-            exp_annotations: { summary: 'The journal does not work for b: events are turned away as overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
+            exp_annotations: { summary: 'The journal is failing on b: events are being rejected as Overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
       - { eval_time: 2m, alertname: WebhookNodeCannotSend, exp_alerts: [] }
       - eval_time: 4m
         alertname: WebhookNodeCannotSend
         exp_alerts:
           - exp_labels: { severity: critical, instance: b }
-            exp_annotations: { summary: 'b accepts events but cannot send them: it lacks something itself.', runbook: docs/monitoring.md#webhooknodecannotsend }
+            exp_annotations: { summary: 'b is accepting events but cannot deliver them because of a local fault. Its log names the cause.', runbook: docs/monitoring.md#webhooknodecannotsend }
 
   - interval: 30s
     input_series:
@@ -100,12 +100,12 @@ tests:
         alertname: WebhookNodeUnreachable
         exp_alerts:
           - exp_labels: { severity: critical }
-            exp_annotations: { summary: '1 members of the cluster are unreachable and not removed.', runbook: docs/monitoring.md#webhooknodeunreachable }
+            exp_annotations: { summary: 'Unreachable members: 1. They have not been removed from the cluster yet.', runbook: docs/monitoring.md#webhooknodeunreachable }
       - eval_time: 4m
         alertname: WebhookNodeDown
         exp_alerts:
           - exp_labels: { severity: critical, job: webhook, instance: b }
-            exp_annotations: { summary: 'b does not answer Prometheus.', runbook: docs/monitoring.md#webhooknodedown }
+            exp_annotations: { summary: 'b is not responding to Prometheus scrapes.', runbook: docs/monitoring.md#webhooknodedown }
       - { eval_time: 5m, alertname: WebhookMemoryFull, exp_alerts: [] }
       - eval_time: 10m
         alertname: WebhookMemoryFull
@@ -117,7 +117,7 @@ tests:
         alertname: WebhookSummaryLagging
         exp_alerts:
           - exp_labels: { severity: warning, instance: a }
-            exp_annotations: { summary: 'Lists and counts of a are 10m 0s behind.', runbook: docs/monitoring.md#webhooksummarylagging }
+            exp_annotations: { summary: 'Subscription lists and counts on a are 10m 0s behind.', runbook: docs/monitoring.md#webhooksummarylagging }
 
   - interval: 1m
     input_series:
@@ -128,7 +128,7 @@ tests:
         alertname: WebhookCertificateEnding
         exp_alerts:
           - exp_labels: { severity: warning, certificate: https, instance: a }
-            exp_annotations: { summary: 'The certificate for https of a ends in 10d 0h 0m 0s.', runbook: docs/monitoring.md#webhookcertificateending }
+            exp_annotations: { summary: 'The https certificate on a expires in 10d 0h 0m 0s.', runbook: docs/monitoring.md#webhookcertificateending }
 
   - interval: 30s
     input_series:

@@ -1,14 +1,14 @@
-# What to do when one of these fires: docs/monitoring.md has a section of the same name for each.
+# Each alert has a runbook section of the same name in docs/monitoring.md.
 groups:
   - name: webhook
     rules:
       - alert: WebhookUndeliveredGrowing
-        # The same figure comes from every node, so the greatest is taken and not the sum.
+        # Every node reports the same cluster-wide value, so use max instead of sum.
         expr: max(webhook_undelivered) > 100 and max(webhook_undelivered) > 1.2 * max(webhook_undelivered offset 15m)
         for: 10m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $value }} events are undelivered, a fifth more than 15 minutes ago."
+          summary: "{{ $value }} events are queued, over 20% more than 15 minutes ago."
           runbook: docs/monitoring.md#webhookundeliveredgrowing
 
       - alert: WebhookAttemptsLate
@@ -16,31 +16,31 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "One attempt in a hundred begins {{ $value | humanizeDuration }} after it could."
+          summary: "Delivery attempts are starting {{ $value | humanizeDuration }} late (99th percentile)."
           runbook: docs/monitoring.md#webhookattemptslate
 
       - alert: WebhookEventsTurnedAway
         expr: sum(increase(webhook_events_rejected_total{reason="outbox_full"}[5m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} events were turned away within five minutes: their subscriptions hold as many as they may."
+          summary: "{{ $value | humanize }} events were rejected in the last 5 minutes because their queues are full. They are lost unless the senders retry them."
           runbook: docs/monitoring.md#webhookeventsturnedaway
 
       - alert: WebhookSubscriptionsSuspended
-        # Not by phase: new data wakes a dead endpoint's subscription again and again.
+        # The phase would flap, because each new event ends the suspension of a dead endpoint.
         expr: max(webhook_subscriptions_failing) > 0
         for: 5m
         labels: { severity: info }
         annotations:
-          summary: "{{ $value }} subscriptions deliver nothing: their endpoints failed the first attempt and every retry."
+          summary: "Failing subscriptions: {{ $value }}. Their endpoints failed the first attempt and every retry."
           runbook: docs/monitoring.md#webhooksubscriptionssuspended
 
       - alert: WebhookManySuspensions
-        # For the first time since their last delivery: endpoints that stay dead are suspended again with each new event.
+        # Counts only the first suspension of an outage, because each new event suspends a dead endpoint again.
         expr: sum(increase(webhook_subscriptions_suspended_total{first="true"}[15m])) > 10
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value | humanize }} subscriptions were suspended within 15 minutes: look for a cause that they share."
+          summary: "{{ $value | humanize }} subscriptions were suspended in the last 15 minutes. Look for a common cause."
           runbook: docs/monitoring.md#webhookmanysuspensions
 
       - alert: WebhookJournalFailing
@@ -48,11 +48,11 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The journal does not work for {{ $labels.instance }}: events are turned away as overloaded."
+          summary: "The journal is failing on {{ $labels.instance }}: events are being rejected as Overloaded."
           runbook: docs/monitoring.md#webhookjournalfailing
 
       - alert: WebhookMemoryFull
-        # Subscriptions come and go while memory is scarce, and the figure with them.
+        # Usage fluctuates under memory pressure, as subscriptions are evicted and reloaded.
         expr: max by (instance) (max_over_time(webhook_memory_used[5m])) >= 0.5
         for: 5m
         labels: { severity: critical }
@@ -65,7 +65,7 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} accepts events but cannot send them: it lacks something itself."
+          summary: "{{ $labels.instance }} is accepting events but cannot deliver them because of a local fault. Its log names the cause."
           runbook: docs/monitoring.md#webhooknodecannotsend
 
       - alert: WebhookNodeUnreachable
@@ -73,7 +73,7 @@ groups:
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $value }} members of the cluster are unreachable and not removed."
+          summary: "Unreachable members: {{ $value }}. They have not been removed from the cluster yet."
           runbook: docs/monitoring.md#webhooknodeunreachable
 
       - alert: WebhookNodeNotInCluster
@@ -90,14 +90,14 @@ groups:
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
+          summary: "{{ $labels.instance }} is not responding to Prometheus scrapes."
           runbook: docs/monitoring.md#webhooknodedown
 
       - alert: WebhookCertificateEnding
         expr: webhook_certificate_remaining_seconds < 14 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "The certificate for {{ $labels.certificate }} of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          summary: "The {{ $labels.certificate }} certificate on {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#webhookcertificateending
 
       - alert: WebhookSummaryLagging
@@ -105,5 +105,5 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Lists and counts of {{ $labels.instance }} are {{ $value | humanizeDuration }} behind."
+          summary: "Subscription lists and counts on {{ $labels.instance }} are {{ $value | humanizeDuration }} behind."
           runbook: docs/monitoring.md#webhooksummarylagging

@@ -1,4 +1,4 @@
-# A Prometheus beside the three nodes of docker/compose.yaml; put a key of role reader into the file that is named below.
+# Scrapes the three nodes of docker/compose.yaml. Put an API key with the reader role in the file reader-key.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

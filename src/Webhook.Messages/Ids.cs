@@ -11,7 +11,7 @@ public static class Ids
 
     /// <summary>Validates a customer's subscription id. Returns an error message, or null if the id is valid.</summary>
     public static string? CheckSubscriptionId(string? id) => id == Operations
-        ? "It is the operators' own subscription, which takes no lesson events; give the id of a customer's."
+        ? "This id is reserved for operator notifications and accepts no lesson events. Use a customer's subscription id."
         : Check(id, "._-", allowLeading: false);
 
     /// <summary>Like <see cref="CheckSubscriptionId"/>, but also allows <see cref="Operations"/>.</summary>
@@ -24,12 +24,12 @@ public static class Ids
     {
         if (string.IsNullOrEmpty(id))
         {
-            return $"It is missing or empty; {FormatHint(punctuation, allowLeading)}";
+            return $"The id is missing or empty. {FormatHint(punctuation, allowLeading)}";
         }
 
         if (id.Length > Limits.IdLength)
         {
-            return $"It has {id.Length} characters; {FormatHint(punctuation, allowLeading)}";
+            return $"The id has {id.Length} characters. {FormatHint(punctuation, allowLeading)}";
         }
 
         for (var i = 0; i < id.Length; i++)
@@ -37,12 +37,12 @@ public static class Ids
             var isPunctuation = punctuation.Contains(id[i], StringComparison.Ordinal);
             if (!char.IsAsciiLetterOrDigit(id[i]) && !isPunctuation)
             {
-                return $"Character {i + 1} (U+{(int)id[i]:X4}) is not allowed; {FormatHint(punctuation, allowLeading)}";
+                return $"Character {i + 1} (U+{(int)id[i]:X4}) is not allowed. {FormatHint(punctuation, allowLeading)}";
             }
 
             if (i == 0 && isPunctuation && !allowLeading)
             {
-                return $"It starts with a sign; {FormatHint(punctuation, allowLeading)}";
+                return $"The id starts with punctuation. {FormatHint(punctuation, allowLeading)}";
             }
         }
 
@@ -50,6 +50,6 @@ public static class Ids
     }
 
     private static string FormatHint(string punctuation, bool allowLeading) =>
-        $"give 1 to {Limits.IdLength} of A-Z a-z "
-            + $"0-9 {string.Join(' ', punctuation.ToCharArray())}{(allowLeading ? "" : ", first a letter or digit")}.";
+        $"Use 1 to {Limits.IdLength} characters of A-Z a-z "
+            + $"0-9 {string.Join(' ', punctuation.ToCharArray())}{(allowLeading ? "" : ", starting with a letter or digit")}.";
 }

@@ -61,7 +61,7 @@ public sealed class LessonOutbox
         ArgumentNullException.ThrowIfNull(transaction);
         if (transaction.Connection is null)
         {
-            throw new ArgumentException("The transaction has ended; add events before it is committed.", nameof(transaction));
+            throw new ArgumentException("The transaction has ended. Add events before committing.", nameof(transaction));
         }
 
         foreach (var events in lessons.Select(ToStored).Chunk(MaxEventsPerInsert))

@@ -20,7 +20,7 @@ internal sealed class OutboxDispatcher(
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
 
     private static readonly Counter<long> Rejections = new Meter(Tracing.SourceName).CreateCounter<long>(
-        "webhook.outbox.refused", "{event}", "Events of the outbox that the cluster refused for good, by reason");
+        "webhook.outbox.refused", "{event}", "Outbox events that the cluster rejected permanently, by reason");
 
     /// <summary>Identifies this instance in the lease row. Unique, and readable for operators.</summary>
     private readonly string _owner =
@@ -139,7 +139,7 @@ internal sealed class OutboxDispatcher(
         var reason = JsonNamingPolicy.SnakeCaseLower.ConvertName($"{rejection.Reason}");
         Rejections.Add(1, new KeyValuePair<string, object?>("reason", reason));
         logger.LogWarning(
-            "{Event} of {Subscription} was refused and stays in the table lesson_outbox for {Days} days. {Reason}: {Detail}",
+            "Event {Event} for {Subscription} was rejected and is kept in lesson_outbox for {Days} days. {Reason}: {Detail}",
             stored.Event.EventId, stored.Event.SubscriptionId, OutboxTable.Retention.Days, rejection.Reason, rejection.Detail);
     }
 }

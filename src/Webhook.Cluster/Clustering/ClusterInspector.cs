@@ -77,19 +77,18 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
         var state = Cluster.State;
         return member.Status switch
         {
-            MemberStatus.Down or MemberStatus.Removed => "This member is down and goes by itself; there is nothing to hand over.",
+            MemberStatus.Down or MemberStatus.Removed => "This member is already down and will be removed automatically.",
             _ when state.Unreachable.Contains(member) =>
-                "This member is unreachable, so it cannot hand over; wait until it is back, or declare it dead with down.",
+                "This member is unreachable, so it cannot hand off its shards. Wait for it to recover, or mark it as down.",
             MemberStatus.Up when state.Members.Count(m => m.Status == MemberStatus.Up && !state.Unreachable.Contains(m)) == 1 =>
-                "This is the last member that is up; without it nothing is delivered. End its process with SIGTERM if that is "
-                    + "meant.",
+                "This is the last member that is up, so deliveries would stop. To stop it anyway, send SIGTERM to its process.",
             _ => null,
         };
     }
 
     /// <summary>Explains why a member cannot be marked as down, or returns null.</summary>
     private string? CheckDown(Member member) => member.Address.Equals(Cluster.SelfAddress)
-        ? "This is the node that answers, so it is not dead; have it leave, or send this call to another node."
+        ? "A node cannot mark itself as down. Use leave instead, or send this request to another node."
         : null;
 
     // Returns null on a timeout instead of failing: operators need the member list most when a region or the coordinator is gone.

@@ -224,7 +224,7 @@ internal sealed partial class ClusterJoinService(
         }
 
         var mustStop = SeedNodePolicy.MustShutDown([$"{cluster.SelfAddress}", .. others.Where(own.Contains)], theirs);
-        LogSecondCluster(string.Join(", ", theirs), mustStop ? "this node ends itself" : "that one has to end");
+        LogSecondCluster(string.Join(", ", theirs), mustStop ? "this node is shutting down" : "the other cluster must stop");
         if (mustStop)
         {
             // Down this node as the split-brain resolver would. The process exits with Akka's exit code and can be restarted.
@@ -314,20 +314,19 @@ internal sealed partial class ClusterJoinService(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Another node works on the same database: {Members}. This one takes over when that one has ended, and gives up after "
-            + "{Seconds} s."
+        "Another node is using the same database: {Members}. Waiting up to {Seconds} s for it to stop before taking over."
     )]
     private partial void LogWaiting(string members, double seconds);
 
     [LoggerMessage(
         LogLevel.Error,
-        "While this node did not reach the database, another one took its place: {Members}. This node ends itself."
+        "Another node replaced this node while it could not reach the database: {Members}. Shutting down."
     )]
     private partial void LogReplaced(string members);
 
     [LoggerMessage(
         LogLevel.Error,
-        "A second cluster works on the same database: {Members}. It and this one cannot reach each other; {Outcome}."
+        "Split brain: a second cluster is using the same database: {Members}. The clusters cannot reach each other; {Outcome}."
     )]
     private partial void LogSecondCluster(string members, string outcome);
 
@@ -342,9 +341,8 @@ internal sealed class AnotherNodeReason(IEnumerable<string> addresses) : Coordin
 
     /// <summary>The error message for the operator.</summary>
     public override string ToString() =>
-        $"Another node ({string.Join(", ", addresses)}) works on the same database, and Webhook:Cluster:SeedNodes names none "
-            + "that this one could join. "
-        + "To run several nodes, give all of them the same SeedNodes, each with an address of its own. "
-        + "To replace a single node, end the old one before the new one starts; a Deployment of Kubernetes does so with "
+        $"Another node ({string.Join(", ", addresses)}) is using the same database, and Webhook:Cluster:SeedNodes lists no "
+        + "node to join. To run several nodes, give each its own address and all of them the same SeedNodes. "
+        + "To replace a single node, stop the old node before starting the new one; in a Kubernetes Deployment, use "
         + "strategy: Recreate.";
 }

@@ -8,12 +8,12 @@ namespace Webhook.Cluster.Clustering;
 [SuppressMessage(
     "Design",
     "CA1001",
-    Justification = "Sources without timers hold nothing to free, and are asked while everything else is being disposed."
+    Justification = "The token sources have no timers to release, and their tokens are still used while the host is disposed."
 )]
 public sealed class NodeShutdown
 {
     /// <summary>The error message for requests that arrive after the node has started to leave.</summary>
-    public const string TryAnotherNode = "This node is leaving the cluster; try again, at another node.";
+    public const string TryAnotherNode = "This node is leaving the cluster. Retry on another node.";
 
     private readonly CancellationTokenSource _begun = new();
     private readonly CancellationTokenSource _handedOff = new();

@@ -54,7 +54,7 @@ public sealed class ProcessPauseGuard : IDisposable
 
         Terminate(pause);
         throw new InvalidOperationException(
-            "This process stood still so long that others may have taken over its work; it ends.");
+            "This process was paused for so long that other nodes may have taken over its subscriptions. Exiting.");
     }
 
     public void Dispose()
@@ -93,7 +93,7 @@ public sealed class ProcessPauseGuard : IDisposable
     private static void Kill(TimeSpan pause)
     {
         Console.Error.WriteLine(
-            $"This node stood still for {pause.TotalSeconds:0.0} s; others may own its subscriptions now. It ends itself.");
+            $"This node was paused for {pause.TotalSeconds:0.0} s, so other nodes may now own its subscriptions. Exiting.");
         // Blocks for at most one second if the output is not being read.
         Console.Error.Flush();
         using var self = System.Diagnostics.Process.GetCurrentProcess();

@@ -35,7 +35,7 @@ internal sealed partial class CertificateGauges : BackgroundService
             : null;
         meters.Create(WebhookMeter.Name)
             .CreateObservableGauge(
-                "webhook.certificate.remaining", Remaining, "s", "Time until a certificate that this node shows ends");
+                "webhook.certificate.remaining", Remaining, "s", "Time until each of this node's certificates expires");
     }
 
     /// <summary>One warning for each certificate that expires soon or has expired.</summary>
@@ -43,7 +43,7 @@ internal sealed partial class CertificateGauges : BackgroundService
     [
         .. Expiries().Where(c => c.End - _clock.GetUtcNow() < WarningPeriod)
             .Select(c =>
-                $"The certificate for {c.Name} {(c.End > _clock.GetUtcNow() ? "ends" : "ended")} "
+                $"The certificate for {c.Name} {(c.End > _clock.GetUtcNow() ? "expires" : "expired")} "
                     + $"on {c.End.ToString("yyyy-MM-dd", CultureInfo.InvariantCulture)}. {c.Advice}"),
     ];
 
@@ -78,14 +78,14 @@ internal sealed partial class CertificateGauges : BackgroundService
     {
         if (_https.EndsAt is { } https)
         {
-            yield return ("https", https, "Renew its file; no restart is needed.");
+            yield return ("https", https, "Replace the certificate file; no restart is needed.");
         }
 
         if (_remotingExpiresAt is { } remoting)
         {
             yield return (
                 "remoting", remoting,
-                $"Renew its file and restart this node, at the latest {ClusterTls.GracePeriod.TotalDays} days after the end.");
+                $"Replace the certificate file and restart this node within {ClusterTls.GracePeriod.TotalDays} days of expiry.");
         }
     }
 

@@ -44,9 +44,9 @@ public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider c
             case AttemptFailed failed:
                 Undelivered(subscription, failed.Attempt, failed.Consequence switch
                 {
-                    FailureConsequence.Suspend => "the subscription is suspended",
-                    FailureConsequence.Wait => "the subscription waits",
-                    _ => "nothing follows from it",
+                    FailureConsequence.Suspend => "subscription suspended",
+                    FailureConsequence.Wait => "retry scheduled",
+                    _ => "retry schedule unchanged",
                 });
                 break;
         }
@@ -83,6 +83,6 @@ public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider c
     private partial void Undelivered(
         string subscription, string @event, Outcome outcome, string consequence, string? problem, double durationMs);
 
-    [LoggerMessage(LogLevel.Information, "{Count} lines of {What} were left out within a second")]
+    [LoggerMessage(LogLevel.Information, "Suppressed {Count} log lines about {What} within one second")]
     private partial void LogSuppressed(int count, string what);
 }

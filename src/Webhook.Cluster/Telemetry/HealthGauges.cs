@@ -21,7 +21,7 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
         _log = log;
         meters.Create(WebhookMeter.Name)
             .CreateObservableGauge(
-                "webhook.health", Checks, description: "1 for each health check of this node that is healthy, else 0");
+                "webhook.health", Checks, description: "Result of each health check on this node: 1 if healthy, otherwise 0");
     }
 
     /// <summary>Descriptions of the checks that failed in the latest run.</summary>
@@ -70,9 +70,9 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
             check.Value.Status == HealthStatus.Healthy ? 1 : 0, new KeyValuePair<string, object?>("check", check.Key)))
         : [];
 
-    [LoggerMessage(LogLevel.Warning, "Health check {Check} fails: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Health check {Check} is failing: {Reason}")]
     private partial void LogFails(string check, string reason);
 
-    [LoggerMessage(LogLevel.Information, "Health check {Check} passes again")]
+    [LoggerMessage(LogLevel.Information, "Health check {Check} has recovered")]
     private partial void LogPasses(string check);
 }

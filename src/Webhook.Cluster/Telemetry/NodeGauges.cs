@@ -19,20 +19,21 @@ internal sealed class NodeGauges : BackgroundService
         var meter = meters.Create(WebhookMeter.Name);
         meter.CreateObservableGauge("webhook.in_flight", () => limiter.InFlight, "{post}", "POSTs in flight from this node");
         meter.CreateObservableGauge(
-            "webhook.in_line", () => limiter.Waiting, "{post}", "POSTs of this node that could begin and wait for a permit");
+            "webhook.in_line", () => limiter.Waiting, "{post}", "POSTs on this node that are waiting for a concurrency permit");
         var console = services.GetService<NonBlockingConsole>();
         meter.CreateObservableCounter(
-            "webhook.log.dropped", () => console?.Dropped ?? 0, "{line}", "Lines of the log that nobody read or no disk took");
+            "webhook.log.dropped", () => console?.Dropped ?? 0, "{line}",
+            "Log lines dropped because the output was blocked or failed");
         meter.CreateObservableGauge(
             "webhook.memory.used", () => memory.Used,
-            description: "Part of the memory for waiting events that is used: 1 for all");
+            description: "Fraction of the memory budget for queued events that is in use, from 0 to 1");
         meter.CreateObservableGauge(
-            "webhook.cluster.members", () => Members(services, reachable: true), "{node}", "Members that this node sees");
+            "webhook.cluster.members", () => Members(services, reachable: true), "{node}", "Cluster members known to this node");
         meter.CreateObservableGauge(
             "webhook.cluster.unreachable",
             () => Members(services, reachable: false),
             "{node}",
-            "Members that this node sees and cannot reach");
+            "Cluster members that this node considers unreachable");
     }
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken)

@@ -40,30 +40,30 @@ public sealed class WebhookMeter
     public WebhookMeter(IMeterFactory meters)
     {
         var meter = meters.Create(Name);
-        _accepted = meter.CreateCounter<long>("webhook.events.accepted", "{event}", "Events that were made durable");
-        _duplicate = meter.CreateCounter<long>("webhook.events.duplicate", "{event}", "Events that had been accepted before");
+        _accepted = meter.CreateCounter<long>("webhook.events.accepted", "{event}", "Events accepted and stored durably");
+        _duplicate = meter.CreateCounter<long>("webhook.events.duplicate", "{event}", "Duplicates of events already accepted");
         _rejected = meter.CreateCounter<long>(
-            "webhook.events.rejected", "{event}", "Events turned away, by reason; a sender repeats those that are overloaded");
+            "webhook.events.rejected", "{event}", "Events rejected, by reason; senders retry the reason overloaded");
         _relayed = meter.CreateCounter<long>(
             "webhook.events.relayed", "{event}",
-            "Events that came in here and went on to the node that holds their subscription");
-        _attempts = meter.CreateCounter<long>("webhook.attempts", "{attempt}", "Attempts whose outcome is durable, by outcome");
+            "Events that this node forwarded to the node that hosts their subscription");
+        _attempts = meter.CreateCounter<long>("webhook.attempts", "{attempt}", "Recorded delivery attempts, by outcome");
         _duration = Seconds(
-            meter, "webhook.attempt.duration", "From the start of a POST to its end, by outcome", Buckets.Duration);
+            meter, "webhook.attempt.duration", "Duration of delivery attempts, by outcome", Buckets.Duration);
         _lateness = Seconds(
-            meter, "webhook.attempt.lateness", "From when an attempt could have begun to its start", Buckets.Lateness);
-        _latency = Seconds(meter, "webhook.delivery.latency", "From the acceptance of an event to its 2xx", Buckets.Latency);
+            meter, "webhook.attempt.lateness", "Delay between when an attempt was due and when it started", Buckets.Lateness);
+        _latency = Seconds(meter, "webhook.delivery.latency", "Time from an event's acceptance to its delivery", Buckets.Latency);
         _parked = meter.CreateCounter<long>(
-            "webhook.events.parked", "{event}", "Events that were refused too often and are sent no more");
+            "webhook.events.parked", "{event}", "Events parked (dead-lettered) and no longer retried");
         _suspended = meter.CreateCounter<long>(
             "webhook.subscriptions.suspended", "{subscription}",
-            "Suspensions: the last retry failed; first since the last delivery, or once more after new data");
+            "Suspensions after the last retry failed; first is true for the first suspension since the last delivery");
         _woken = meter.CreateCounter<long>(
             "webhook.subscriptions.woken", "{subscription}",
             "Subscriptions that the sweep woke because sharding had not restarted them");
         _journalFailures = meter.CreateCounter<long>(
             "webhook.journal.failures", "{failure}",
-            "Records that could not be written, and subscriptions that could not be recovered");
+            "Failed journal writes and failed subscription recoveries");
     }
 
     /// <summary>

@@ -58,7 +58,7 @@ internal sealed class ConnectionMonitor : IDisposable
         {
             if (_isConnected != true)
             {
-                _logger.LogInformation("The cluster answers");
+                _logger.LogInformation("Connected to the cluster");
             }
 
             _isConnected = true;
@@ -67,7 +67,7 @@ internal sealed class ConnectionMonitor : IDisposable
         {
             var reasons = await Task.WhenAll(_options.ContactPoints.Select(DiagnoseAsync)).ConfigureAwait(false);
             _logger.LogWarning(
-                "No receipt has come from the cluster for {Seconds} s; events are sent again until one does. {Reasons}",
+                "No receipt from the cluster for {Seconds} s; events will be retried until it responds. {Reasons}",
                 (int)SilenceLimit.TotalSeconds, string.Join(' ', reasons));
             _isConnected = false;
         }
@@ -88,18 +88,17 @@ internal sealed class ConnectionMonitor : IDisposable
                     address[..colon].Trim('[', ']'), int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture),
                     timeout.Token)
                 .ConfigureAwait(false);
-            return $"{address} can be reached but does not answer: write the contact point exactly as the node's "
-                + "Webhook:Remoting:PublicHostName (or HostName) and Port, "
-                + "use TLS at both ends or at none, and let nodes reach this process "
-                + $"as {_options.PublicHostName ?? _options.HostName}.";
+            return $"{address} is reachable but is not responding. Check that the contact point exactly matches the node's "
+                + "Webhook:Remoting:PublicHostName (or HostName) and Port, that TLS is enabled on both sides or neither, "
+                + $"and that nodes can reach this process at {_options.PublicHostName ?? _options.HostName}.";
         }
         catch (SocketException e)
         {
-            return $"{address} cannot be reached: {e.Message}.";
+            return $"{address} is unreachable: {e.Message}.";
         }
         catch (OperationCanceledException) when (!_disposed.IsCancellationRequested)
         {
-            return $"{address} cannot be reached: no connection within {ConnectTimeout.TotalSeconds} s.";
+            return $"{address} is unreachable: the connection timed out after {ConnectTimeout.TotalSeconds} s.";
         }
     }
 }

@@ -66,7 +66,7 @@ public sealed class FakeLessonEventSender : ILessonEventSender
             : _accepted[(subscriptionId, eventId)].Equals(canonical) ? new Duplicate(subscriptionId, eventId)
             : new Rejected(
                 subscriptionId, eventId, RejectReason.Conflict, null,
-                "Another event was accepted with this id; give each event an id of its own.");
+                "This event id was already accepted with a different payload. Use a new id for each event.");
     }
 
     private T[] Copy<T>(List<T> list)

@@ -139,8 +139,8 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         {
             throw new ObjectDisposedException(
                 nameof(LessonEventSender),
-                "The sender was disposed before a receipt arrived; the cluster may have the event. Send it again under the same "
-                    + "id.");
+                "The sender was disposed before a receipt arrived. The cluster may have accepted the event, so resend it with "
+                + "the same id.");
         }
         finally
         {

@@ -23,13 +23,13 @@ internal static class ReplyAddress
             : (nameof(options.HostName), options.HostName);
         if (IPAddress.TryParse(advertised, out var all) && (all.Equals(IPAddress.Any) || all.Equals(IPAddress.IPv6Any)))
         {
-            return $"{name} is {advertised}, which stands for all addresses; write as PublicHostName the one by which nodes "
-                + "reach this machine.";
+            return $"{name} is {advertised}, a wildcard address that nodes cannot connect to. Set PublicHostName to the address "
+                + "at which nodes can reach this machine.";
         }
 
         return LoopbackHost.Is(advertised) && !IsThisMachine(nodeHost, lookUp)
-            ? $"{name} is {advertised}, by which the node at {nodeHost} cannot send receipts to this machine; write the address "
-                + "by which nodes reach it."
+            ? $"{name} is {advertised}, a loopback address that the node at {nodeHost} cannot send receipts to. Use an address "
+                + "at which nodes can reach this machine."
             : null;
     }
 

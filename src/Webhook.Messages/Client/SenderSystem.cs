@@ -31,11 +31,11 @@ internal static class SenderSystem
         catch (Exception e) when (FindSocketException(e) is { } error)
         {
             var (option, remedy) = error.SocketErrorCode is SocketError.AddressAlreadyInUse or SocketError.AccessDenied
-                ? ($"Port is {options.Port}", "write a free one, or 0 for any")
-                : ($"HostName is {options.HostName}", "write an address of this machine; PublicHostName may be another");
+                ? ($"Port is {options.Port}", "Use a free port, or 0 to pick one automatically")
+                : ($"HostName is {options.HostName}", "Use a local address; set PublicHostName if nodes use a different one");
             // No inner exception: Akka wraps the socket error in several layers that add nothing.
             throw new ArgumentException(
-                $"{option}, where this process cannot listen for receipts ({error.Message}); {remedy}.", nameof(options));
+                $"{option}, but this process cannot listen there ({error.Message}). {remedy}.", nameof(options));
         }
     }
 
@@ -47,7 +47,7 @@ internal static class SenderSystem
         var protocol = options.Tls is null ? "akka.tcp" : "akka.ssl.tcp";
         if (contactPoints.Count == 0)
         {
-            throw new ArgumentException("ContactPoints is empty; name at least one node as host:port.", nameof(options));
+            throw new ArgumentException("ContactPoints is empty. Add at least one node as host:port.", nameof(options));
         }
 
         foreach (var point in contactPoints)
@@ -59,8 +59,8 @@ internal static class SenderSystem
                 || path.Address.System != ClusterName)
             {
                 throw new ArgumentException(
-                    $"ContactPoints holds '{point}', which is no address here; write host:port "
-                        + $"or {protocol}://{ClusterName}@host:port.",
+                    $"ContactPoints contains the invalid address '{point}'. Use host:port "
+                    + $"or {protocol}://{ClusterName}@host:port.",
                     nameof(options));
             }
 

@@ -38,7 +38,7 @@ public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
             if (e.Length < 0 || e.Length > payloads.Length - at)
             {
                 throw new SerializationException(
-                    $"Event {events.Count + 1} of a batch claims {e.Length} bytes of the {payloads.Length - at} that are left.");
+                    $"Event {events.Count + 1} of a batch declares {e.Length} bytes, but {payloads.Length - at} remain.");
             }
 
             events.Add(
@@ -47,7 +47,7 @@ public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
         }
 
         return at == payloads.Length ? new EventBatch(events)
-            : throw new SerializationException($"A batch has {payloads.Length - at} bytes that belong to no event.");
+            : throw new SerializationException($"The batch has {payloads.Length - at} trailing bytes.");
     }
 
     private static BatchedEvent ToHeader(RenderedEvent e) =>

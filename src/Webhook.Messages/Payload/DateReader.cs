@@ -64,7 +64,7 @@ internal static partial class DateReader
         var text = value.TokenType == JsonTokenType.StartObject ? ReadPhpDateTime(value) : ValueTexts.ScalarText(value);
         if (text is null or { Length: > MaxLength })
         {
-            return $"It is {ValueTexts.Kind(value)}{(text is null ? "" : " that is no date")}";
+            return $"The value is {ValueTexts.Kind(value)}{(text is null ? "" : " that is too long for a date")}";
         }
 
         // TryGetDateTimeOffset would treat a timestamp without an offset as local time.
@@ -76,11 +76,11 @@ internal static partial class DateReader
                     ? TryAccept(at.UtcDateTime, out timestamp)
                 : NumberPattern().Match(text) is { Success: true } number ? TryReadNumber(number, out timestamp)
                 : TryReadText(text, out timestamp);
-            return problem is null ? null : $"It is \"{ValueTexts.Printable(text)}\", which {problem}";
+            return problem is null ? null : $"\"{ValueTexts.Printable(text)}\" {problem}";
         }
         catch (Exception e) when (e is ArgumentOutOfRangeException or OverflowException)
         {
-            return $"It is \"{ValueTexts.Printable(text)}\", which is in no calendar";
+            return $"\"{ValueTexts.Printable(text)}\" is not a valid calendar date";
         }
     }
 
@@ -91,7 +91,7 @@ internal static partial class DateReader
         var isSet = utc.Year > 1 && !Array.Exists(SentinelDates, day => (utc - day).Duration() <= TimeSpan.FromDays(1));
         timestamp = isSet ? new DateTimeOffset(utc, TimeSpan.Zero) : null;
         return isSet && utc.Year is < FirstYear or > LastYear
-            ? $"is not between {FirstYear} and {LastYear} in the calendar of ISO 8601"
+            ? $"is not between {FirstYear} and {LastYear} in the Gregorian calendar"
             : null;
     }
 
@@ -100,7 +100,7 @@ internal static partial class DateReader
         timestamp = null;
         if (!decimal.TryParse(number.Groups["count"].ValueSpan, NumberStyles.Float, CultureInfo.InvariantCulture, out var count))
         {
-            return "is no date";
+            return "is not a date";
         }
 
         var isDotNet = number.Groups["ms"].Success;
@@ -108,7 +108,7 @@ internal static partial class DateReader
         var utc = DateTime.UnixEpoch.AddTicks((long)(count * unit));
         // Spreadsheet dates are day counts, which look like Unix times in early 1970. Only an exact sentinel means "unset".
         return !isDotNet && utc.Year is > 1 and < FirstYear && !SentinelDates.Contains(utc)
-            ? $"counts neither seconds nor milliseconds since 1970 of a date between {FirstYear} and {LastYear}"
+            ? $"is not a Unix time in seconds or milliseconds between {FirstYear} and {LastYear}"
             : TryAccept(utc, out timestamp);
     }
 
@@ -118,7 +118,7 @@ internal static partial class DateReader
         var parts = DatePattern().Match(text);
         if (!parts.Success || (!parts.Groups["year"].Success && !parts.Groups["last"].Success))
         {
-            return "is no date with a time";
+            return "is not a recognized date and time";
         }
 
         // Obsolete email date formats have two-digit years.
@@ -134,7 +134,7 @@ internal static partial class DateReader
             (day, month) = (Number(parts, "first"), Number(parts, "other"));
             if (day <= 12 && month <= 12 && day != month && parts.Groups["mark"].Value != ".")
             {
-                return "may have the day or the month first";
+                return "is ambiguous: either the day or the month could be first";
             }
 
             (day, month) = month > 12 ? (month, day) : (day, month);
@@ -161,7 +161,7 @@ internal static partial class DateReader
         // 24:00 (the end of a day) and second 60 (a leap second) are valid, and roll over.
         if (hour > 24 || minute > 59 || second > 60 || (hour == 24 && minute + second > 0))
         {
-            return "is no time of day";
+            return "has an invalid time of day";
         }
 
         var local = new DateTime(year, month, day).AddHours(hour).AddMinutes(minute).AddSeconds(second)
@@ -179,7 +179,7 @@ internal static partial class DateReader
         offset = default;
         if (zone.Length == 0)
         {
-            return "has no time zone and so may mean another moment";
+            return "has no time zone";
         }
 
         var parts = OffsetPattern().Match(zone);
@@ -187,7 +187,7 @@ internal static partial class DateReader
         {
             offset =
                 new TimeSpan(Number(parts, "hours"), Number(parts, "minutes"), 0) * (parts.Groups["sign"].Value == "+" ? 1 : -1);
-            return offset.Duration().TotalHours > MaxOffsetHours ? "has an offset that no clock has" : null;
+            return offset.Duration().TotalHours > MaxOffsetHours ? "has an invalid UTC offset" : null;
         }
 
         if (parts.Groups["utc"].Success)
@@ -203,11 +203,11 @@ internal static partial class DateReader
 
         if (!IanaZonePattern().IsMatch(zone) || !TimeZoneInfo.TryFindSystemTimeZoneById(zone, out var timeZone))
         {
-            return "has a time zone that is not known here or stands for several";
+            return "has an unknown or ambiguous time zone";
         }
 
         offset = timeZone.GetUtcOffset(local);
-        return timeZone.IsAmbiguousTime(local) ? "came twice there, as the clocks were set back" : null;
+        return timeZone.IsAmbiguousTime(local) ? "is ambiguous: that time occurred twice when the clocks were set back" : null;
     }
 
     /// <summary>Flattens a JSON-encoded PHP DateTime, which is an object with <c>date</c> and <c>timezone</c>.</summary>

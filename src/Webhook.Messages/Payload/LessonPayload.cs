@@ -60,7 +60,7 @@ public static class LessonPayload
 
             if (text.IsEmpty)
             {
-                return [new PayloadFault("", "The payload is empty; write a JSON object with user, lesson and completed_at.")];
+                return [new PayloadFault("", "The payload is empty. Send a JSON object with user, lesson and completed_at.")];
             }
 
             if (PayloadReader.Copy(text, PayloadBuffer.Begin()) is { } errors)
@@ -82,12 +82,12 @@ public static class LessonPayload
             var place = e is { LineNumber: { } line, BytePositionInLine: { } column }
                 ? $" at line {line + 1}, byte {column + 1}"
                 : "";
-            return [new PayloadFault("", $"The payload is not well-formed JSON{place}; fix it and send it again.")];
+            return [new PayloadFault("", $"The payload is not well-formed JSON{place}. Fix the syntax and resend it.")];
         }
         catch (Exception e) when (e is not OutOfMemoryException)
         {
             // Letting the exception escape would fail the other events in the same batch.
-            return [new PayloadFault("", "The payload has a value that cannot be read; compare it with the sample payload.")];
+            return [new PayloadFault("", "The payload contains an unreadable value. Compare it with the sample payload.")];
         }
     }
 
@@ -104,13 +104,13 @@ public static class LessonPayload
         var named = string.Join(
             ' ', errors.Take(MaxListedErrors).Select(f => f.Field.Length == 0 ? f.Detail : $"{f.Field}: {f.Detail}"));
         var others = errors.Count > MaxListedErrors ? $" {errors.Count - MaxListedErrors} more are not listed." : "";
-        return new PayloadFault(errors[0].Field, $"{errors.Count} fields are wrong. {named}{others}");
+        return new PayloadFault(errors[0].Field, $"{errors.Count} fields are invalid. {named}{others}");
     }
 
     private static PayloadFault TooLarge(string bytes, ReadOnlySpan<byte> beginning)
     {
         var largest = PayloadJson.LargestField(beginning) is { Length: > 0 } field ? $", most of them in {field}" : "";
-        return new("", $"The payload has {bytes} bytes{largest}; at most {Limits.PayloadBytes} are taken.", TooLarge: true);
+        return new("", $"The payload is {bytes} bytes{largest}; the limit is {Limits.PayloadBytes}.", TooLarge: true);
     }
 }
 

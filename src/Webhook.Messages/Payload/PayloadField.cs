@@ -14,53 +14,53 @@ internal sealed record PayloadField(
     string Name, IfAbsent IfAbsent, string Hint, PayloadField.Rule? Copy, PayloadField.Scanner? Scan,
     PayloadField[]? Fields = null)
 {
-    private const string DateHint = "write ISO 8601 with Z or an offset, such as 2015-04-28T14:36:24Z";
+    private const string DateHint = "Use ISO 8601 with Z or an offset, such as 2015-04-28T14:36:24Z";
 
     private static readonly PayloadField[] UserFields =
     [
         new(
-            "ext_uid", IfAbsent.Omit, "write the customer's id as text, or leave it out", PayloadRules.Text,
+            "ext_uid", IfAbsent.Omit, "Use a string with the customer's id for the learner, or omit it", PayloadRules.Text,
             CanonicalPayloadScanner.Text),
-        new("id", IfAbsent.Reject, "write the learner's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("id", IfAbsent.Reject, "Use a string with the learner's id", PayloadRules.Text, CanonicalPayloadScanner.Text),
         new(
-            "name", IfAbsent.Reject, "write the learner's name as text, or \"\" where it was erased", PayloadRules.TextOrEmpty,
+            "name", IfAbsent.Reject, "Use a string with the learner's name, or \"\" if it was erased", PayloadRules.TextOrEmpty,
             CanonicalPayloadScanner.TextOrEmpty),
         new(
-            "email", IfAbsent.WriteEmpty, "write the address as text, or leave it out", PayloadRules.TextOrEmpty,
+            "email", IfAbsent.WriteEmpty, "Use a string with the email address, or omit it", PayloadRules.TextOrEmpty,
             CanonicalPayloadScanner.TextOrEmpty),
         new(
-            "custom_fields", IfAbsent.Omit, "write a JSON object such as {\"Department\":\"Sales\"}, or leave it out",
+            "custom_fields", IfAbsent.Omit, "Use a JSON object such as {\"Department\":\"Sales\"}, or omit it",
             PayloadRules.AnyObject, CanonicalPayloadScanner.AnyObject),
     ];
 
     private static readonly PayloadField[] LessonFields =
     [
-        new("id", IfAbsent.Reject, "write the lesson's id as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
-        new("title", IfAbsent.Reject, "write the lesson's title as text", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("id", IfAbsent.Reject, "Use a string with the lesson's id", PayloadRules.Text, CanonicalPayloadScanner.Text),
+        new("title", IfAbsent.Reject, "Use a string with the lesson's title", PayloadRules.Text, CanonicalPayloadScanner.Text),
         new(
-            "retake_score", IfAbsent.Omit, "write a whole number from 0 to 100, or leave it out", PayloadRules.IntegerPercent,
+            "retake_score", IfAbsent.Omit, "Use an integer from 0 to 100, or omit it", PayloadRules.IntegerPercent,
             CanonicalPayloadScanner.IntegerPercent),
     ];
 
     /// <summary>The top-level fields, in canonical order.</summary>
     public static readonly PayloadField[] Root =
     [
-        new("user", IfAbsent.Reject, "write an object with the learner's id and name", null, null, UserFields),
-        new("lesson", IfAbsent.Reject, "write an object with the lesson's id and title", null, null, LessonFields),
+        new("user", IfAbsent.Reject, "Use an object with the learner's id and name", null, null, UserFields),
+        new("lesson", IfAbsent.Reject, "Use an object with the lesson's id and title", null, null, LessonFields),
         new(
-            "score", IfAbsent.Omit, "write a number from 0 to 1, such as 0.975, or put a percentage in score_percent",
+            "score", IfAbsent.Omit, "Use a number from 0 to 1, such as 0.975, or put a percentage in score_percent",
             PayloadRules.Fraction, CanonicalPayloadScanner.Fraction),
         new(
-            "score_percent", IfAbsent.Omit, "write a number from 0 to 100, such as 97.5, or leave it out",
+            "score_percent", IfAbsent.Omit, "Use a number from 0 to 100, such as 97.5, or omit it",
             PayloadRules.Percent, CanonicalPayloadScanner.Percent),
-        new("started_at", IfAbsent.Omit, $"{DateHint}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new("started_at", IfAbsent.Omit, $"{DateHint}, or omit it", PayloadRules.Date, CanonicalPayloadScanner.Date),
         new("completed_at", IfAbsent.Reject, DateHint, PayloadRules.Date, CanonicalPayloadScanner.Date),
         new(
-            "via_path_id", IfAbsent.Omit, "write the learning path's id as text, or leave it out", PayloadRules.Text,
+            "via_path_id", IfAbsent.Omit, "Use a string with the learning path's id, or omit it", PayloadRules.Text,
             CanonicalPayloadScanner.Text),
-        new("assigned_at", IfAbsent.Omit, $"{DateHint}, or leave it out", PayloadRules.Date, CanonicalPayloadScanner.Date),
+        new("assigned_at", IfAbsent.Omit, $"{DateHint}, or omit it", PayloadRules.Date, CanonicalPayloadScanner.Date),
         new(
-            "report_card_url", IfAbsent.Omit, "write it like https://example.com/report_cards/1, or leave it out",
+            "report_card_url", IfAbsent.Omit, "Use a URL such as https://example.com/report_cards/1, or omit it",
             PayloadRules.Url, CanonicalPayloadScanner.Url),
     ];
 

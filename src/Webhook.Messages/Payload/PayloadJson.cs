@@ -47,7 +47,7 @@ internal sealed partial class PayloadJson : JsonSerializerContext
             switch (reader.TokenType)
             {
                 case JsonTokenType.StartObject or JsonTokenType.StartArray when reader.CurrentDepth >= MaxCustomFieldDepth:
-                    return $"It is nested deeper than {MaxCustomFieldDepth} levels";
+                    return $"The value is nested deeper than {MaxCustomFieldDepth} levels";
                 case JsonTokenType.StartObject:
                     names.Push(new HashSet<string>(StringComparer.Ordinal));
                     break;
@@ -55,11 +55,11 @@ internal sealed partial class PayloadJson : JsonSerializerContext
                     names.Pop();
                     break;
                 case JsonTokenType.PropertyName when reader.GetString() is { } name && !names.Peek().Add(name):
-                    return $"The name \"{ValueTexts.Printable(name)}\" stands twice in it";
+                    return $"The name \"{ValueTexts.Printable(name)}\" appears twice";
             }
         }
 
-        return "It cannot be read";
+        return "The value cannot be parsed";
     }
 
     /// <summary>

@@ -26,7 +26,7 @@ internal static class PayloadReader
             [
                 new PayloadFault(
                     "",
-                    $"The payload is {ValueTexts.Kind(PayloadJson.Open(json.Span))}; write a JSON object with user, lesson and "
+                    $"The payload is {ValueTexts.Kind(PayloadJson.Open(json.Span))}. Send a JSON object with user, lesson and "
                         + "completed_at."),
             ];
         }
@@ -62,12 +62,12 @@ internal static class PayloadReader
             : CopyObject(value, writer, field, ref errors);
         if (result.Problem is { } problem)
         {
-            (errors ??= []).Add(new PayloadFault(path + field.Name, $"{problem}; {field.Hint}."));
+            (errors ??= []).Add(new PayloadFault(path + field.Name, $"{problem}. {field.Hint}."));
         }
         else if (result.IsAbsent && field.IfAbsent == IfAbsent.Reject)
         {
             (errors ??= []).Add(
-                new PayloadFault(path + field.Name, $"It is missing{(value.IsEmpty ? "" : " or empty")}; {field.Hint}."));
+                new PayloadFault(path + field.Name, $"The field is missing{(value.IsEmpty ? "" : " or empty")}. {field.Hint}."));
         }
         else if (result.IsAbsent && field.IfAbsent == IfAbsent.WriteEmpty)
         {
@@ -83,7 +83,7 @@ internal static class PayloadReader
         {
             return reader.TokenType == JsonTokenType.Null
                 ? RuleResult.Absent
-                : RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
+                : RuleResult.Invalid($"The value is {ValueTexts.Kind(reader)}");
         }
 
         writer.WritePropertyName(field.Encoded);
@@ -107,7 +107,7 @@ internal static class PayloadReader
             }
             else if (!values[index].Equals(default))
             {
-                (errors ??= []).Add(new PayloadFault(path + fields[index].Name, "It stands twice; write it once."));
+                (errors ??= []).Add(new PayloadFault(path + fields[index].Name, "The field appears twice. Send it only once."));
             }
 
             reader.Read();
@@ -146,9 +146,9 @@ internal static class PayloadReader
     {
         var suggestion = Array.Find(fields, f => Letters(f.Name).Equals(Letters(name), StringComparison.OrdinalIgnoreCase));
         var hint = suggestion is null
-            ? $"known are {string.Join(", ", fields.Select(f => f.Name))}. Own data belongs into user.custom_fields."
-            : $"write {suggestion.Name}.";
-        return new PayloadFault(path + ValueTexts.Printable(name), $"This field is not known here; {hint}");
+            ? $"Valid fields: {string.Join(", ", fields.Select(f => f.Name))}. Put custom data in user.custom_fields."
+            : $"Did you mean {suggestion.Name}?";
+        return new PayloadFault(path + ValueTexts.Printable(name), $"Unknown field. {hint}");
 
         static string Letters(string name) => string.Concat(name.Where(char.IsLetter));
     }

@@ -35,9 +35,9 @@ internal static class PayloadRules
                 writer.WriteString(name, WithoutZeroFraction(reader.ValueSpan));
                 return RuleResult.Written;
             case JsonTokenType.Number:
-                return RuleResult.Invalid($"It is the number {ValueTexts.Describe(reader)}, which may have lost digits");
+                return RuleResult.Invalid($"The number {ValueTexts.Describe(reader)} may have lost digits");
             default:
-                return RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
+                return RuleResult.Invalid($"The value is {ValueTexts.Kind(reader)}");
         }
     }
 
@@ -56,7 +56,7 @@ internal static class PayloadRules
 
         if (reader.TokenType != JsonTokenType.StartObject || value.Span[0] != (byte)'{')
         {
-            return RuleResult.Invalid($"It is {ValueTexts.Kind(PayloadJson.Open(value.Span))}");
+            return RuleResult.Invalid($"The value is {ValueTexts.Kind(PayloadJson.Open(value.Span))}");
         }
 
         try
@@ -78,7 +78,7 @@ internal static class PayloadRules
         var reader = PayloadJson.Open(value.Span);
         if (!TryScore(reader, 100, out var percent) || Math.Abs(percent - Math.Round(percent)) > 100 * RoundingError)
         {
-            return RuleResult.Invalid($"It is {ValueTexts.Describe(reader)}");
+            return RuleResult.Invalid($"The value is {ValueTexts.Describe(reader)}");
         }
 
         writer.WriteNumber(name, (int)Math.Round(percent));
@@ -123,14 +123,14 @@ internal static class PayloadRules
         var reader = PayloadJson.Open(value.Span);
         if (reader.TokenType != JsonTokenType.String)
         {
-            return RuleResult.Invalid($"It is {ValueTexts.Kind(reader)}");
+            return RuleResult.Invalid($"The value is {ValueTexts.Kind(reader)}");
         }
 
         var text = reader.GetString()!.Trim();
         if (!Uri.TryCreate(text, UriKind.Absolute, out var url)
             || (url.Scheme != Uri.UriSchemeHttps && url.Scheme != Uri.UriSchemeHttp))
         {
-            return RuleResult.Invalid("It is not an absolute http or https URL");
+            return RuleResult.Invalid("The value is not an absolute http or https URL");
         }
 
         writer.WriteString(name, text);
@@ -153,7 +153,7 @@ internal static class PayloadRules
 
         if (!TryScore(reader, max, out var score))
         {
-            return RuleResult.Invalid($"It is {ValueTexts.Describe(reader)}");
+            return RuleResult.Invalid($"The value is {ValueTexts.Describe(reader)}");
         }
 
         writer.WriteNumber(name, score);

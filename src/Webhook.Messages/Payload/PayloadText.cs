@@ -72,9 +72,9 @@ internal static partial class PayloadText
             else
             {
                 return bytes[..at] is [0x1F] && bytes[at] == 0x8B
-                    ? "The payload is compressed with gzip; hand it over uncompressed."
-                    : $"Byte {at + 1} (0x{bytes[at]:X2}) is not UTF-8 but another encoding, such as Windows-1252; encode the "
-                        + "payload as UTF-8.";
+                    ? "The payload is compressed with gzip. Send it uncompressed."
+                    : $"Byte {at + 1} (0x{bytes[at]:X2}) is not UTF-8; the payload may be in Windows-1252 or another encoding. "
+                        + "Encode it as UTF-8.";
             }
 
             at += length;

@@ -15,10 +15,10 @@ internal static class ValueTexts
     {
         JsonTokenType.StartObject => "an object",
         JsonTokenType.StartArray => "an array",
-        JsonTokenType.String => "text",
+        JsonTokenType.String => "a string",
         JsonTokenType.Number => "a number",
         JsonTokenType.Null => "null",
-        _ => "true or false",
+        _ => "a boolean",
     };
 
     /// <summary>Quotes a string or number for an error message. For other values, names the type.</summary>

@@ -51,30 +51,30 @@ public sealed class ClusterTls
     {
         if (string.IsNullOrEmpty(certificatePath))
         {
-            return (false, "is missing; write the path of a PKCS#12 file.");
+            return (false, "is missing. Set it to the path of a PKCS#12 file.");
         }
 
         if (string.IsNullOrEmpty(authorityPath))
         {
-            return (true, "is missing; write the path of a PEM file with the certificate of the cluster's authority.");
+            return (true, "is missing. Set it to the path of a PEM file with the cluster's CA certificate.");
         }
 
         if (!CanRead(() => ReadAuthorities(authorityPath).Count > 0))
         {
-            return (true, "cannot be read; write the path of a PEM file that this user can read.");
+            return (true, "cannot be read. Check that it is a PEM file and that this user can read it.");
         }
 
         if (!CanRead(() => X509CertificateLoader.LoadPkcs12FromFile(certificatePath, password).HasPrivateKey))
         {
             return (
                 false,
-                "cannot be read; write the path of a PKCS#12 file with a private key that this user can read, and its password "
-                    + "beside it.");
+                "cannot be read. Check that it is a PKCS#12 file with a private key, that this user can read it, and that the "
+                + "password is correct.");
         }
 
         return Read(certificatePath, password, authorityPath) is var tls && tls.IsOfAuthority(tls.Certificate)
             ? default
-            : (false, "is not a certificate of the authority, or is not valid today; have the authority issue another.");
+            : (false, "was not issued by the cluster's CA, or is not currently valid. Issue a new certificate from that CA.");
     }
 
     /// <summary>
@@ -114,8 +114,8 @@ public sealed class ClusterTls
             if (end < DateTimeOffset.UtcNow)
             {
                 log.Warning(
-                    "The certificate of {0} ended on {1:yyyy-MM-dd} and is accepted for {2} more days. Renew it, and restart "
-                        + "what uses it.",
+                    "The certificate of {0} expired on {1:yyyy-MM-dd} and will be accepted for {2} more days. Renew it and "
+                    + "restart the process that uses it.",
                     certificate!.Subject, end, (int)(end.Value + GracePeriod - DateTimeOffset.UtcNow).TotalDays);
             }
 

@@ -80,14 +80,14 @@ public abstract class RecordFormat
             when (e is JsonException or ArgumentException or FormatException or InvalidOperationException or OverflowException
             or NotSupportedException or NullReferenceException)
         {
-            throw new SerializationException($"The bytes under manifest {Manifest} are not a {Type.Name}.", e);
+            throw new SerializationException($"The record with manifest {Manifest} is not a valid {Type.Name}.", e);
         }
     }
 
     private protected abstract object ReadUnguarded(byte[] bytes);
 
     private static TValue Required<TValue>(TValue? value, string manifest)
-        where TValue : class => value ?? throw new SerializationException($"The record under manifest {manifest} is null.");
+        where TValue : class => value ?? throw new SerializationException($"The record with manifest {manifest} is null.");
 
     private sealed class Shaped<T, TShape>(string manifest, JsonTypeInfo<TShape> json, Func<T, TShape> to, Func<TShape, T> from)
         : RecordFormat(manifest, typeof(T))
@@ -129,7 +129,7 @@ public abstract class RecordFormat
             var end = Array.IndexOf(bytes, LineFeed);
             if (end < 0)
             {
-                throw new SerializationException($"The record under manifest {Manifest} has no payload.");
+                throw new SerializationException($"The record with manifest {Manifest} has no payload.");
             }
 
             var header = Required(JsonSerializer.Deserialize(bytes.AsSpan(0, end), _reading), Manifest);

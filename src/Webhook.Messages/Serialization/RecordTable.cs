@@ -35,7 +35,7 @@ public sealed class RecordTable
         _byManifest.TryGetValue(manifest, out var format)
             ? format.Read(bytes)
             : throw new SerializationException(
-                $"No record is known under this manifest ({manifest.Length} characters); a newer version may have written it.");
+                $"Unknown manifest ({manifest.Length} characters). A newer version may have written the record.");
 
     private RecordFormat FormatOf(object value)
     {
@@ -48,6 +48,6 @@ public sealed class RecordTable
             }
         }
 
-        throw new SerializationException($"{value.GetType().FullName} has no format.");
+        throw new SerializationException($"{value.GetType().FullName} has no registered format.");
     }
 }

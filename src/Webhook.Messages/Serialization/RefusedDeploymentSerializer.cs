@@ -18,9 +18,9 @@ public sealed class RefusedDeploymentSerializer(ExtendedActorSystem system) : Se
     public override bool IncludeManifest => false;
 
     /// <inheritdoc />
-    public override byte[] ToBinary(object obj) => throw new SerializationException("Actors are not deployed to other nodes.");
+    public override byte[] ToBinary(object obj) => throw new SerializationException("Remote deployment is disabled.");
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException("Actors are not deployed from other nodes.");
+        throw new SerializationException("Remote deployment is disabled.");
 }

@@ -29,9 +29,9 @@ public sealed class RefusedJsonSerializer : Serializer
     /// <inheritdoc />
     public override byte[] ToBinary(object obj) =>
         throw new SerializationException(
-            $"{obj?.GetType().FullName} has no serializer of its own, and type names are never written.");
+            $"{obj?.GetType().FullName} has no serializer binding, and the default JSON serializer is disabled.");
 
     /// <inheritdoc />
     public override object FromBinary(byte[] bytes, Type type) =>
-        throw new SerializationException("Messages that name their own types are refused.");
+        throw new SerializationException("The default JSON serializer is disabled, because it trusts type names in messages.");
 }

@@ -42,7 +42,7 @@ internal static class StrictReading
         public override double Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options) =>
             reader.GetDouble() is var number && double.IsFinite(number)
                 ? number
-                : throw new JsonException("A number is beyond all bounds.");
+                : throw new JsonException("A number is out of range.");
 
         public override void Write(Utf8JsonWriter writer, double value, JsonSerializerOptions options) =>
             writer.WriteNumberValue(value);

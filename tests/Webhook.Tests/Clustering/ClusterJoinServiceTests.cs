@@ -60,7 +60,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
         await UntilAsync(() => Cluster.IsTerminated, "it gave way", B, C);
-        Assert.Contains(_lines, l => l.Contains("A second cluster", StringComparison.Ordinal) && l.Contains(B, StringComparison.Ordinal) && l.EndsWith("this node ends itself.", StringComparison.Ordinal));
+        Assert.Contains(_lines, l => l.Contains("Split brain", StringComparison.Ordinal) && l.Contains(B, StringComparison.Ordinal) && l.EndsWith("this node is shutting down.", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     {
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
-        await UntilAsync(() => _lines.Any(l => l.EndsWith("that one has to end.", StringComparison.Ordinal)), "it spoke of the other", B);
+        await UntilAsync(() => _lines.Any(l => l.EndsWith("the other cluster must stop.", StringComparison.Ordinal)), "it spoke of the other", B);
         Assert.Equal(MemberStatus.Up, Cluster.SelfMember.Status);
     }
 
@@ -78,7 +78,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await JoinAsync();
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
         await UntilAsync(() => Cluster.IsTerminated, "it ended", $"{Cluster.SelfAddress}");
-        Assert.Contains(_lines, l => l.Contains("another one took its place", StringComparison.Ordinal));
+        Assert.Contains(_lines, l => l.Contains("replaced this node", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -48,7 +48,7 @@ public sealed class CertificateGaugesTests : IDisposable
         gauges.Check();
         Assert.Equal(2, gauges.Warnings.Count);
         Assert.All(gauges.Warnings, warning => Assert.Single(log, warning));
-        Assert.StartsWith("The certificate for remoting ends on ", gauges.Warnings[1], StringComparison.Ordinal);
+        Assert.StartsWith("The certificate for remoting expires on ", gauges.Warnings[1], StringComparison.Ordinal);
         remaining.RecordObservableInstruments();
         var measured = remaining.GetMeasurementSnapshot();
         Assert.Equal(["https", "remoting"], measured.Select(m => m.Tags["certificate"]));

@@ -20,7 +20,7 @@ public sealed class DeliveryLogTests
         Assert.Equal(
             [
                 "Subscription customer-1: event event-1 delivered (200, 1.5 ms)",
-                "Subscription customer-1: event event-2 Failed, the subscription is suspended: The endpoint answered 503. (1.5 ms)",
+                $"Subscription customer-1: event event-2 Failed, subscription suspended: {Attempt("event-2", Outcome.Failed, 503).Problem} (1.5 ms)",
             ],
             lines.Select(l => l.Message));
         Assert.All(lines, line => Assert.Equal("customer-1", line.GetStructuredStateValue("Subscription")));
@@ -41,7 +41,7 @@ public sealed class DeliveryLogTests
         _clock.Seconds = 1;
         log.Recorded("customer-1", Delivered("event-y"));
         var latest = _logger.Collector.GetSnapshot().TakeLast(2).Select(l => l.Message).ToList();
-        Assert.Equal($"{1_000 - DeliveryLog.LinesPerSecond} lines of deliveries were left out within a second", latest[0]);
+        Assert.Matches($"Suppressed {1_000 - DeliveryLog.LinesPerSecond} .*deliveries", latest[0]);
         Assert.Contains("event-y", latest[1], StringComparison.Ordinal);
     }
 

@@ -57,7 +57,7 @@ public sealed partial class PrometheusAlertTests
         await Eventually.TrueAsync(
             async () => (firing = await prometheus.FiringAsync()).Keys.SequenceEqual(["WebhookSubscriptionsSuspended"]),
             () => $"only this alert fires; these do: {string.Join(", ", firing.Keys)}");
-        Assert.StartsWith("1 subscriptions deliver nothing", firing["WebhookSubscriptionsSuspended"], StringComparison.Ordinal);
+        Assert.StartsWith("Failing subscriptions: 1.", firing["WebhookSubscriptionsSuspended"], StringComparison.Ordinal);
 
         var metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative));
         Assert.All(MetricNames(Rules).Concat(MetricNames(DashboardQueries())), name => Assert.Matches($@"(?m)^{name}[{{ ]", metrics));

@@ -169,7 +169,7 @@ public sealed class PayloadSpellingTests
     [InlineData("1430231", "seconds")]
     [InlineData("1e400", "date")]
     [InlineData("\"/Date(99999999999999999999)/\"", "calendar")]
-    [InlineData("true", "true or false")]
+    [InlineData("true", "boolean")]
     [InlineData("[2015,4,28,14,36,24]", "array")]
     [InlineData("{}", "object")]
     public void Ambiguous_date_is_rejected_with_the_reason(string json, string reason)
@@ -326,7 +326,7 @@ public sealed class PayloadSpellingTests
     {
         var fault = LessonPayload.Parse("""{"user":{"id":true,"nmae":"N","customFields":{}},"completed_at":"soon"}"""u8.ToArray(), out _);
         Assert.Equal("user.nmae", fault?.Field);
-        foreach (var part in new[] { "6 fields", "user.nmae: ", "user.customFields: This field is not known here; write custom_fields.", "user.id: It is true or false; write", "user.name: It is missing; write", "lesson: It is missing; write", "completed_at: It is \"soon\"" })
+        foreach (var part in new[] { "6 fields", "user.nmae: ", "user.customFields: Unknown field. Did you mean custom_fields?", "user.id: The value is a boolean. Use", "user.name: The field is missing. Use", "lesson: The field is missing. Use", "completed_at: \"soon\"" })
         {
             Assert.Contains(part, fault!.Detail, StringComparison.Ordinal);
         }
@@ -345,7 +345,7 @@ public sealed class PayloadSpellingTests
     {
         var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"email\":\"\"", """ "email":"","custom_fields":{"a":[{"b":1,"c":3,"\u0062":2}]} """)), out _);
         Assert.Equal("user.custom_fields", fault?.Field);
-        Assert.Contains("\"b\" stands twice", fault!.Detail, StringComparison.Ordinal);
+        Assert.Contains("\"b\" appears twice", fault!.Detail, StringComparison.Ordinal);
     }
 
     [Fact]

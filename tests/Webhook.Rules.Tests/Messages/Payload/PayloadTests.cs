@@ -139,7 +139,7 @@ public sealed class PayloadTests
         {
             var fault = LessonPayload.Parse(Fill(size), out _)!;
             Assert.True(fault.TooLarge);
-            Assert.Equal($"The payload has {shown} bytes, most of them in lesson.title; at most 65536 are taken.", fault.Detail);
+            Assert.Matches($"is {shown} bytes.*lesson.title.*65536", fault.Detail);
         }
     }
 

@@ -33,10 +33,10 @@ public sealed class ReplyAddressTests
 
     [Theory]
     [InlineData("0.0.0.0", "127.0.0.1:4053", "HostName is 0.0.0.0")]
-    [InlineData("127.0.0.1", "akka.tcp://Webhook@127.0.0.1:4053", "ContactPoints holds 'akka.tcp://Webhook@127.0.0.1:4053', which is no address here")]
-    [InlineData("127.0.0.1", "", "ContactPoints holds ''")]
-    [InlineData("127.0.0.1", "localhost", "ContactPoints holds 'localhost'")]
-    [InlineData("127.0.0.1", "http://127.0.0.1:80", "ContactPoints holds 'http://127.0.0.1:80'")]
+    [InlineData("127.0.0.1", "akka.tcp://Webhook@127.0.0.1:4053", "ContactPoints contains the invalid address 'akka.tcp://Webhook@127.0.0.1:4053'")]
+    [InlineData("127.0.0.1", "", "ContactPoints contains the invalid address ''")]
+    [InlineData("127.0.0.1", "localhost", "ContactPoints contains the invalid address 'localhost'")]
+    [InlineData("127.0.0.1", "http://127.0.0.1:80", "ContactPoints contains the invalid address 'http://127.0.0.1:80'")]
     public void Options_that_cannot_work_are_refused_before_anything_connects(string hostName, string contactPoint, string fault)
     {
         // This is the first validation that a sender runs.

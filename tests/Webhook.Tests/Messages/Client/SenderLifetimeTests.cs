@@ -80,7 +80,7 @@ public sealed class SenderLifetimeTests
         }
 
         Assert.Equal([LogLevel.Warning, LogLevel.Information], log.Collector.GetSnapshot().Select(r => r.Level));
-        Assert.Contains($"127.0.0.1:{port} cannot be reached: ", log.Collector.GetSnapshot()[0].Message, StringComparison.Ordinal);
+        Assert.Contains($"127.0.0.1:{port} is unreachable: ", log.Collector.GetSnapshot()[0].Message, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,7 +94,7 @@ public sealed class SenderLifetimeTests
             Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample(Id, $"event-{i}")).WaitAsync(WaitTimeout));
         }
 
-        Assert.Equal(["The cluster answers"], log.Written);
+        Assert.Equal(["Connected to the cluster"], log.Written);
     }
 
     [Fact]
@@ -105,7 +105,7 @@ public sealed class SenderLifetimeTests
         await using var sender = LessonEventSender.Connect(OptionsFor($"localhost:{node.Port}", TimeSpan.Zero), log);
         var sending = sender.SendAsync(Lessons.Sample(Id, "event-1"));
         await Eventually.TrueAsync(() => log.Collector.Count > 0, "the silence is logged", seconds: 30);
-        Assert.Contains($"localhost:{node.Port} can be reached but does not answer: write the contact point exactly as", log.LatestRecord.Message, StringComparison.Ordinal);
+        Assert.Contains($"localhost:{node.Port} is reachable but is not responding", log.LatestRecord.Message, StringComparison.Ordinal);
         await sender.DisposeAsync();
         await Assert.ThrowsAsync<ObjectDisposedException>(() => sending);
     }

@@ -22,7 +22,7 @@ public sealed class DownedNodeTests(NodeTrio trio, ITestOutputHelper output)
         frozen.Thaw();
         var code = await frozen.ExitedAsync();
         Assert.Equal(137, code);
-        Assert.Contains("This node stood still for", frozen.Output, StringComparison.Ordinal);
+        Assert.Contains("This node was paused for", frozen.Output, StringComparison.Ordinal);
         await load.SettleAsync(cluster);
         output.WriteLine($"{load.Receipts.Count} receipts, {cluster.Endpoint.Duplicates} duplicates");
         // One event per subscription may have been in flight when the node was paused.

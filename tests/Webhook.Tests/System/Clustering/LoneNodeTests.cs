@@ -20,16 +20,16 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
         first.Kill();
         await first.ExitedAsync();
         await first.StartAsync();
-        Assert.DoesNotContain("This one takes over", first.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("before taking over", first.Output, StringComparison.Ordinal);
 
         first.Kill();
         await first.ExitedAsync();
         await second.StartAsync();
-        Assert.Contains("This one takes over", second.Output, StringComparison.Ordinal);
+        Assert.Contains("before taking over", second.Output, StringComparison.Ordinal);
 
         await using var third = LocalNodeOn(shared);
         var starting = third.StartAsync();
-        await Eventually.TrueAsync(() => third.Output.Contains("Another node works on the same database", StringComparison.Ordinal), () => $"the third waits; {third.Output}", seconds: 60);
+        await Eventually.TrueAsync(() => third.Output.Contains("Another node is using the same database", StringComparison.Ordinal), () => $"the third waits; {third.Output}", seconds: 60);
         Assert.False(await third.IsReadyAsync());
         await second.StopAsync();
         await starting;

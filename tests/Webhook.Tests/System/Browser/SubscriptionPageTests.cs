@@ -21,7 +21,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.SaysAsync("Ready for the first event");
         await Window.SaysAsync("No attempts yet");
         await ChangeUrlAsync("ftp://example.com");
-        await Window.SaysAsync("Callback URL: The scheme ftp");
+        await Window.SaysAsync("Callback URL: The ftp scheme");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("Changes saved");

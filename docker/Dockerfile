@@ -16,6 +16,7 @@ RUN dotnet restore src/Webhook.Cluster --use-current-runtime -p:PetabridgeCmd=${
 COPY .editorconfig ./
 COPY hocon/ hocon/
 COPY docs/receiving.md docs/lesson.json docs/lesson.schema.json docs/
+COPY docs/samples/receivers/ docs/samples/receivers/
 COPY src/ src/
 # Analyzers already run in CI.
 RUN dotnet publish src/Webhook.Cluster --no-restore --use-current-runtime --configuration Release --output /app -p:PetabridgeCmd=${PetabridgeCmd} -p:UseAppHost=false -p:RunAnalyzers=false

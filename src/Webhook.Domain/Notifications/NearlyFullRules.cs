@@ -27,5 +27,8 @@ public static class NearlyFullRules
     public static bool HasDrained(EventQueue held, int limit) =>
         held.Count * 100L < (long)limit * DrainedPercent && held.Bytes * 100 < DeliveryPolicy.HeldBytes * DrainedPercent;
 
+    /// <summary>The smallest number of events at which a queue with the given limit is nearly full.</summary>
+    public static int EventThreshold(int eventLimit) => ((eventLimit * NearlyFullPercent) + 99) / 100;
+
     private static bool IsAtLeast(long held, long limit) => held * 100 >= limit * NearlyFullPercent;
 }

@@ -50,7 +50,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
 
     [Theory]
     [InlineData("{content: join(' ', [user.ext_uid, 'completed', lesson.title])}", "The transformation fails for events that have only the required fields")]
-    [InlineData("{learner: user.ext_uid, course: lesson.title, score: score_percent}", "the transformation sends null as learner, score. Give another value")]
+    [InlineData("{learner: user.ext_uid, course: lesson.title, score: score_percent}", "the transformation sends null as learner, score.")]
     [InlineData("{learner: user.id, score: score_percent || `0`}", null)]
     public async Task Transformation_that_needs_optional_fields_gets_a_warning(string transformation, string? warning)
     {
@@ -67,18 +67,18 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("""{"headers":{"Transfer-Encoding":"chunked"}}""", "headers", "Transfer-Encoding")]
     [InlineData("""{"headers":{"Webhook-Id":"1"}}""", "headers", "Webhook-Id")]
     [InlineData("""{"headers":{"Expires":"0"}}""", "headers", "Expires")]
-    [InlineData("""{"headers":{"Authorization":"Bearer hush"}}""", "headers", "field of its own")]
-    [InlineData("""{"headers":{"X-Api-Key:":"hush"}}""", "headers", "without a colon")]
+    [InlineData("""{"headers":{"Authorization":"Bearer hush"}}""", "headers", "authorization field")]
+    [InlineData("""{"headers":{"X-Api-Key:":"hush"}}""", "headers", "colon")]
     [InlineData("""{"headers":{"X-Api-Key":"hush\r\nX-Other: 1"}}""", "headers", "U+000D")]
     [InlineData("""{"headers":{"X-Api-Key":7}}""", "headers", "X-Api-Key")]
     [InlineData("""{"headers":{"X-A":"1","x-a":"2"}}""", "headers", "twice")]
     [InlineData("""{"headers":["X-Api-Key"]}""", "headers", "Expected an object")]
-    [InlineData("""{"headers":{"A":"1","B":"1","C":"1","D":"1","E":"1","F":"1","G":"1","H":"1","I":"1","J":"1","K":"1"}}""", "headers", "at most 10")]
-    [InlineData("""{"transformation":"{id: user.id"}""", "transformation", "too early")]
+    [InlineData("""{"headers":{"A":"1","B":"1","C":"1","D":"1","E":"1","F":"1","G":"1","H":"1","I":"1","J":"1","K":"1"}}""", "headers", "limit is 10")]
+    [InlineData("""{"transformation":"{id: user.id"}""", "transformation", "Unexpected end")]
     [InlineData("""{"transformation":"user.nickname"}""", "transformation", "sample")]
-    [InlineData("""{"contact_email":"Zoë <zoe@example.com>"}""", "contact_email", "one e-mail address")]
-    [InlineData("""{"contact_email":"a@example.com, b@example.com"}""", "contact_email", "one e-mail address")]
-    [InlineData("""{"contact_email":"a@example.com\nBcc: b@example.com"}""", "contact_email", "one e-mail address")]
+    [InlineData("""{"contact_email":"Zoë <zoe@example.com>"}""", "contact_email", "single email address")]
+    [InlineData("""{"contact_email":"a@example.com, b@example.com"}""", "contact_email", "single email address")]
+    [InlineData("""{"contact_email":"a@example.com\nBcc: b@example.com"}""", "contact_email", "single email address")]
     public async Task Invalid_setting_is_rejected_with_its_field_name_and_without_its_value(string change, string field, string text)
     {
         await PutAsync("later-2", new { callback_url = "https://example.com" });

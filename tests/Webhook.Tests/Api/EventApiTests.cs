@@ -79,7 +79,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
             var large = payload.Replace("A Sample Lesson", new string('x', size), StringComparison.Ordinal);
             var (status, problem) = await _node.CallAsync(HttpMethod.Post, "/v1/subscriptions/nobody/events", large, "event-1");
             Assert.Equal(HttpStatusCode.RequestEntityTooLarge, status);
-            Assert.Contains("most of them in lesson.title; at most 65536", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+            Assert.Contains("lesson.title; the limit is 65536", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
         }
     }
 

@@ -24,7 +24,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
 
         // The test delivery reports a wrong client secret, which can be corrected on its own.
         var report = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-1/test");
-        Assert.StartsWith("Not sent: the token server answered 401 invalid_client", report.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.StartsWith("OAuth token request failed: the token server returned HTTP 401 invalid_client", report.GetProperty("error").GetString(), StringComparison.Ordinal);
         await PutAsync("oauth-1", new { oauth = new { client_secret = OpenIdProvider.ClientSecret } });
         report = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/oauth-1/test");
         Assert.Equal("Delivered", report.GetProperty("outcome").GetString());
@@ -48,7 +48,7 @@ public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<Shared
     [InlineData("""{"oauth":{"token_url":7}}""", "oauth", "token_url: Expected")]
     [InlineData("""{"oauth":{"audience":"x"}}""", "oauth", "audience: Unknown field")]
     [InlineData("""{"oauth":["x"]}""", "oauth", "Expected an object")]
-    [InlineData("""{"authorization":"Bearer hush","oauth":{"scope":"x"}}""", "oauth", "cannot stand beside authorization")]
+    [InlineData("""{"authorization":"Bearer hush","oauth":{"scope":"x"}}""", "oauth", "combined with authorization")]
     public async Task Invalid_OAuth_settings_are_rejected_with_the_field_name(string body, string field, string detail)
     {
         await _node.CreateAsync("oauth-2", "http://127.0.0.1:9/hook");

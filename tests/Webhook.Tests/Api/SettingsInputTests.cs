@@ -11,10 +11,10 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
     [Theory]
     [InlineData(" Bearer abc ", "Bearer abc", null)]
     [InlineData("\uFEFFBearer abc\r\n", "Bearer abc", null)]
-    [InlineData("Authorization: Bearer abc", "Authorization: Bearer abc", "begins with the header's name")]
-    [InlineData("authorization:Bearer abc", "authorization:Bearer abc", "begins with the header's name")]
-    [InlineData("\"Bearer abc\"", "\"Bearer abc\"", "stands in quotes")]
-    [InlineData("'Bearer abc'\n", "'Bearer abc'", "stands in quotes")]
+    [InlineData("Authorization: Bearer abc", "Authorization: Bearer abc", "header's name")]
+    [InlineData("authorization:Bearer abc", "authorization:Bearer abc", "header's name")]
+    [InlineData("\"Bearer abc\"", "\"Bearer abc\"", "in quotes")]
+    [InlineData("'Bearer abc'\n", "'Bearer abc'", "in quotes")]
     [InlineData("Digest username=\"a\", uri=\"/\"", "Digest username=\"a\", uri=\"/\"", null)]
     public async Task Header_value_is_trimmed_and_otherwise_sent_verbatim(string given, string sent, string? warning)
     {
@@ -38,7 +38,7 @@ public sealed class SettingsInputTests(SharedNode shared) : IClassFixture<Shared
         const string url = "https://example.com/invoke?api-version=1&amp;sig=abc";
         var stored = await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/pasted-1", JsonSerializer.Serialize(new { callback_url = url }));
         Assert.Equal(url, stored.GetProperty("callback_url").GetString());
-        Assert.Contains("Write & instead of &amp;", stored.GetProperty("warning").GetString(), StringComparison.Ordinal);
+        Assert.Contains("HTML entities", stored.GetProperty("warning").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -28,7 +28,7 @@ public sealed class CommandLineTests
     [InlineData("--max-in-flight has an invalid value", "subscription", "set", "customer-1", "--max-in-flight", Secret)]
     [InlineData("--Webhook:ApiKeys:0:Key is a node setting", "subscription", "list", $"--Webhook:ApiKeys:0:Key={Secret}")]
     [InlineData("Unknown command 'lst'. Available commands: list, show", "subscription", "lst", Secret)]
-    [InlineData("Argument 2 is no setting", "--Webhook:Http:Url=http://127.0.0.1:0", Secret)]
+    [InlineData("Argument 2 is not a setting", "--Webhook:Http:Url=http://127.0.0.1:0", Secret)]
     [InlineData("Webhook:ApiKeys:0:Name is missing", $"--Webhook:ApiKeys:0:Key={Secret}", "--Logging:LogLevel:Default=Debug")]
     [InlineData("The API key in --key or WEBHOOK_KEY contains an invalid character", "subscription", "list", "--key", $"{Secret} é")]
     public async Task A_wrong_command_line_is_explained_without_its_values(string fault, params string[] command)

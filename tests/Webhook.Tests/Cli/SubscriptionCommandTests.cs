@@ -79,7 +79,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/test");
         Assert.Equal("Bearer abc", Assert.Single(endpoint.All).Headers["Authorization"]);
         var (_, output, _) = await CommandRunner.RunWithInputAsync("Authorization: Bearer abc", set);
-        Assert.Matches("warning +The header value begins with the header's name", output);
+        Assert.Matches("warning +The header value starts with the header's name", output);
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     {
         await using var node = await ApiNode.StartAsync("--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Key}", "--Webhook:ApiKeys:0:Role=operator");
         await FailsAsync(node, "401", "subscription", "list");
-        await FailsAsync(node, "401 Authorization: The key is missing or not known", "subscription", "list", "--key", "wrong");
+        await FailsAsync(node, "401 Authorization: Missing or invalid API key", "subscription", "list", "--key", "wrong");
         await FailsAsync(node, "404", "subscription", "show", "customer-1", "--key", Key);
         await FailsAsync(node, "422 callback_url: ", "subscription", "set", "customer-1", "--callback-url", "ftp://example.com", "--key", Key);
         await OkAsync(node, "subscription", "set", "customer-1", "--new", "--callback-url", "https://example.com", "--key", Key);

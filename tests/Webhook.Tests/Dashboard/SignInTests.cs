@@ -91,9 +91,9 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
 
     [Theory]
     [InlineData($"  {KeyedNode.OperatorKey}\u200B\n", null)]
-    [InlineData($"\"{KeyedNode.OperatorKey}\"", "stands in quotes")]
-    [InlineData($"Authorization: Bearer {KeyedNode.OperatorKey}", "begins with “Authorization:” and begins with “Bearer”; enter the key alone")]
-    [InlineData("operator-key\u200B-of-these-tests", "Character 13 is a zero width space (U+200B); remove it.")]
+    [InlineData($"\"{KeyedNode.OperatorKey}\"", "in quotes")]
+    [InlineData($"Authorization: Bearer {KeyedNode.OperatorKey}", "“Authorization:” and starts with “Bearer”")]
+    [InlineData("operator-key\u200B-of-these-tests", "Character 13 is a zero width space (U+200B)")]
     public async Task Paste_mistakes_in_a_key_are_trimmed_or_reported(string pasted, string? fault)
     {
         using var visitor = new ScriptlessBrowser(shared.Node);
@@ -104,7 +104,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
         using var call = new HttpRequestMessage(HttpMethod.Get, "/v1/subscriptions");
         call.Headers.TryAddWithoutValidation("Authorization", $"Bearer \"{KeyedNode.OperatorKey}\"");
         using var refused = await shared.Node.Http.SendAsync(call);
-        Assert.Contains("stands in quotes", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Contains("in quotes", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

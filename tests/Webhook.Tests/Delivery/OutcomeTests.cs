@@ -181,8 +181,8 @@ public sealed class OutcomeTests
     }
 
     [Theory]
-    [InlineData("302 Found", "/login?next=%2Fhook", "HTTP 302 Found. The endpoint redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and this one leads to a sign-in page")]
-    [InlineData("302 Found", "/hook\r\nSet-Cookie: seen=1", "redirects to http://127.0.0.1:<port>/hook. Redirects are not followed, and this one leads back to the same URL: the endpoint wants a cookie")]
+    [InlineData("302 Found", "/login?next=%2Fhook", "HTTP 302 Found. The endpoint redirects to http://127.0.0.1:<port>/login?next=%2Fhook. Redirects are not followed, and the target is a sign-in page")]
+    [InlineData("302 Found", "/hook\r\nSet-Cookie: seen=1", "redirects to http://127.0.0.1:<port>/hook. Redirects are not followed, and this redirect loops back to the same URL: the endpoint requires a cookie")]
     [InlineData("308 Permanent Redirect", "https://example.com/hook/", "HTTP 308 Permanent Redirect. The endpoint redirects to https://example.com/hook/. Redirects")]
     [InlineData("301 Moved", "/?token=token-of-this-test", "redirects to http://127.0.0.1:<port>/?token=[secret]. Redirects")]
     [InlineData("304 Not Modified", "", "HTTP 304 Not Modified. The redirect has no Location header.")]
@@ -199,7 +199,7 @@ public sealed class OutcomeTests
         await using var gateway = new RawEndpoint("HTTP/1.1 403 Forbidden\r\nContent-Length: 42\r\n\r\n{\"message\":\"Missing Authentication Token\"}");
         var refused = await Posting.PostAsync(gateway.Url);
         Assert.Equal(ErrorKind.WrongUrl, refused.ErrorKind);
-        Assert.StartsWith("HTTP 403 Forbidden. API gateways say this when they have no route", refused.Error, StringComparison.Ordinal);
+        Assert.StartsWith("HTTP 403 Forbidden. The API gateway has no route", refused.Error, StringComparison.Ordinal);
 
         await using var page = new RawEndpoint("HTTP/1.1 200 OK\r\nContent-Type: text/html\r\nContent-Length: 22\r\n\r\n<title>Sign in</title>");
         using var poster = Posting.Poster();

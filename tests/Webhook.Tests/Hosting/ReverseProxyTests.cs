@@ -11,7 +11,7 @@ namespace Webhook.Tests.Hosting;
 /// <summary>A node behind nginx, which is set up as the manual says.</summary>
 public sealed partial class ReverseProxyTests
 {
-    private static readonly string Location = Manual.Pages.SelectMany(page => page.CodeIn("nginx")).Single();
+    private static readonly string Location = Repository.Read("docs", "samples", "ops", "nginx.conf");
 
     [Fact]
     public async Task Redirects_links_and_cookies_use_HTTPS_behind_a_TLS_terminating_proxy()

@@ -179,7 +179,9 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             // The retry that it waited for is due by now.
             var isSame = field.Name == "phase" && field.Value.GetString() == "Waiting" ? today.GetString() == "Delivering"
                 : isNull ? field.Value.ValueKind == JsonValueKind.Null
-                : JsonElement.DeepEquals(field.Value, today);
+                : JsonElement.DeepEquals(field.Value, JsonElement.Parse(
+                    // The last error has the current wording if it was recovered from the journal, and the old wording if from a snapshot.
+                    today.GetRawText().Replace("HTTP 500 Internal Server Error.", "The endpoint answered 500.", StringComparison.Ordinal)));
             Assert.True(isSame, $"{id}: {field.Name} was {field.Value}, and is {today}.");
         });
     }

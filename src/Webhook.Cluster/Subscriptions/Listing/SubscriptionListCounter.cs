@@ -2,21 +2,19 @@ using LinqToDB;
 using LinqToDB.Async;
 using Webhook.Delivery;
 using Webhook.Domain;
+using Webhook.Domain.Notifications;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
 /// <summary>Computes all subscription totals for metrics and the dashboard in one query.</summary>
 public sealed class SubscriptionListCounter(SubscriptionListTable table, DeliveryOptions delivery, TimeProvider clock)
 {
-    /// <summary>The fraction of the queue limit at which a subscription is nearly full.</summary>
-    private const double NearlyFullFraction = 0.9;
-
     /// <summary>A grace period, because attempts take time and the row is not updated when an attempt starts.</summary>
     private static readonly TimeSpan OverdueAfter = TimeSpan.FromMinutes(1);
 
     public async Task<SubscriptionTotals> CountAsync(CancellationToken cancellationToken = default)
     {
-        var nearlyFullFrom = (int)(delivery.OutboxLimit * NearlyFullFraction);
+        var nearlyFullFrom = NearlyFullRules.EventThreshold(delivery.OutboxLimit);
         var now = clock.GetUtcNow();
         var dueBefore = now - OverdueAfter;
         var failingBefore = now - (delivery.Interval * delivery.Retries);

@@ -20,7 +20,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         var sample = Repository.Read("docs", "lesson.json");
         var guide = Repository.Read("docs", "receiving.md");
         Assert.All(GuideText.CodeIn(guide, "json"), shown => Assert.Equal(sample, shown));
-        Assert.Contains($"\nbody='{sent}'\n", guide, StringComparison.Ordinal);
+        Assert.Contains($"\nbody='{sent}'\n", Repository.Read("docs", "samples", "receivers", "post-sample.sh"), StringComparison.Ordinal);
         Assert.Contains("< docs/lesson.json", Repository.Read("README.md"), StringComparison.Ordinal);
         Assert.Contains("(lesson.json)", Repository.Read("docs", "events.md"), StringComparison.Ordinal);
         Assert.Equal(sent, Canonical(sample));
@@ -36,7 +36,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
             var without = Without(sample, field.Path);
             Assert.Equal(field.Required, Canonical(without) is not { } canonical || LeavesOf(canonical).Contains(field.Path));
             Assert.Equal(field.Required, validator.Validate(without).Count > 0);
-            Assert.Contains($"\n| `{field.Path}` | {field.Type}{(field.Required ? ", always there" : "")} | {field.Description} |\n", guide, StringComparison.Ordinal);
+            Assert.Contains($"\n| `{field.Path}` | {field.Type}{(field.Required ? ", required" : "")} | {field.Description} |\n", guide, StringComparison.Ordinal);
         });
 
         var description = await shared.Node.GetAsync("/openapi/v1.json");

@@ -64,15 +64,15 @@ public class PayloadTransformerTests
     }
 
     [Theory]
-    [InlineData("{id: user.id", 13, "too early")]
-    [InlineData("{id user.id}", 5, "not expected here")]
-    [InlineData("user.id)", 8, "not expected here")]
-    [InlineData("{a: `{`}", 5, "not expected here")]
-    [InlineData("{a: uppercase(user.name)}", 5, "no function uppercase")]
+    [InlineData("{id: user.id", 13, "Unexpected end")]
+    [InlineData("{id user.id}", 5, "Unexpected “")]
+    [InlineData("user.id)", 8, "Unexpected “")]
+    [InlineData("{a: `{`}", 5, "Unexpected “")]
+    [InlineData("{a: uppercase(user.name)}", 5, "Unknown function uppercase")]
     [InlineData("{a: length()}", 5, "argument")]
     [InlineData("length(score_percent)", null, "length")]
     [InlineData("{a: $.user}", 5, "not supported")]
-    [InlineData("{a: user.id, a: user.name}", 2, "twice")]
+    [InlineData("{a: user.id, a: user.name}", 2, "Duplicate key a")]
     [InlineData("user.identity", null, "selects nothing")]
     [InlineData("", null, "")]
     public void What_is_wrong_is_said_with_its_place(string expression, int? position, string text)

@@ -77,7 +77,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     public void Certificate_from_another_CA_or_a_seed_without_TLS_prevents_startup()
     {
         var theirs = cluster.StrangeAuthority;
-        Assert.Contains("is not a certificate of the authority", Assert.Single(Faults(("Remoting:Tls:AuthorityPath", theirs))), StringComparison.Ordinal);
+        Assert.Contains("was not issued by", Assert.Single(Faults(("Remoting:Tls:AuthorityPath", theirs))), StringComparison.Ordinal);
         Assert.Contains("akka.ssl.tcp://", Assert.Single(Faults(("Cluster:SeedNodes:0", "akka.tcp://webhook@127.0.0.1:4053"))), StringComparison.Ordinal);
         Assert.Empty(Faults(("Cluster:SeedNodes:0", "akka.ssl.tcp://webhook@127.0.0.1:4053")));
         Assert.StartsWith("Webhook:Remoting:Tls:CertificatePath is missing", Assert.Single(Faults(("Remoting:Tls:CertificatePath", ""))), StringComparison.Ordinal);

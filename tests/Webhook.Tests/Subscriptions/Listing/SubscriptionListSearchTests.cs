@@ -101,7 +101,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         await _table.UpsertAsync(
         [
-            Row("full", "Paused", 8, 1), Row("not-full", "Paused", 8),
+            Row("full", "Paused", 7, 1), Row("not-full", "Paused", 7),
             Row("overdue", "Waiting") with { DueAt = Now.AddMinutes(-2) },
             Row("due-just-now", "Waiting") with { DueAt = Now.AddSeconds(-30) },
             Row("not-due", "Waiting") with { DueAt = Now.AddMinutes(2) },

@@ -57,7 +57,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Button, "Create secret").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
         await Window.Labelled("Transformation").FillAsync("{who: user.name");
-        await Window.SaysAsync("The expression ends too early");
+        await Window.SaysAsync("Unexpected end of expression");
         await Window.Labelled("Preview with").SelectOptionAsync("lesson-1");
         await Window.Labelled("Transformation").FillAsync("{who: user.name}");
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"who\": \"Sample Sampleson\"");

@@ -65,7 +65,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.OpenDialogAsync("New subscription");
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Create").ClickAsync();
-        await Window.SaysAsync("id: It is missing or empty");
+        await Window.SaysAsync("id is missing or empty");
         await Window.Labelled("ID").FillAsync("made-1");
         await Window.AssertAccessibleAsync();
         await Window.By(AriaRole.Button, "Create").ClickAsync();

@@ -39,6 +39,6 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         await window.By(AriaRole.Button, $"Actions for {cluster.Nodes[0].ContactPoint}").ClickAsync();
         await window.Page.GetByText("Down …").ClickAsync();
         await window.By(AriaRole.Button, "Down").ClickAsync();
-        await window.SaysAsync("This is the node that answers, so it is not dead");
+        await window.SaysAsync("cannot mark itself as down");
     }
 }

@@ -23,7 +23,7 @@ public sealed class PoolerTests(SharedPostgres postgres) : IClassFixture<SharedP
             Database.Open(DatabaseProvider.PostgreSql, $"{pooler.Database.ConnectionString};Options=-c geqo=off"),
             logging.CreateLogger<SchemaCreationService>());
         var starting = creation.StartAsync(CancellationToken.None);
-        await Eventually.TrueAsync(() => lines.Any(line => line.Contains("leave Options and Search Path out of Webhook:Persistence:ConnectionString", StringComparison.Ordinal)), "the log says so");
+        await Eventually.TrueAsync(() => lines.Any(line => line.Contains("remove Options and Search Path", StringComparison.Ordinal)), "the log says so");
         await creation.StopAsync(CancellationToken.None);
         await starting;
     }

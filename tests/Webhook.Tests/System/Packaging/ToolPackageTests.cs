@@ -21,7 +21,7 @@ public sealed class ToolPackageTests : IDisposable
         await node.StartAsync();
         Assert.Contains("--", await node.Api.GetStringAsync(new Uri("dashboard.css", UriKind.Relative)), StringComparison.Ordinal);
 
-        var manual = Repository.Read("docs", "operating.md");
+        var manual = Repository.Read("docs", "cli.md");
         var function = manual.Split('\n').Single(line => line.StartsWith("_webhook()", StringComparison.Ordinal));
         var (code, output, error) = await CommandRunner.RunProgramAsync(
             "bash", _folder.Path, "-c", $"PATH=$PWD:$PATH; {function}; COMP_LINE='webhook subscription li'; COMP_POINT=23; COMP_WORDS=(webhook subscription li); COMP_CWORD=2; _webhook; echo ${{COMPREPLY[@]}}");

@@ -20,7 +20,7 @@ public class CoreBenchmarks
         var held = _holding.Held;
         for (var i = 0; i < 5_000; i++)
         {
-            held = held.Queue(new QueuedEvent(-i, 1, $"refused-{i}", default, Samples.Now, default, 0, null)).Refuse($"refused-{i}", new Backoff(Samples.Now, Samples.Now.AddMinutes(5)), 0);
+            held = held.Enqueue(new QueuedEvent(-i, 1, $"refused-{i}", default, Samples.Now, default, 0, null)).Refuse($"refused-{i}", new Backoff(Samples.Now, Samples.Now.AddMinutes(5)), 0);
         }
 
         _deferring = _holding with { Held = held };
@@ -32,7 +32,7 @@ public class CoreBenchmarks
     {
         var now = Samples.Now.AddMinutes(++_next);
         _state = Samples.Apply(_state, Samples.Accept($"event-{_next}"), now);
-        return _state = Samples.Apply(_state, Samples.Delivered(_state.Held.Outbox.Values.Single(), _state), now);
+        return _state = Samples.Apply(_state, Samples.Delivered(_state.Held.Queued.Values.Single(), _state), now);
     }
 
     [Benchmark]

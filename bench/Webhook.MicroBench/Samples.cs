@@ -39,7 +39,7 @@ internal static class Samples
         for (var i = 0; i < 1_000; i++)
         {
             state = Apply(state, Accept($"earlier-{i}"));
-            state = Apply(state, Delivered(state.Held.Outbox.Values.Single(), state));
+            state = Apply(state, Delivered(state.Held.Queued.Values.Single(), state));
         }
 
         return state;
@@ -47,7 +47,7 @@ internal static class Samples
 
     public static RecordDeliveries Delivered(QueuedEvent held, SubscriptionState state)
     {
-        var attempt = Attempt.Of(state, held);
+        var attempt = Attempt.Create(state, held);
         var result = new PostResult(Outcome.Delivered, 200, null, "", null, TimedOut: false, Now, TimeSpan.FromMilliseconds(3));
         return new RecordDeliveries("customer-1", [new RecordOutcome("customer-1", attempt, result)]);
     }

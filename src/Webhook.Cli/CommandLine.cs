@@ -51,7 +51,7 @@ internal static class CommandLine
             : throw new ApiException(
                 ($"The API key in --key or {KeyVariable} contains an invalid character. "
                     + "Use printable ASCII without spaces or line breaks. "
-                    + PastedKey.FaultOf(key)).TrimEnd());
+                    + PastedKey.Check(key)).TrimEnd());
     }
 
     /// <summary>Whether <paramref name="argument"/> has the form of a setting: <c>--Section:Key</c>.</summary>

@@ -308,7 +308,7 @@ internal static class ConsoleOutput
 
     /// <summary>Formats a field's value. Timestamps are shown both in UTC and relative to now.</summary>
     private static string FormatValue(string name, JsonElement value) =>
-        ParseTimestamp(name, value) is { } time ? $"{Utc(time)} ({TimeText.Of(time, DateTimeOffset.UtcNow)})" : Text(value);
+        ParseTimestamp(name, value) is { } time ? $"{Utc(time)} ({TimeText.Format(time, DateTimeOffset.UtcNow)})" : Text(value);
 
     /// <summary>
     /// Formats a table cell from a field of the row or of its learner. On a terminal, timestamps are only relative, to save
@@ -320,7 +320,7 @@ internal static class ConsoleOutput
                 ? Column(learner, name)
                 : ""
         : AnsiConsole.Profile.Width < WidthWithoutTerminal && ParseTimestamp(name, value) is { } time
-            ? TimeText.Of(time, DateTimeOffset.UtcNow)
+            ? TimeText.Format(time, DateTimeOffset.UtcNow)
         : FormatValue(name, value);
 
     private static string Utc(DateTimeOffset time) =>

@@ -26,18 +26,18 @@ internal static class DatabaseCommands
         {
             // The node is built for its services, but never started.
             await using var node = createNode(settings, argumentsOnly: false);
-            await node.Services.GetRequiredService<ITableCreation>().CreateAsync(cancellation);
+            await node.Services.GetRequiredService<ITableCreator>().CreateAsync(cancellation);
             Console.WriteLine("All tables exist.");
             return 0;
         }
-        catch (WrongSettingsException invalid)
+        catch (InvalidSettingsException invalid)
         {
             Console.Error.WriteLine(invalid.Message);
             return 1;
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            Console.Error.WriteLine($"Failed to check or create the tables: {DatabaseFault.TextOf(e)}.");
+            Console.Error.WriteLine($"Failed to check or create the tables: {DatabaseFault.Describe(e)}.");
             return 1;
         }
     }

@@ -14,7 +14,7 @@ internal static class OptionRules
     /// <param name="isValid">Whether a value is valid.</param>
     /// <param name="problem">The problem, worded to follow the option's name.</param>
     /// <param name="fix">How to fix the value.</param>
-    public static Option<T> Demand<T>(this Option<T> option, Predicate<T> isValid, string problem, string fix)
+    public static Option<T> Require<T>(this Option<T> option, Predicate<T> isValid, string problem, string fix)
     {
         option.Validators.Add(result =>
         {

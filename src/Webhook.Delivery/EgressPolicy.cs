@@ -43,7 +43,7 @@ public sealed class EgressPolicy
     /// Why the scheme of <paramref name="url"/> is blocked, or null if it is allowed. A stored URL may date from a time when
     /// plain HTTP was allowed.
     /// </summary>
-    public string? Blocks(Uri url)
+    public string? GetBlockReason(Uri url)
     {
         ArgumentNullException.ThrowIfNull(url);
         return _allowHttp || url.Scheme != Uri.UriSchemeHttp ? null : "plain http:// is not allowed; use https://";
@@ -53,9 +53,9 @@ public sealed class EgressPolicy
     /// Why <paramref name="address"/> is blocked, or null if it is allowed. An IPv4 address embedded in an IPv6 address is
     /// checked separately, even if the IPv6 network is allowed.
     /// </summary>
-    public string? Blocks(IPAddress address)
+    public string? GetBlockReason(IPAddress address)
     {
-        var embedded = EmbeddedIPv4.Of(address);
+        var embedded = EmbeddedIPv4.From(address);
         if (embedded.Addresses.FirstOrDefault(a => !IsAllowed(a)) is { } inner)
         {
             return $"the address {address} embeds {inner}, which {Advice}";
@@ -70,22 +70,22 @@ public sealed class EgressPolicy
     /// Checks <paramref name="url"/> without a DNS lookup. Returns a warning if every POST to it is certain to fail, otherwise
     /// null.
     /// </summary>
-    public string? Foresees(Uri url, out ErrorKind kind)
+    public string? CheckUrl(Uri url, out ErrorKind kind)
     {
         ArgumentNullException.ThrowIfNull(url);
         kind = ErrorKind.Other;
-        if (Blocks(url) is { } plain)
+        if (GetBlockReason(url) is { } plain)
         {
             kind = ErrorKind.PlainHttp;
             return $"Every POST to this URL will fail: {plain}.";
         }
 
-        if (HostName.InAscii(url)?.TrimEnd('.') is not { } host)
+        if (HostName.ToAscii(url)?.TrimEnd('.') is not { } host)
         {
             return "Every POST to this URL will fail: its host is not a valid internationalized domain name (IDNA).";
         }
 
-        if (AddressOf(host.Trim('[', ']')) is { } address && Blocks(address) is { } reason)
+        if (AddressOf(host.Trim('[', ']')) is { } address && GetBlockReason(address) is { } reason)
         {
             kind = ErrorKind.ReservedAddress;
             return $"Every POST to this URL will fail: {reason}.";
@@ -135,7 +135,7 @@ internal readonly record struct EmbeddedIPv4(IReadOnlyList<IPAddress> Addresses,
     private static readonly IPNetwork Teredo = IPNetwork.Parse("2001::/32");
     private static readonly IPNetwork Compatible = IPNetwork.Parse("::/96");
 
-    public static EmbeddedIPv4 Of(IPAddress address)
+    public static EmbeddedIPv4 From(IPAddress address)
     {
         if (address.AddressFamily != AddressFamily.InterNetworkV6
             || address.Equals(IPAddress.IPv6Any)

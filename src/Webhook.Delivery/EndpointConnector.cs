@@ -43,7 +43,7 @@ internal sealed class EndpointConnector(
     {
         var url = context.InitialRequestMessage.RequestUri!;
         var exchange = (context.InitialRequestMessage as PostMessage)?.Exchange;
-        if (policy.Blocks(url) is { } plain)
+        if (policy.GetBlockReason(url) is { } plain)
         {
             throw new BlockedAddressException(plain, ErrorKind.PlainHttp);
         }
@@ -84,7 +84,7 @@ internal sealed class EndpointConnector(
         }
 
         // One blocked address rejects the whole DNS response, since it may be a rebinding attack.
-        if (addresses.Select(policy.Blocks).FirstOrDefault(reason => reason is not null) is { } blocked)
+        if (addresses.Select(policy.GetBlockReason).FirstOrDefault(reason => reason is not null) is { } blocked)
         {
             throw new BlockedAddressException(blocked, ErrorKind.ReservedAddress);
         }

@@ -17,7 +17,7 @@ internal static class PostBody
     /// <summary>
     /// Escapes the non-ASCII characters in <paramref name="json"/>. This is safe because they occur only in strings.
     /// </summary>
-    public static ReadOnlyMemory<byte> Of(ReadOnlyMemory<byte> json)
+    public static ReadOnlyMemory<byte> Encode(ReadOnlyMemory<byte> json)
     {
         if (Ascii.IsValid(json.Span))
         {

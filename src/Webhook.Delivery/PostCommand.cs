@@ -43,9 +43,9 @@ internal sealed class PostCommand
         (long Number, long CompleteUntil) sequence, string payload, DateTimeOffset now)
     {
         // Use the URL as a delivery sends it, with an ASCII host name that any client can resolve.
-        var target = RequestTarget.Of(new Uri(callbackUrl));
+        var target = RequestTarget.From(new Uri(callbackUrl));
         _url = $"{target.Scheme}://{target.Authority}{target.PathAndQuery}";
-        var sent = PostBody.Of(Encoding.UTF8.GetBytes(payload));
+        var sent = PostBody.Encode(Encoding.UTF8.GetBytes(payload));
         _contentType = PostBody.TypeOf(sent.Span);
         _body = Invisible.Replace(Encoding.UTF8.GetString(sent.Span), match =>
             string.Create(CultureInfo.InvariantCulture, $"\\u{(int)match.ValueSpan[0]:x4}"));

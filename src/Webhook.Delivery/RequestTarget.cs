@@ -21,7 +21,7 @@ internal static class RequestTarget
     private static readonly UriCreationOptions AsWritten = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     /// <summary>Returns <paramref name="url"/> with the host, path and query as they are sent.</summary>
-    public static Uri Of(Uri url)
+    public static Uri From(Uri url)
     {
         var text = url.OriginalString.AsSpan();
         var rest = text[(text.IndexOf("://", StringComparison.Ordinal) + 3)..];
@@ -39,7 +39,7 @@ internal static class RequestTarget
 
     // compat: 0.3 accepted host names that have no ASCII (IDNA) form.
     /// <summary>The host in ASCII, or as registered if it has no ASCII form.</summary>
-    public static string HostOf(Uri url) => HostName.InAscii(url) ?? url.Host;
+    public static string HostOf(Uri url) => HostName.ToAscii(url) ?? url.Host;
 
     private static string Encode(ReadOnlySpan<char> written)
     {

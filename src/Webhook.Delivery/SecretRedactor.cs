@@ -54,7 +54,7 @@ internal sealed partial class SecretRedactor
         _fragments = new Lazy<Dictionary<string, bool>>(BuildFragments, LazyThreadSafetyMode.None);
         foreach (var secret in secrets.Where(s => s.Length > 0))
         {
-            var prefix = OpenLengthOf(secret);
+            var prefix = PublicPrefixLength(secret);
             var word = Word.Match(secret, prefix);
             if (word.Length == secret.Length || secret.Length < MinTruncatedLength)
             {
@@ -87,7 +87,7 @@ internal sealed partial class SecretRedactor
     private static partial Regex SecretName { get; }
 
     /// <summary>Creates a redactor for all secrets in <paramref name="request"/>.</summary>
-    public static SecretRedactor Of(PostRequest request)
+    public static SecretRedactor For(PostRequest request)
     {
         var settings = request.Settings;
         var secrets = new[] { settings.SigningSecret, settings.PreviousSecret }.OfType<Secret>().Select(s => s.Value).ToList();
@@ -99,7 +99,7 @@ internal sealed partial class SecretRedactor
         {
             secrets.Add(value);
             secrets.Add(value.Trim());
-            secrets.Add(value[OpenLengthOf(value)..].Trim());
+            secrets.Add(value[PublicPrefixLength(value)..].Trim());
             secrets.AddRange(PasswordsOf(value));
         }
 
@@ -124,7 +124,7 @@ internal sealed partial class SecretRedactor
     }
 
     /// <summary>The length of the non-secret prefix of <paramref name="value"/>, such as "Bearer ".</summary>
-    internal static int OpenLengthOf(string value) => PublicPrefix.Match(value).Length;
+    internal static int PublicPrefixLength(string value) => PublicPrefix.Match(value).Length;
 
     /// <summary>
     /// Matches <paramref name="word"/> only where it is used as a value: in quotes, or after "=", ":" or "password".
@@ -139,7 +139,7 @@ internal sealed partial class SecretRedactor
     private Dictionary<string, bool> BuildFragments()
     {
         var fragments = new Dictionary<string, bool>(StringComparer.Ordinal);
-        var plain = _secrets.Select(secret => (secret.Text, OpenLengthOf(secret.Text)));
+        var plain = _secrets.Select(secret => (secret.Text, PublicPrefixLength(secret.Text)));
         foreach (var (form, prefix) in plain.Concat(_secrets.SelectMany(secret => EncodedForms(secret.Text))))
         {
             AddFragments(fragments, form, prefix);
@@ -258,7 +258,7 @@ internal sealed partial class SecretRedactor
     /// </summary>
     private static IEnumerable<(string Form, int PrefixLength)> EncodedForms(string secret)
     {
-        var prefix = secret[..OpenLengthOf(secret)];
+        var prefix = secret[..PublicPrefixLength(secret)];
         foreach (var escape in new Func<string, string>[]
         {
             Uri.EscapeDataString, JavaScriptEncoder.Default.Encode, text => WebUtility.HtmlEncode(text),

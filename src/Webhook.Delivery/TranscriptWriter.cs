@@ -53,7 +53,7 @@ internal static class TranscriptWriter
     /// <param name="request">The request whose secrets are redacted.</param>
     public static HttpMessageText ResponseOf(HttpResponseMessage response, string body, PostRequest request)
     {
-        var redactor = SecretRedactor.Of(request);
+        var redactor = SecretRedactor.For(request);
         var headers = response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated)
             .SelectMany(h => h.Value.Select(value => new HttpHeaderText(redactor.Redact(h.Key), redactor.Redact(value))));
         var status = string.Create(

@@ -38,7 +38,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     private readonly HttpMessageInvoker _pooled;
     private readonly HttpMessageInvoker _unpooled;
     private readonly ObjectPool<CancellationTokenSource> _deadlines;
-    private readonly TokenServer _tokenServer;
+    private readonly TokenClient _tokenClient;
     private readonly TokenCache _tokens;
 
     /// <summary>Creates a client with its own connection pool.</summary>
@@ -64,8 +64,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         var idle = new IdleConnections(limit);
         _pooled = CreateInvoker(options, connector, idle, Timeout.InfiniteTimeSpan);
         _unpooled = CreateInvoker(options, connector, idle, TimeSpan.Zero);
-        _tokenServer = new TokenServer(options, connector, secrets, clock);
-        _tokens = new TokenCache(_tokenServer.FetchAsync, clock);
+        _tokenClient = new TokenClient(options, connector, secrets, clock);
+        _tokens = new TokenCache(_tokenClient.FetchAsync, clock);
     }
 
     /// <inheritdoc />
@@ -86,7 +86,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     {
         _pooled.Dispose();
         _unpooled.Dispose();
-        _tokenServer.Dispose();
+        _tokenClient.Dispose();
         (_deadlines as IDisposable)?.Dispose();
     }
 
@@ -135,7 +135,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             body = transformed.Body;
         }
 
-        body = PostBody.Of(body);
+        body = PostBody.Encode(body);
         request = body.Equals(request.Payload) ? request : request with { Payload = body };
         return null;
     }
@@ -208,7 +208,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             }
 
             _tokens.Forget(client, token);
-            refused = result with { Error = AnswerReader.TokenRefused, ErrorKind = ErrorKind.WrongAuthorization };
+            refused = result with { Error = ResponseReader.TokenRefused, ErrorKind = ErrorKind.WrongAuthorization };
             if (token.At >= start)
             {
                 return refused;
@@ -259,7 +259,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             using var message = CreateMessage(request, exchange, _clock.GetUtcNow());
             using var response = await client.SendAsync(message, deadline);
             return CreateResult(
-                response, HasBody(response) ? await ReadBodyAsync(response, request, deadline) : AnswerBody.None, request,
+                response, HasBody(response) ? await ReadBodyAsync(response, request, deadline) : ResponseBody.None, request,
                 exchange);
         }
         catch (Exception e)
@@ -269,7 +269,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             {
                 return CreateResult(
                     response,
-                    HasBody(response) ? await ReadBodyAsync(response, request, CancellationToken.None) : AnswerBody.None,
+                    HasBody(response) ? await ReadBodyAsync(response, request, CancellationToken.None) : ResponseBody.None,
                     request, exchange);
             }
 
@@ -301,7 +301,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         var seconds = now.ToUnixTimeSeconds();
         var content = new ReadOnlyMemoryContent(request.Payload);
         content.Headers.TryAddWithoutValidation("Content-Type", PostBody.TypeOf(request.Payload.Span));
-        var message = new PostMessage(RequestTarget.Of(request.CallbackUrl), exchange)
+        var message = new PostMessage(RequestTarget.From(request.CallbackUrl), exchange)
         {
             Content = content,
             Version = HttpVersion.Version11,
@@ -338,11 +338,11 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         }
     }
 
-    private PostResult CreateResult(HttpResponseMessage response, AnswerBody body, PostRequest request, HttpExchange exchange)
+    private PostResult CreateResult(HttpResponseMessage response, ResponseBody body, PostRequest request, HttpExchange exchange)
     {
         var status = (int)response.StatusCode;
         var result = new PostResult(
-            AttemptRules.OutcomeOf(status), status, null, body.Excerpt, null, TimedOut: false, exchange.StartedAt,
+            AttemptRules.Classify(status), status, null, body.Excerpt, null, TimedOut: false, exchange.StartedAt,
             exchange.Duration)
         {
             Reached = true,
@@ -350,12 +350,12 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         if (!response.IsSuccessStatusCode)
         {
             var now = _clock.GetUtcNow();
-            var (kind, problem) = AnswerReader.Explain(response, body, request, now);
+            var (kind, problem) = ResponseReader.Explain(response, body, request, now);
             result = result with
             {
                 Error = problem,
                 ErrorKind = kind,
-                RetryAfter = AnswerReader.RetryAfter(response, now),
+                RetryAfter = ResponseReader.RetryAfter(response, now),
             };
         }
 
@@ -363,7 +363,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             ? result
             : result with
             {
-                Warning = response.IsSuccessStatusCode ? AnswerReader.WarningFor(response, body, request) : null,
+                Warning = response.IsSuccessStatusCode ? ResponseReader.WarningFor(response, body, request) : null,
                 Transcript = new HttpTranscript(
                     TranscriptWriter.RequestOf(sent.ToArray()), TranscriptWriter.ResponseOf(response, body.Text, request)),
             };
@@ -376,7 +376,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// <summary>
     /// Reads the start of the body for display. Read errors are ignored, since only the status decides the outcome.
     /// </summary>
-    private static async Task<AnswerBody> ReadBodyAsync(
+    private static async Task<ResponseBody> ReadBodyAsync(
         HttpResponseMessage response, PostRequest request, CancellationToken deadline)
     {
         var limit = response.IsSuccessStatusCode ? MaxBodyBytes : MaxErrorBodyBytes;
@@ -397,8 +397,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         }
 
         var text = length == 0
-            ? AnswerBody.None
-            : AnswerBody.Read(buffer.AsSpan(0, length), SecretRedactor.Of(request), response.Content.Headers);
+            ? ResponseBody.None
+            : ResponseBody.Read(buffer.AsSpan(0, length), SecretRedactor.For(request), response.Content.Headers);
         ArrayPool<byte>.Shared.Return(buffer);
         return text;
     }

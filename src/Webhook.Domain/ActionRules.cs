@@ -27,13 +27,13 @@ internal static class ActionRules
     /// <summary>Returns a rejection if the subscription was never created; otherwise null.</summary>
     public static Decision? IfMissing(SubscriptionState state) =>
         state.Generation == 0
-            ? Decision.Rejected(CommandFault.NotFound, "id", SubscriptionRules.NoSubscription)
+            ? Decision.Rejected(CommandError.NotFound, "id", SubscriptionRules.NoSubscription)
             : null;
 
     /// <summary>Returns a rejection if the subscription is cancelled; otherwise null.</summary>
     public static Decision? IfCancelled(SubscriptionState state) =>
         state.IsCancelled
-            ? Decision.Rejected(CommandFault.Conflict, "id", "The subscription is cancelled. Create it again first.")
+            ? Decision.Rejected(CommandError.Conflict, "id", "The subscription is cancelled. Create it again first.")
             : null;
 
     private static Decision Unchanged => new([], new CommandReply.View(Stored: null));

@@ -12,7 +12,7 @@ public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandRe
     public static readonly Decision Nothing = new([], null);
 
     /// <summary>No records, and a reply that explains the rejection.</summary>
-    public static Decision Rejected(CommandFault reason, string? field, string detail) =>
+    public static Decision Rejected(CommandError reason, string? field, string detail) =>
         new([], new CommandReply.Direct(new CommandRejected(reason, field, detail)));
 }
 

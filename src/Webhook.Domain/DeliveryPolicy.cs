@@ -11,10 +11,10 @@ namespace Webhook.Domain;
 public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLimit, TimeSpan Retention, bool AllowHttp)
 {
     /// <summary>The maximum total payload size of a subscription's queued and parked events.</summary>
-    public const long HeldBytes = 16L * 1024 * 1024;
+    public const long MaxBytes = 16L * 1024 * 1024;
 
     /// <summary>The longest period that one summary can cover when a quiet subscription's summaries are merged.</summary>
-    public static readonly TimeSpan LongestSummary = TimeSpan.FromDays(7);
+    public static readonly TimeSpan MaxSummarySpan = TimeSpan.FromDays(7);
 
     /// <summary>
     /// How long events appear in delivery statements. An event stays a few days longer if its summary also has newer events.
@@ -23,7 +23,7 @@ public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLim
 
     /// <summary>The cutoff for deleting summaries, given the cutoff for deleting records.</summary>
     public DateTimeOffset SummariesBefore(DateTimeOffset recordsBefore) =>
-        Statement < Retention ? recordsBefore : recordsBefore + Retention - Statement - LongestSummary;
+        Statement < Retention ? recordsBefore : recordsBefore + Retention - Statement - MaxSummarySpan;
 
     /// <summary>The cap on an endpoint's <c>Retry-After</c>.</summary>
     public static readonly TimeSpan MaxRetryAfter = TimeSpan.FromHours(1);

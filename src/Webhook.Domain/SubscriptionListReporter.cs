@@ -68,7 +68,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
 
         _lastChecked = durable;
         var fields = GetFields(durable, now);
-        var undelivered = durable.Held.Outbox.Count;
+        var undelivered = durable.Held.Queued.Count;
         // An empty queue is reported immediately.
         if (!always && _fields == fields && (undelivered > 0 || _undelivered == 0))
         {
@@ -106,7 +106,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         {
             CorrectCount(durable, now);
         }
-        else if (durable.Held.Outbox.Count != _undelivered)
+        else if (durable.Held.Queued.Count != _undelivered)
         {
             SetTimer();
         }
@@ -115,7 +115,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     /// <summary>Writes the row if its queued count is off at all.</summary>
     public void CorrectCount(SubscriptionState durable, DateTimeOffset now)
     {
-        if (durable.Held.Outbox.Count != _undelivered)
+        if (durable.Held.Queued.Count != _undelivered)
         {
             Report(durable, now, always: true);
         }

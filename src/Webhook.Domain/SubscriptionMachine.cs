@@ -76,7 +76,7 @@ public sealed partial class SubscriptionMachine
             ? new Rejected(
                 e.SubscriptionId, e.EventId, RejectReason.Overloaded, null,
                 "The event cannot be stored right now. Retry shortly.")
-            : new CommandRejected(CommandFault.Unavailable, null, "The subscription is temporarily unavailable. Retry shortly.");
+            : new CommandRejected(CommandError.Unavailable, null, "The subscription is temporarily unavailable. Retry shortly.");
 
     /// <summary>Handles an event, a command or a query. <paramref name="replyTo"/> gets exactly one reply.</summary>
     public void Receive(ISubscriptionMessage message, object replyTo, DateTimeOffset now)
@@ -158,7 +158,7 @@ public sealed partial class SubscriptionMachine
 
         foreach (var queued in plan.Start)
         {
-            StartAttempt(Attempt.Of(Ahead, queued, _readySince));
+            StartAttempt(Attempt.Create(Ahead, queued, _readySince));
         }
 
         ScheduleRetry(plan.Wake, now);
@@ -337,7 +337,7 @@ public sealed partial class SubscriptionMachine
                 }
                 else
                 {
-                    StartAttempt(Attempt.Of(Ahead, probe, _readySince) with { IsProbe = true });
+                    StartAttempt(Attempt.Create(Ahead, probe, _readySince) with { IsProbe = true });
                 }
 
                 return;
@@ -433,7 +433,7 @@ public sealed partial class SubscriptionMachine
         else if (_isTesting)
         {
             _effects.Reply(
-                replyTo, new CommandRejected(CommandFault.Conflict, null, "A test is already in progress. Wait for its result."));
+                replyTo, new CommandRejected(CommandError.Conflict, null, "A test is already in progress. Wait for its result."));
         }
         else
         {
@@ -452,7 +452,7 @@ public sealed partial class SubscriptionMachine
             result is not null
                 ? new TestSent(webhookId, result)
                 : new CommandRejected(
-                    CommandFault.Unavailable, null, "The test was not sent because the node is stopping. Try again."));
+                    CommandError.Unavailable, null, "The test was not sent because the node is stopping. Try again."));
         Drive(now);
     }
 
@@ -462,7 +462,7 @@ public sealed partial class SubscriptionMachine
         if (!InFlight.IsStopping && _notifications.Next(Durable) is { } notification)
         {
             _notifications = _notifications.Begin(Durable, notification);
-            _effects.NotifyOperators(NotificationBody.EventOf(_id, notification));
+            _effects.NotifyOperators(NotificationBody.CreateEvent(_id, notification));
         }
     }
 

@@ -94,10 +94,10 @@ public static class SubscriptionRules
         var held = CreateQueuedEvent(next, e.EventId, e.At, e.Payload) with { Number = e.Number, TraceParent = e.TraceParent };
         var accepted = next with
         {
-            Held = next.Held.Queue(held),
+            Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
-            Remembered = next.Remembered.Add(new RememberedId(e.EventId, held.Hash, e.At, held.PayloadRecord)),
+            Deduplication = next.Deduplication.Add(new DeduplicationEntry(e.EventId, held.Hash, e.At, held.PayloadRecord)),
         };
         return next.IsSuspended ? WithNewControlVersion(EndSuspension(accepted, e.At)) : accepted;
     }
@@ -107,7 +107,7 @@ public static class SubscriptionRules
         string eventId,
         DateTimeOffset at,
         ReadOnlyMemory<byte> payload
-    ) => new(NextPosition(next), next.Sequence, eventId, PayloadHash.Of(payload.Span), at, payload, 0, null);
+    ) => new(NextPosition(next), next.Sequence, eventId, PayloadHash.Compute(payload.Span), at, payload, 0, null);
 
     private static SubscriptionState Replayed(SubscriptionState next, DeliveredEventReplayed e)
     {
@@ -119,7 +119,7 @@ public static class SubscriptionRules
         };
         return next with
         {
-            Held = next.Held.Queue(held),
+            Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
         };
@@ -167,10 +167,10 @@ public static class SubscriptionRules
         {
             ErasureRecord = next.Sequence,
             Held = e.EventIds.Aggregate(next.Held, (held, eventId) => held.Remove(eventId)),
-            Attempts = [.. next.Attempts.Select(a => e.EventIds.Contains(a.EventId) ? a.WithoutAnswer() : a)],
+            Attempts = [.. next.Attempts.Select(a => e.EventIds.Contains(a.EventId) ? a.WithoutResponse() : a)],
             LastError = next.Attempts.FirstOrDefault(a => e.EventIds.Contains(a.EventId) && a.Problem == next.LastError)
                 is { } erased
-                ? erased.WithoutAnswer().Problem
+                ? erased.WithoutResponse().Problem
                 : next.LastError,
         };
 

@@ -79,7 +79,7 @@ public sealed record SubscriptionState
     public EventQueue Held { get; init; } = EventQueue.None;
 
     /// <summary>Recently accepted event ids, for detecting duplicates.</summary>
-    public DeduplicationWindow Remembered { get; init; } = DeduplicationWindow.None;
+    public DeduplicationWindow Deduplication { get; init; } = DeduplicationWindow.None;
 
     /// <summary>
     /// Ids of the events refused since the last delivery, up to <see cref="DeliveryPolicy.MaxConsecutiveRefusals"/>.
@@ -112,7 +112,7 @@ public sealed record SubscriptionState
     public bool IsActive => Generation > 0 && !IsCancelled;
 
     /// <summary>Whether delivery is stopped until a command or a new event restarts it.</summary>
-    public bool IsHeldBack => !IsActive || IsPaused || IsSuspended;
+    public bool IsStopped => !IsActive || IsPaused || IsSuspended;
 
     /// <summary>Whether the subscription is cancelled and its retention period has passed.</summary>
     public bool HasExpired(TimeSpan retention, DateTimeOffset now) => now - CancelledAt >= retention;

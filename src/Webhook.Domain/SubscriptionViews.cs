@@ -40,7 +40,7 @@ public static class SubscriptionViews
     {
         var events = new List<EventView>();
         var (bytes, searched, last) = (0, 0, query.After);
-        foreach (var held in (query.Parked ? durable.Held.Parked : durable.Held.Outbox).Values.SkipWhile(e =>
+        foreach (var held in (query.Parked ? durable.Held.Parked : durable.Held.Queued).Values.SkipWhile(e =>
                 e.Position <= query.After))
         {
             if (searched > MaxSearchedBytes)
@@ -55,7 +55,7 @@ public static class SubscriptionViews
                 continue;
             }
 
-            var learner = Learner.In(held.Payload);
+            var learner = Learner.FromPayload(held.Payload);
             searched += query.Search is null && query.Learner is null ? 0 : held.Payload.Length;
             if ((query.Search is { } text && !Learner.MatchesSearch(text, held.EventId, held.Number, learner))
                 || query.Learner?.IsIn(held.Payload) == false)
@@ -83,7 +83,7 @@ public static class SubscriptionViews
             held is null ? null : Event(held, durable.Held.IsParked(query.EventId)),
             held is { IsReplayed: false }
                 ? held.PayloadRecord
-                : durable.Remembered.Find(query.EventId)?.PayloadRecord ?? durable.CreationRecord,
+                : durable.Deduplication.Find(query.EventId)?.PayloadRecord ?? durable.CreationRecord,
             durable.Settings!.CallbackUrl,
             durable.Settings is { Authorization: not null } or { OAuth: not null },
             held?.Payload ?? default)
@@ -105,9 +105,9 @@ public static class SubscriptionViews
             { IsCancelled: true } => Phase.Cancelled,
             { IsPaused: true } => Phase.Paused,
             { IsSuspended: true } => Phase.Suspended,
-            { Retry: { } retry, Held.Outbox.IsEmpty: false } when !retry.Wait.IsOver(now) => Phase.Waiting,
+            { Retry: { } retry, Held.Queued.IsEmpty: false } when !retry.Wait.IsOver(now) => Phase.Waiting,
             _ when attempts > 0
-                    || state.Held.Outbox.Count > state.Held.Deferred.Count
+                    || state.Held.Queued.Count > state.Held.Deferred.Count
                     || (!state.Held.Deferred.IsEmpty && state.Held.Deferred.Min.Until <= now) => Phase.Delivering,
             _ => Phase.Idle,
         };
@@ -126,7 +126,7 @@ public static class SubscriptionViews
             settings.SigningSecret is not null,
             settings.MaxInFlight,
             phase,
-            state.Held.Outbox.Count,
+            state.Held.Queued.Count,
             state.Held.Parked.Count,
             state.Delivered,
             NextDueAt(state),
@@ -160,7 +160,7 @@ public static class SubscriptionViews
     /// <summary>When the next retry or deferred event is due; null if nothing is scheduled.</summary>
     public static DateTimeOffset? NextDueAt(SubscriptionState state)
     {
-        if (state.IsHeldBack || state.Held.Outbox.IsEmpty)
+        if (state.IsStopped || state.Held.Queued.IsEmpty)
         {
             return null;
         }
@@ -172,7 +172,7 @@ public static class SubscriptionViews
         }
 
         // A retry needs an event to send. If all events are deferred, it waits for the first deferral to end.
-        return state.Held.Deferred.Count < state.Held.Outbox.Count || firstDeferral < retry.Wait.Until
+        return state.Held.Deferred.Count < state.Held.Queued.Count || firstDeferral < retry.Wait.Until
             ? retry.Wait.Until
             : firstDeferral;
     }

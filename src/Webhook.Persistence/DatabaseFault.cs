@@ -17,9 +17,9 @@ public static class DatabaseFault
     private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
     /// <summary>Returns a lower-case description without a final period, for use after a colon.</summary>
-    public static string TextOf(Exception failure)
+    public static string Describe(Exception failure)
     {
-        for (var e = failure; e is not null; e = InnerOf(e))
+        for (var e = failure; e is not null; e = GetInner(e))
         {
             if (TryDescribe(e) is { } text)
             {
@@ -31,7 +31,7 @@ public static class DatabaseFault
     }
 
     /// <summary>Returns the inner exception, or the first inner exception of an <see cref="AggregateException"/>.</summary>
-    public static Exception? InnerOf(Exception e) =>
+    public static Exception? GetInner(Exception e) =>
         e is AggregateException aggregate ? aggregate.InnerExceptions.FirstOrDefault() : e.InnerException;
 
     private static string? TryDescribe(Exception e) =>

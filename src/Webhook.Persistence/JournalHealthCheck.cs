@@ -42,7 +42,7 @@ public sealed class JournalHealthCheck(Database database)
         var error =
             plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker has tripped."
             : InFlightWrites.Get(system).PersistentFailure is { } failure
-                ? $"Journal writes are failing: {DatabaseFault.TextOf(failure)}."
+                ? $"Journal writes are failing: {DatabaseFault.Describe(failure)}."
             : await GetProbeErrorAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
         return error is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(error);
     }
@@ -85,7 +85,7 @@ public sealed class JournalHealthCheck(Database database)
         }
         catch (Exception e)
         {
-            return $"The database read/write check failed: {DatabaseFault.TextOf(e)}.";
+            return $"The database read/write check failed: {DatabaseFault.Describe(e)}.";
         }
     }
 

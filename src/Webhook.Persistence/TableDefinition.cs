@@ -3,7 +3,7 @@ using LinqToDB.Data;
 namespace Webhook.Persistence;
 
 /// <summary>Creates the tables that a node needs.</summary>
-public interface ITableCreation
+public interface ITableCreator
 {
     /// <summary>Creates missing tables and migrates tables from earlier versions.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable or denied permission.</exception>

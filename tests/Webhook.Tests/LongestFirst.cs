@@ -23,7 +23,7 @@ internal sealed class LongestFirst(
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
-        nameof(Browsers), nameof(Clustering.FoundingTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.LessonOutboxTests),
+        nameof(Browsers), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.LessonOutboxTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Messages.SenderTests), nameof(Messages.SenderLifetimeTests), nameof(Consoles), nameof(Telemetry.NodeLogTests),
         nameof(Cli.DemoCommandTests), nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),

@@ -17,7 +17,7 @@ internal static class SampleCommands
             DefaultValueFactory = _ => "http://127.0.0.1:9000",
         };
         var failEvery = new Option<int>("--fail-every") { Description = "Return 500 for every Nth POST; 0 for never" };
-        failEvery.Demand(n => n >= 0, "is negative", "use 0 or more");
+        failEvery.Require(n => n >= 0, "is negative", "use 0 or more");
         var command = new Command("endpoint", "Accept POSTs on any path and print them until stopped") { listen, failEvery };
         command.SetAction((parsed, cancellation) =>
             SampleEndpoint.RunAsync(parsed.GetRequiredValue(listen), parsed.GetValue(failEvery), cancellation));
@@ -60,8 +60,8 @@ internal static class SampleCommands
         {
             Description = "SQLite file to use as a transactional outbox, which keeps events until the cluster accepts them",
         };
-        every.Demand(t => t > TimeSpan.Zero, "must be positive", "use a duration such as 00:00:01");
-        count.Demand(n => n >= 0, "is negative", "use 0 or more");
+        every.Require(t => t > TimeSpan.Zero, "must be positive", "use a duration such as 00:00:01");
+        count.Require(n => n >= 0, "is negative", "use 0 or more");
         var command = new Command("sender", "Send events at a fixed interval and print each receipt until stopped")
         {
             contact, subscription, callback, every, count, host, publicHost, outbox,

@@ -30,7 +30,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
         }
 
         // The failover may also have lost the key that encrypted the secrets in this state.
-        keys.StoreAgain();
+        keys.RestoreLostKeys();
         var missing = 0L;
         await database
             .WriteAsync(async connection =>

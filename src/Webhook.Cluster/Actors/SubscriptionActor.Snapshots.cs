@@ -16,7 +16,7 @@ public sealed partial class SubscriptionActor
             state.Settings is { } settings
                 ? snapshot with
                 {
-                    State = state with { Settings = settings.SelectSecrets(_services.Secrets.Reseal) },
+                    State = state with { Settings = settings.SelectSecrets(_services.Secrets.Reencrypt) },
                 }
                 : snapshot);
     }

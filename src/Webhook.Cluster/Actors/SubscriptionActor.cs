@@ -143,7 +143,8 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 Accept(accept);
                 break;
             case PutSubscription put:
-                _machine.Receive(put with { Change = _services.Secrets.Unify(put.Change, _machine.Ahead.Settings) }, Sender, Now);
+                var change = _services.Secrets.ReuseCiphertexts(put.Change, _machine.Ahead.Settings);
+                _machine.Receive(put with { Change = change }, Sender, Now);
                 break;
             default:
                 _machine.Receive(message, Sender, Now);
@@ -168,7 +169,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     protected override void RejectAsOverloaded(AcceptEvent accept)
     {
         var receipt = (Receipt)SubscriptionMachine.TemporaryRejection(accept);
-        _services.Meter.Answered(receipt);
+        _services.Meter.RecordReceipt(receipt);
         Sender.Tell(receipt);
     }
 
@@ -197,7 +198,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         if (message is Receipt receipt)
         {
             _services.Admission.Release();
-            _services.Meter.Answered(receipt);
+            _services.Meter.RecordReceipt(receipt);
         }
 
         var traced = replyTo as TracedSender;
@@ -237,7 +238,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
         if (ended.Result is { } result)
         {
-            _services.Meter.Began(result.StartedAt - ended.Attempt.PossibleAt);
+            _services.Meter.RecordLateness(result.StartedAt - ended.Attempt.PossibleAt);
             if (result.Outcome == Outcome.Delivered)
             {
                 FailPoint.Reach(FailPoint.BeforeDeliveryRecord);
@@ -288,7 +289,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     public void Recorded(SubscriptionEvent record, IReadOnlyList<RecordOutcome> deliveries)
     {
         ClearWriteFailure();
-        _services.Meter.DeliveredAfter(deliveries, _machine.Durable.CreationRecord);
+        _services.Meter.RecordLatency(deliveries, _machine.Durable.CreationRecord);
         foreach (var part in record.Parts)
         {
             _services.Meter.Recorded(part, _machine.Durable);

@@ -40,7 +40,7 @@ public static class ApiSetup
         app.MapOpenApi("/openapi/v1.json");
         var all = app.MapGroup("/v1").AddEndpointFilter<AuditLog>();
         EventEndpoints.MapSending(all.MapGroup("/subscriptions"));
-        var api = all.MapGroup("").RequireAuthorization(Policies.Calling);
+        var api = all.MapGroup("").RequireAuthorization(Policies.CallApi);
         var subscriptions = api.MapGroup("/subscriptions");
         SubscriptionEndpoints.Map(subscriptions);
         SubscriptionActionEndpoints.Map(subscriptions);

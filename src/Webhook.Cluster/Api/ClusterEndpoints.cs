@@ -35,7 +35,7 @@ internal static class ClusterEndpoints
             return Problem.Invalid("regions", "Expected true or false. The default is true.");
         }
 
-        return Results.Ok(await cluster.LookAsync(withRegions, cancellation));
+        return Results.Ok(await cluster.GetViewAsync(withRegions, cancellation));
     }
 
     private static async Task<IResult> RemoveAsync(

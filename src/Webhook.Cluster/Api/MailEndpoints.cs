@@ -25,7 +25,7 @@ internal static class MailEndpoints
             return problem;
         }
 
-        if (!mail.IsPossible)
+        if (!mail.IsConfigured)
         {
             return Problem.Create(StatusCodes.Status409Conflict, null, "Email is not configured. Set Webhook:Mail:Host.");
         }

@@ -13,19 +13,19 @@ internal static class ReaderView
 {
     /// <summary>Returns the part of <paramref name="reply"/> that <paramref name="user"/> may see.</summary>
     public static object Filter(object reply, ClaimsPrincipal user) =>
-        Policies.SeesAll(user)
+        Policies.CanViewAll(user)
             ? reply
             : reply switch
             {
                 SubscriptionView { Retry: { } retry } view => view with
                 {
-                    Retry = retry with { LastError = AnswerReader.WithoutAnswer(retry.LastError) },
+                    Retry = retry with { LastError = ResponseReader.StripDetails(retry.LastError) },
                 },
-                SubscriptionListRow row => row with { LastError = AnswerReader.WithoutAnswer(row.LastError) },
+                SubscriptionListRow row => row with { LastError = ResponseReader.StripDetails(row.LastError) },
                 AttemptList latest => new AttemptList(
                     [
                         .. latest.Attempts.Select(attempt =>
-                            attempt with { Excerpt = null, Error = AnswerReader.WithoutAnswer(attempt.Error) }),
+                            attempt with { Excerpt = null, Error = ResponseReader.StripDetails(attempt.Error) }),
                     ]),
                 _ => reply,
             };

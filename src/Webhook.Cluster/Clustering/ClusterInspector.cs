@@ -14,7 +14,7 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
 
     private Akka.Cluster.Cluster Cluster => Akka.Cluster.Cluster.Get(system);
 
-    public async Task<ClusterView> LookAsync(bool withRegions, CancellationToken cancellation)
+    public async Task<ClusterView> GetViewAsync(bool withRegions, CancellationToken cancellation)
     {
         var state = Cluster.State;
         var members = state
@@ -43,18 +43,18 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
     /// <summary>Marks a member as down. Returns its <see cref="Address"/>, or a <see cref="CommandRejected"/>.</summary>
     public object Down(string address) => Move(address, CheckDown, Cluster.Down);
 
-    private static CommandRejected Rejected(CommandFault reason, string detail) => new(reason, "address", detail);
+    private static CommandRejected Rejected(CommandError reason, string detail) => new(reason, "address", detail);
 
     private object Move(string address, Func<Member, string?> check, Action<Address> move)
     {
         if (Find(address) is not { } member)
         {
-            return Rejected(CommandFault.NotFound, "No member has this address.");
+            return Rejected(CommandError.NotFound, "No member has this address.");
         }
 
         if (check(member) is { } error)
         {
-            return Rejected(CommandFault.Conflict, error);
+            return Rejected(CommandError.Conflict, error);
         }
 
         move(member.Address);

@@ -199,7 +199,7 @@ internal sealed partial class ClusterJoinService(
 
             // Write only after a successful read. Otherwise this node could restore its deleted row without noticing that it was
             // replaced.
-            var hasWritten = rows is not null && await TryAsync(token => members.SeenAsync(self, process, token), stopping);
+            var hasWritten = rows is not null && await TryAsync(token => members.HeartbeatAsync(self, process, token), stopping);
             written |= hasWritten;
             var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
             foreach (var member in silent.Observe(reachable, hasWritten ? rows : null))
@@ -281,7 +281,7 @@ internal sealed partial class ClusterJoinService(
             if (_warnedAt is not { } last || clock.GetElapsedTime(last) >= WarningInterval)
             {
                 _warnedAt = clock.GetTimestamp();
-                LogFault(DatabaseFault.TextOf(e));
+                LogFault(DatabaseFault.Describe(e));
             }
         }
         catch (Exception)

@@ -31,7 +31,7 @@ public sealed class MemberTable(Database database)
     /// Writes a heartbeat for <paramref name="process"/> at <paramref name="address"/>, and deletes expired rows.
     /// </summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
-    public async Task SeenAsync(string address, string process, CancellationToken cancellationToken)
+    public async Task HeartbeatAsync(string address, string process, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         await database.WriteAsync(async connection =>
@@ -66,14 +66,14 @@ public sealed class MemberTable(Database database)
     /// <param name="address">The claiming node's address.</param>
     /// <param name="process">The claiming node's <see cref="ProcessIdentity"/>.</param>
     /// <param name="dead">Members to ignore, unless they have written a heartbeat since.</param>
-    /// <param name="founds">
+    /// <param name="bootstraps">
     /// Whether the node is about to bootstrap. If so, the dead members' rows are deleted, which tells any of them that is still
     /// alive that it was replaced.
     /// </param>
     /// <param name="cancellationToken">Cancels the claim.</param>
     /// <exception cref="DbException">The database is unavailable.</exception>
     public async Task<bool> ClaimAsync(
-        string address, string process, IReadOnlyCollection<MemberHeartbeat> dead, bool founds,
+        string address, string process, IReadOnlyCollection<MemberHeartbeat> dead, bool bootstraps,
         CancellationToken cancellationToken)
     {
         var written = dead.Select(d => (d.Address, d.SeenAt)).ToHashSet();
@@ -87,7 +87,7 @@ public sealed class MemberTable(Database database)
                 return false;
             }
 
-            await connection.GetTable<MemberRow>().Where(r => founds || r.Address == address)
+            await connection.GetTable<MemberRow>().Where(r => bootstraps || r.Address == address)
                 .DeleteAsync(cancellationToken);
             var now = await NowAsync(connection, cancellationToken);
             await connection

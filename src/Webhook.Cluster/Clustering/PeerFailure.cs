@@ -19,7 +19,7 @@ public static class PeerFailure
     /// <summary>
     /// Forces a downed node to exit if its graceful shutdown hangs. By then, its subscriptions run on other nodes.
     /// </summary>
-    public static void EndWhenDowned(CoordinatedShutdown shutdown) =>
+    public static void ExitWhenDowned(CoordinatedShutdown shutdown) =>
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "end-though-downed", () =>
         {
             if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason { ExitCode: var code })

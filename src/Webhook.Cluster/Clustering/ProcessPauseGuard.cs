@@ -40,11 +40,11 @@ public sealed class ProcessPauseGuard : IDisposable
     /// Creates a guard that kills this process (exit code 137), because a graceful shutdown could still write to the database. A
     /// supervisor must restart the node.
     /// </summary>
-    public static ProcessPauseGuard KillingThisProcess(TimeSpan limit) => new(limit, TimeProvider.System, Kill);
+    public static ProcessPauseGuard StartForProcess(TimeSpan limit) => new(limit, TimeProvider.System, Kill);
 
     /// <summary>Call this before each database statement.</summary>
     /// <exception cref="InvalidOperationException">The process was paused for too long and is about to exit.</exception>
-    public void ThrowIfStoodStill()
+    public void ThrowIfPaused()
     {
         var pause = _time.GetElapsedTime(Volatile.Read(ref _lastTickAt));
         if (pause <= _limit && Volatile.Read(ref _terminated) == 0)

@@ -23,14 +23,14 @@ internal static class DashboardSetup
     {
         services.AddSingleton(signIn).AddOpenIdSignIn(signIn);
         services.AddSingleton(Brand.From(options));
-        services.AddSingleton(s => ReceiverGuide.Of(
-            OwnSettings.PhrasesOf(
+        services.AddSingleton(s => ReceiverGuide.Create(
+            GuideSettings.GetReplacements(
                 s.GetRequiredService<DeliveryPolicy>(), s.GetRequiredService<DeliveryOptions>(),
                 s.GetRequiredService<MailOptions>())));
         services.AddRazorComponents().AddInteractiveServerComponents();
         services.AddMudServices();
         services.AddCascadingAuthenticationState();
-        services.AddScoped<AuthenticationStateProvider, SessionWatch>();
+        services.AddScoped<AuthenticationStateProvider, SessionRevalidator>();
         services.AddScoped<OperatorActions>();
         services.AddScoped<Drafts>();
         services.AddSingleton<ClusterOverview>();
@@ -71,6 +71,6 @@ internal static class DashboardSetup
         app.MapRazorComponents<App>()
             .AddInteractiveServerRenderMode(server => server.ContentSecurityFrameAncestorsPolicy = null)
             .WithMetadata(PageMetadata.Instance)
-            .RequireAuthorization(Policies.Own);
+            .RequireAuthorization(Policies.ViewOwn);
     }
 }

@@ -23,20 +23,20 @@ internal sealed class OperatorActions(
     /// <param name="detail">Additional text for the audit log entry.</param>
     /// <returns>The change's reply, or a <see cref="CommandRejected"/> if the session has expired or lacks the role.</returns>
     public Task<object> ChangeAsync(string action, string target, Func<Task<object>> change, string? detail = null) =>
-        ChangeAsync(action, target, null, Policies.Operating, change, detail);
+        ChangeAsync(action, target, null, Policies.Operate, change, detail);
 
     /// <summary>Runs a change that both operators and the subscription's customer may make.</summary>
     public Task<object> ChangeAsync(string action, SubscriptionView view, Func<Task<object>> change, string? detail = null) =>
-        ChangeAsync(action, view.Id, view, Policies.ChangingOwn, change, detail);
+        ChangeAsync(action, view.Id, view, Policies.ChangeOwn, change, detail);
 
     /// <summary>Whether the user may view the subscription: staff, or the customer of its current generation.</summary>
-    public Task<bool> MaySeeAsync(SubscriptionView view) => MayAsync(view, Policies.Own);
+    public Task<bool> MaySeeAsync(SubscriptionView view) => MayAsync(view, Policies.ViewOwn);
 
     /// <summary>Whether the user may change the subscription: operators, or the customer of its current generation.</summary>
-    public Task<bool> MayChangeAsync(SubscriptionView view) => MayAsync(view, Policies.ChangingOwn);
+    public Task<bool> MayChangeAsync(SubscriptionView view) => MayAsync(view, Policies.ChangeOwn);
 
     /// <summary>Whether the session has the operator role.</summary>
-    public Task<bool> IsOperatorAsync() => MayAsync(null, Policies.Operating);
+    public Task<bool> IsOperatorAsync() => MayAsync(null, Policies.Operate);
 
     /// <summary>The name of the API key or SSO user; empty if authentication is off.</summary>
     public async Task<string> NameAsync() => (await session.GetAuthenticationStateAsync()).User.Identity?.Name ?? "";
@@ -54,26 +54,26 @@ internal sealed class OperatorActions(
         {
             var reply = allowed
                 ? await change()
-                : new CommandRejected(CommandFault.Conflict, null, "Your session has expired or lacks permission. Sign in "
+                : new CommandRejected(CommandError.Conflict, null, "Your session has expired or lacks permission. Sign in "
                     + "again.");
             result = reply is CommandRejected rejected ? rejected.Reason.ToString() : Done;
-            detail ??= AuditLog.DetailOf(reply);
+            detail ??= AuditLog.GetDetail(reply);
             return reply;
         }
         finally
         {
             // The target may be unvalidated user input, so line breaks are removed before logging.
-            var (key, isCustomer) = (CustomerSession.KeyOf(user, target) ?? "", CustomerSession.IsCustomer(user, target));
+            var (key, isCustomer) = (CustomerSession.GetKeyName(user, target) ?? "", CustomerSession.IsCustomer(user, target));
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation(
                     "{Key} ran {Change} on {Target} in the dashboard{By}: {Result}", key, action, target.ReplaceLineEndings(" "),
                     isCustomer ? " (customer portal)" : "", result);
-            if (result is Done or Stopped or nameof(CommandFault.Unavailable))
+            if (result is Done or Stopped or nameof(CommandError.Unavailable))
             {
                 audit.Add(
-                    isCustomer ? AuditEntry.CustomersLink : key, action, target,
+                    isCustomer ? AuditEntry.PortalLink : key, action, target,
                     isCustomer ? string.Join(", ", new[] { detail, $"link issued by {key}" }.OfType<string>()) : detail,
-                    isSure: result == Done);
+                    isConfirmed: result == Done);
             }
         }
     }

@@ -33,6 +33,6 @@ internal static class PageForms
     public static string UrlFor(HttpContext context, string path) => context.Request.PathBase.ToUriComponent() + path;
 
     private static async Task<bool> IsSameOriginAsync(HttpContext context) =>
-        RequestOrigin.ComesFromHere(context.Request)
+        RequestOrigin.IsSameOrigin(context.Request)
         || await context.RequestServices.GetRequiredService<IAntiforgery>().IsRequestValidAsync(context);
 }

@@ -21,7 +21,7 @@ internal static class PageSecurity
             return next(context);
         }
 
-        if (RequestOrigin.ComesFromElsewhere(context.Request) || RequestOrigin.IsMisnamed(context))
+        if (RequestOrigin.IsCrossOrigin(context.Request) || RequestOrigin.HasForeignHost(context))
         {
             context.Response.StatusCode = StatusCodes.Status400BadRequest;
             return Task.CompletedTask;

@@ -72,7 +72,7 @@ internal static class ActorSetup
             new WriteFailures(
                 delivery.Interval < MaxWriteBackoff ? delivery.Interval : MaxWriteBackoff),
             registry.Get<SubscriptionActor>,
-            notification => services.GetRequiredService<SubscriptionClient>().HandOverAsync(notification, CancellationToken.None),
+            notification => services.GetRequiredService<SubscriptionClient>().SendAsync(notification, CancellationToken.None),
             services.GetRequiredService<JournalPruner>().RunAsync,
             services.GetRequiredService<SubscriptionListWriter>().Update,
             services.GetRequiredService<MemoryBudget>(),

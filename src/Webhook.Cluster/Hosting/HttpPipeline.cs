@@ -25,7 +25,7 @@ internal static class HttpPipeline
         app.UseAuthentication();
         // Rate limiting needs the authenticated key, and must run before any work is done for the request.
         app.UseRateLimiter();
-        app.UseCopiedAddresses();
+        app.UseTrailingPunctuationRedirect();
         app.UseAuthorization();
         app.UseAntiforgery();
     }

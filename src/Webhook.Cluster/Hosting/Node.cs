@@ -50,7 +50,7 @@ public static partial class Node
             var system = node.Services.GetRequiredService<ActorSystem>();
             Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => LogReady(node));
             var shutdown = CoordinatedShutdown.Get(system);
-            PeerFailure.EndWhenDowned(shutdown);
+            PeerFailure.ExitWhenDowned(shutdown);
             await node.WaitForShutdownAsync();
             await TelemetrySetup.ShutDownAsync(node.Services);
             if (shutdown.ShutdownReason is AnotherNodeReason reason)
@@ -74,7 +74,7 @@ public static partial class Node
     /// <param name="argumentsOnly">
     /// Whether to ignore settings files and environment variables, which are meant for this machine's regular nodes.
     /// </param>
-    /// <exception cref="WrongSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
+    /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
     public static WebApplication Create(string[] args, bool argumentsOnly = false)
     {
         try
@@ -83,7 +83,7 @@ public static partial class Node
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
-            throw new WrongSettingsException(error);
+            throw new InvalidSettingsException(error);
         }
     }
 
@@ -112,11 +112,11 @@ public static partial class Node
         var pauseGuard =
             !isOwnProcess || options.Cluster.SeedNodes.Length == 0
                 ? null
-                : ProcessPauseGuard.KillingThisProcess(PeerFailure.StableAfter);
+                : ProcessPauseGuard.StartForProcess(PeerFailure.StableAfter);
         var file = DatabaseFile.Inspect(options.Persistence);
         var database = Database.Open(
             options.Persistence.Provider, ConnectionStrings.Resolve(options.Persistence),
-            pauseGuard is null ? null : pauseGuard.ThrowIfStoodStill);
+            pauseGuard is null ? null : pauseGuard.ThrowIfPaused);
         builder.AddWebhookLogging();
         builder.FindWebhookAssets();
         builder.WebHost.UseUrls(options.Http.Url).ConfigureKestrel(ApiLimits.Configure)
@@ -135,7 +135,7 @@ public static partial class Node
         builder.Services.AddHealthChecks();
         builder.Services.AddSingleton<SchemaCreationService>()
             .AddHostedService(s => s.GetRequiredService<SchemaCreationService>());
-        builder.Services.AddSingleton<ITableCreation>(s => s.GetRequiredService<SchemaCreationService>());
+        builder.Services.AddSingleton<ITableCreator>(s => s.GetRequiredService<SchemaCreationService>());
         builder.Services.AddWebhookSecurity(options, database).AddWebhookDelivery().AddWebhookClustering(options)
             .AddWebhookStorage().AddWebhookSubscriptions(options).AddWebhookMail(options).AddWebhookApi()
             .AddWebhookDashboard(options.Dashboard, options.SignIn);
@@ -208,12 +208,12 @@ public static partial class Node
         List<string> all = [.. SettingArguments.Validate(args), .. SettingArguments.Validate(variables), .. errors];
         if (options is null || all.Count > 0)
         {
-            throw new WrongSettingsException(all);
+            throw new InvalidSettingsException(all);
         }
 
         if (before is not null && ConnectionStrings.FilePath(options.Persistence) is var now && now != before)
         {
-            throw new WrongSettingsException(
+            throw new InvalidSettingsException(
                 $"Webhook:Persistence:ConnectionString points to {now ?? $"a {options.Persistence.Provider} database"}, but "
                     + $"version 0.3.0 resolved the same settings to {before}, which exists. Either use that file's full path, or "
                     + "move it (to the new location or out of the way) together with the files that start with its name and "

@@ -14,7 +14,7 @@ namespace Webhook.Cluster.Hosting;
 /// </summary>
 internal sealed partial class SchemaCreationService(Database database, ILogger<SchemaCreationService> log)
     : BackgroundService,
-        ITableCreation
+        ITableCreator
 {
     /// <summary>
     /// The tables besides the journal's. The key ring creates its own table, which SQLite nodes normally don't need.
@@ -57,7 +57,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     /// <exception cref="System.Data.Common.DbException">The database is unavailable, or the user lacks permission.</exception>
     internal static async Task CreateAsync(Database database, CancellationToken cancellationToken)
     {
-        await RetentionSearch.RewriteFileOfVersion030Async(database, cancellationToken);
+        await RetentionSearch.VacuumLegacyFileAsync(database, cancellationToken);
         await DatabaseSchema.CreateAsync(database, Tables, cancellationToken);
     }
 
@@ -78,7 +78,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                LogFailure(DatabaseFault.TextOf(e), RetryDelay.TotalSeconds);
+                LogFailure(DatabaseFault.Describe(e), RetryDelay.TotalSeconds);
                 await Task.Delay(RetryDelay, stoppingToken);
             }
         }

@@ -20,7 +20,7 @@ internal static class SecuritySetup
             () => keys.Load(s.GetRequiredService<ILoggerFactory>()), s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(options.Remoting.Tls).AddSingleton<HttpsCertificate>();
         services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>()
-            .AddSingleton<LiveSessions>();
+            .AddSingleton<SessionValidator>();
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>())
             .AddHostedService(s => ActivatorUtilities.CreateInstance<AuditSweep>(s, options.Persistence.Audit));

@@ -76,15 +76,15 @@ internal static class ServiceSetup
                 {
                     Statement = options.Persistence.Statement,
                 })
-            .AddSingleton(MemoryBudget.OfProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
+            .AddSingleton(MemoryBudget.ForProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
             .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
             .AddSingleton<SubscriptionClient>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<SettingsWriter>(
-                s, new Func<SubscriptionView, CancellationToken, Task>(s.GetRequiredService<ContactChange>().LookAsync)))
+                s, new Func<SubscriptionView, CancellationToken, Task>(s.GetRequiredService<ContactChangeHandler>().HandleAsync)))
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<LearnerErasure>()
             .AddSingleton<RefusedEvents>().AddSingleton<StatementReader>().AddSingleton<TransformationPreview>()
-            .AddHostedService<SubscriptionListCompletion>().AddHostedService<SubscriptionListGauges>();
+            .AddHostedService<SubscriptionListBackfill>().AddHostedService<SubscriptionListGauges>();
 
     /// <summary>
     /// Adds email notifications for customers. The hosted service that sends them is registered later, and only if an SMTP server
@@ -92,7 +92,7 @@ internal static class ServiceSetup
     /// </summary>
     public static IServiceCollection AddWebhookMail(this IServiceCollection services, WebhookOptions options) =>
         services.AddSingleton(options.Mail).AddSingleton<CustomerOutageTable>().AddSingleton<ContactTable>()
-            .AddSingleton<ContactChange>()
+            .AddSingleton<ContactChangeHandler>()
             .AddSingleton<Func<MailServer>>(() => new MailServer(options.Mail, options.Http.PublicUrl!))
             .AddSingleton(
                 new MailWriter(

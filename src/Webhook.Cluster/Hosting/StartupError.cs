@@ -16,11 +16,11 @@ internal static class StartupError
     public static string? Describe(Exception failure)
     {
         Exception? transport = null;
-        for (Exception? e = failure; e is not null; e = DatabaseFault.InnerOf(e))
+        for (Exception? e = failure; e is not null; e = DatabaseFault.GetInner(e))
         {
             switch (e)
             {
-                case WrongSettingsException settings:
+                case InvalidSettingsException settings:
                     return settings.Message;
                 case InvalidDataException file:
                     return SettingsFiles.DescribeError(file);
@@ -33,7 +33,8 @@ internal static class StartupError
                 case SocketException socket:
                     return $"Cannot listen on Webhook:Http:Url: {socket.Message}.";
                 case DbException database:
-                    return $"Cannot open the database in Webhook:Persistence:ConnectionString: {DatabaseFault.TextOf(database)}.";
+                    return "Cannot open the database in Webhook:Persistence:ConnectionString: "
+                        + $"{DatabaseFault.Describe(database)}.";
                 case UnauthorizedAccessException denied:
                     return $"{denied.Message} Grant access to the user that runs the node. The database path is set by "
                         + "Webhook:Persistence:ConnectionString.";

@@ -255,7 +255,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
 
     private void Reject(IncomingEvent incoming, Rejected rejected)
     {
-        _meter.Answered(rejected);
+        _meter.RecordReceipt(rejected);
         incoming.ReplyTo.Tell(rejected);
     }
 

@@ -11,7 +11,7 @@ namespace Webhook.Cluster.Mail;
 
 /// <summary>
 /// Stores each subscription's contact verification status, the address notified last, and the time of the last parked-events
-/// email. Addresses are stored as hashes (<see cref="CustomerLinks.ContactOf"/>), so a new address starts out unverified.
+/// email. Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
 /// </summary>
 /// <param name="database">The journal's database.</param>
 public sealed class ContactTable(Database database)
@@ -34,15 +34,15 @@ public sealed class ContactTable(Database database)
 
     /// <summary>Returns the verification status of the current contact address.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<ContactAnswer> AnswerAsync(SubscriptionView view, CancellationToken cancellationToken)
+    public async Task<ContactStatus> GetStatusAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
-        var contact = CustomerLinks.ContactOf(view);
+        var contact = CustomerLinks.HashContact(view);
         var row = await ReadAsync(view.Id, cancellationToken);
-        return contact is null || row is null ? ContactAnswer.None
-            : row.Confirmed == contact ? ContactAnswer.Confirmed
-            : row.Declined == contact ? ContactAnswer.Declined
-            : ContactAnswer.None;
+        return contact is null || row is null ? ContactStatus.None
+            : row.Confirmed == contact ? ContactStatus.Confirmed
+            : row.Declined == contact ? ContactStatus.Declined
+            : ContactStatus.None;
     }
 
     /// <summary>Records that <paramref name="contact"/> was verified, or that its owner opted out.</summary>
@@ -63,7 +63,7 @@ public sealed class ContactTable(Database database)
     public Task SaveNotifiedAsync(SubscriptionView view, DateTimeOffset at, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
-        var (id, contact, hasParked, now) = (view.Id, CustomerLinks.ContactOf(view) ?? "", view.Parked > 0, at.UtcTicks);
+        var (id, contact, hasParked, now) = (view.Id, CustomerLinks.HashContact(view) ?? "", view.Parked > 0, at.UtcTicks);
         return WriteAsync(
             connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
                 () => new ContactRecord { Id = id, NotifiedContact = contact, ParkedNotifiedAt = hasParked ? now : 0 },
@@ -78,7 +78,7 @@ public sealed class ContactTable(Database database)
     {
         ArgumentNullException.ThrowIfNull(view);
         if (await ReadAsync(view.Id, cancellationToken) is not { NotifiedContact.Length: > 0 } row
-            || row.NotifiedContact == CustomerLinks.ContactOf(view))
+            || row.NotifiedContact == CustomerLinks.HashContact(view))
         {
             return false;
         }
@@ -148,7 +148,7 @@ public sealed class ContactTable(Database database)
 }
 
 /// <summary>The verification status of a contact address.</summary>
-public enum ContactAnswer
+public enum ContactStatus
 {
     /// <summary>Neither verified nor opted out.</summary>
     None,

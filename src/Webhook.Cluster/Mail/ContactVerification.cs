@@ -17,7 +17,7 @@ internal sealed partial class ContactVerification(
     /// <summary>Whether the contact address could be sent a verification email and is not verified yet.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<bool> IsNeededAsync(SubscriptionView view) =>
-        options.IsOn && view.ContactEmail is not null && await contacts.AnswerAsync(view, default) != ContactAnswer.Confirmed;
+        options.IsOn && view.ContactEmail is not null && await contacts.GetStatusAsync(view, default) != ContactStatus.Confirmed;
 
     /// <summary>Sends the email immediately, so that the user learns if the mail server rejects the address.</summary>
     /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
@@ -29,16 +29,16 @@ internal sealed partial class ContactVerification(
             return Conflict("There is no contact address to verify.");
         }
 
-        if (await contacts.AnswerAsync(view, default) == ContactAnswer.Declined)
+        if (await contacts.GetStatusAsync(view, default) == ContactStatus.Declined)
         {
             return Conflict($"The owner of {view.ContactEmail} has opted out of these emails. Use a different address.");
         }
 
-        var (contact, now) = (CustomerLinks.ContactOf(view)!, clock.GetUtcNow());
+        var (contact, now) = (CustomerLinks.HashContact(view)!, clock.GetUtcNow());
         var before = await contacts.ReadLimitAsync(view.Id, default);
         if (before.AllowedAt(contact) is var allowedAt && allowedAt > now)
         {
-            return Conflict($"Verification emails are rate-limited. You can request another {TimeText.Of(allowedAt, now)}.");
+            return Conflict($"Verification emails are rate-limited. You can request another {TimeText.Format(allowedAt, now)}.");
         }
 
         var issued = await links.IssueToContactAsync(view, MailWriter.LinkLifetime);
@@ -71,7 +71,7 @@ internal sealed partial class ContactVerification(
         return failure is MailRefusedException { Refusal: MailRefusal.Recipient }
             ? Conflict($"The mail server rejected {view.ContactEmail}. Check the address for typos.")
             : new CommandRejected(
-                CommandFault.Unavailable, null, "The verification email could not be sent. Try again in a few minutes.");
+                CommandError.Unavailable, null, "The verification email could not be sent. Try again in a few minutes.");
     }
 
     /// <summary>Marks the contact address as verified without asking its owner.</summary>
@@ -84,7 +84,7 @@ internal sealed partial class ContactVerification(
     {
         if (view.Phase == Phase.Cancelled)
         {
-            return new CommandRejected(CommandFault.Conflict, "id", "The subscription is cancelled. Create it again first.");
+            return new CommandRejected(CommandError.Conflict, "id", "The subscription is cancelled. Create it again first.");
         }
 
         if (view.ContactEmail is null)
@@ -97,18 +97,18 @@ internal sealed partial class ContactVerification(
             return Conflict($"The address does not match the subscription's contact address, {view.ContactEmail}.");
         }
 
-        if (!force && await contacts.AnswerAsync(view, default) == ContactAnswer.Declined)
+        if (!force && await contacts.GetStatusAsync(view, default) == ContactStatus.Declined)
         {
             return Conflict(
                 $"The owner of {view.ContactEmail} reported that this webhook is not theirs. Correct the address, or use the "
                     + "force option if the report was a mistake.");
         }
 
-        await contacts.SaveStatusAsync(view.Id, CustomerLinks.ContactOf(view)!, isVerified: true, default);
+        await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, default);
         return null;
     }
 
-    private static CommandRejected Conflict(string detail) => new(CommandFault.Conflict, null, detail);
+    private static CommandRejected Conflict(string detail) => new(CommandError.Conflict, null, detail);
 
     private async Task<Exception?> TrySendAsync(MimeMessage mail)
     {
@@ -121,7 +121,7 @@ internal sealed partial class ContactVerification(
         }
         catch (Exception e) when (timeout.IsCancellationRequested)
         {
-            return new TimeoutException($"The mail server did not respond within {TimeText.Of(SendTimeout)}.", e);
+            return new TimeoutException($"The mail server did not respond within {TimeText.Format(SendTimeout)}.", e);
         }
         catch (Exception e) when (e is MailRefusedException or MailServerException)
         {

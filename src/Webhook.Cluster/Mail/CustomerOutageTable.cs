@@ -100,16 +100,16 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
         public static OutageRecord From(string id, CustomerOutage outage) => new()
         {
             Id = id,
-            ToldAt = outage.ToldAt.UtcTicks,
+            ToldAt = outage.NotifiedAt.UtcTicks,
             Messages = outage.Messages,
-            FlowsSince = outage.FlowsSince?.UtcTicks ?? 0,
+            FlowsSince = outage.RecoveringSince?.UtcTicks ?? 0,
             EndedAt = outage.EndedAt?.UtcTicks ?? 0,
             Recoveries = outage.Recoveries,
         };
 
         public CustomerOutage ToOutage() => new(new DateTimeOffset(ToldAt, TimeSpan.Zero), Messages)
         {
-            FlowsSince = TimeOf(FlowsSince),
+            RecoveringSince = TimeOf(FlowsSince),
             EndedAt = TimeOf(EndedAt),
             Recoveries = Recoveries,
         };

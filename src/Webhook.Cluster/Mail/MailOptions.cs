@@ -32,7 +32,7 @@ public sealed class MailOptions
     internal bool IsOn => !string.IsNullOrEmpty(Host);
 
     /// <summary>The port to connect to.</summary>
-    internal int PortOrUsual => Port ?? Tls switch
+    internal int EffectivePort => Port ?? Tls switch
     {
         MailTls.StartTls => 587,
         MailTls.Always => 465,
@@ -61,7 +61,7 @@ internal static class MailRules
     /// <summary>Returns a validation error for each invalid setting.</summary>
     /// <param name="options">The mail settings.</param>
     /// <param name="publicUrl">The public URL at which customers reach the cluster.</param>
-    public static IEnumerable<string> FaultsOf(MailOptions options, string? publicUrl)
+    public static IEnumerable<string> Validate(MailOptions options, string? publicUrl)
     {
         if (!options.IsOn)
         {
@@ -122,5 +122,5 @@ internal static class MailRules
 
     /// <summary>Parses a single email address with an optional display name. Returns null if it is invalid.</summary>
     public static MailboxAddress? ParseAddress(string text) =>
-        EmailAddress.Read(text) is { } mail ? new MailboxAddress(mail.DisplayName, mail.Address) : null;
+        EmailAddress.Parse(text) is { } mail ? new MailboxAddress(mail.DisplayName, mail.Address) : null;
 }

@@ -20,7 +20,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
     private readonly SmtpClient _client = new()
     {
         CheckCertificateRevocation = false,
-        LocalDomain = HostName.InAscii(new Uri(publicUrl)),
+        LocalDomain = HostName.ToAscii(new Uri(publicUrl)),
         Timeout = TimeoutSeconds * 1000,
     };
 
@@ -38,7 +38,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
         }
         catch (Exception e) when (Describe(e) is { } error && !cancellationToken.IsCancellationRequested)
         {
-            throw new MailServerException($"{options.Host}:{options.PortOrUsual} {error}", e) { WasConnected = isConnected };
+            throw new MailServerException($"{options.Host}:{options.EffectivePort} {error}", e) { WasConnected = isConnected };
         }
     }
 
@@ -62,7 +62,7 @@ internal sealed class MailServer(MailOptions options, string publicUrl) : IAsync
     {
         if (!_client.IsConnected)
         {
-            await _client.ConnectAsync(options.Host!, options.PortOrUsual, SecurityOf(options.Tls), cancellationToken);
+            await _client.ConnectAsync(options.Host!, options.EffectivePort, SecurityOf(options.Tls), cancellationToken);
         }
 
         if (options.User is { Length: > 0 } user && !_client.IsAuthenticated)

@@ -53,7 +53,7 @@ internal sealed partial class MailSweep(
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var start = Clock.GetUtcNow();
-        if (await sweeps.TryTakeTurnAsync(Sweep.Mail, start, start + LeaseDuration, cancellationToken) is not { } turn)
+        if (await sweeps.TryClaimAsync(Sweep.Mail, start, start + LeaseDuration, cancellationToken) is not { } turn)
         {
             return;
         }
@@ -77,7 +77,7 @@ internal sealed partial class MailSweep(
         finally
         {
             await sweeps
-                .MoveAsync(
+                .TrySaveAsync(
                     Sweep.Mail, turn, new SweepProgress(turn.OpenedAt, scan.DoneUpTo, start + Interval), CancellationToken.None);
         }
     }
@@ -164,8 +164,8 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        var status = await contacts.AnswerAsync(view, cancellationToken);
-        var address = status == ContactAnswer.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
+        var status = await contacts.GetStatusAsync(view, cancellationToken);
+        var address = status == ContactStatus.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
         if (address is not null)
         {
             if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not IssuedLink link)
@@ -174,7 +174,7 @@ internal sealed partial class MailSweep(
                 return false;
             }
 
-            var news = new NoticeDetails(due, view, attempts.Attempts, status == ContactAnswer.Confirmed);
+            var news = new NoticeDetails(due, view, attempts.Attempts, status == ContactStatus.Confirmed);
             using var mail = writer.Write(news, found.ParkedNotifiedAt, after, address, link, now);
             if (!await SendAsync(server, mail, row.Id, cancellationToken))
             {

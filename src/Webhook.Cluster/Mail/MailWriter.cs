@@ -21,7 +21,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
     /// <summary>
     /// Links get the maximum lifetime, because the last reminder is sent after a week and may be read days later.
     /// </summary>
-    public static readonly TimeSpan LinkLifetime = CustomerLinks.Range.Most;
+    public static readonly TimeSpan LinkLifetime = CustomerLinks.LifetimeRange.Max;
 
     private string[] SupportNotes => support is null ? [] : [$"Need help? Contact {support}"];
 
@@ -44,7 +44,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         if (notice != CustomerNotice.Recovered && latest is { } attempt)
         {
             // Response bodies can echo learner data, so only verified contacts see them.
-            attempt = isConfirmed ? attempt : attempt.WithoutAnswer();
+            attempt = isConfirmed ? attempt : attempt.WithoutResponse();
             facts.Add(("Reason", attempt.Problem!));
             if (ExcerptOf(attempt) is { Length: > 0 } body)
             {
@@ -73,7 +73,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
         {
             CustomerNotice.Parked => parkedNotifiedAt,
             CustomerNotice.Outage => view.FailingSince,
-            _ => outage?.ToldAt,
+            _ => outage?.NotifiedAt,
         };
         mail.MessageId = MessageId(
             $"{view.Id} {view.Generation} {to.Address} {notice} {outage?.Messages} {since?.UtcTicks}"
@@ -93,7 +93,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
                 ],
                 "Verify email address")
             {
-                Facts = [("Subscription", view.Id), ("Endpoint", HostName.ForPeople(new Uri(view.CallbackUrl)))],
+                Facts = [("Subscription", view.Id), ("Endpoint", HostName.ToUnicode(new Uri(view.CallbackUrl)))],
                 Link = link.Link,
                 Notes = [.. OptOutNotes(link), .. SupportNotes],
             },
@@ -117,7 +117,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
 
     private static MailContent ContentOf(CustomerNotice notice, SubscriptionView view, Outcome? latest)
     {
-        var host = HostName.ForPeople(new Uri(view.CallbackUrl));
+        var host = HostName.ToUnicode(new Uri(view.CallbackUrl));
         var since = view.FailingSince is { } time ? $" since {Format(time)}" : "";
         return notice switch
         {

@@ -4,7 +4,7 @@ namespace Webhook.Cluster.Mail;
 internal sealed class TestMail(MailOptions options, Func<MailServer> connect, MailWriter writer, TimeProvider clock)
 {
     /// <summary>Whether a mail server is configured.</summary>
-    public bool IsPossible => options.IsOn;
+    public bool IsConfigured => options.IsOn;
 
     /// <summary>Sends the test email. Returns null if <paramref name="to"/> is not a single valid address.</summary>
     public async Task<MailOutcome?> SendAsync(string to, CancellationToken cancellationToken)

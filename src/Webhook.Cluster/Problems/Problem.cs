@@ -32,11 +32,11 @@ internal static class Problem
     public static IResult From(CommandRejected rejected) => Create(
         rejected.Reason switch
         {
-            CommandFault.NotFound => StatusCodes.Status404NotFound,
-            CommandFault.Invalid => StatusCodes.Status422UnprocessableEntity,
-            CommandFault.Conflict => StatusCodes.Status409Conflict,
-            CommandFault.Exists => StatusCodes.Status412PreconditionFailed,
-            CommandFault.Full => StatusCodes.Status429TooManyRequests,
+            CommandError.NotFound => StatusCodes.Status404NotFound,
+            CommandError.Invalid => StatusCodes.Status422UnprocessableEntity,
+            CommandError.Conflict => StatusCodes.Status409Conflict,
+            CommandError.Exists => StatusCodes.Status412PreconditionFailed,
+            CommandError.Full => StatusCodes.Status429TooManyRequests,
             _ => StatusCodes.Status503ServiceUnavailable,
         },
         rejected.Field,

@@ -41,7 +41,7 @@ internal sealed class ApiKeyHandler(
     {
         Response.Headers.WWWAuthenticate = SchemeName;
         var hint = Request.Headers.Authorization.ToString() is ['B' or 'b', _, _, _, _, _, ' ', .. var key]
-            ? PastedKey.FaultOf(key)
+            ? PastedKey.Check(key)
             : null;
         return Problem
             .Create(

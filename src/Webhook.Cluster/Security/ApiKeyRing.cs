@@ -37,7 +37,7 @@ public sealed class ApiKeyRing
     /// Returns the current configuration of the key with <paramref name="fingerprint"/>, or null if the key has been removed.
     /// </summary>
     public KnownKey? FindByFingerprint(string fingerprint) =>
-        _keys.Select(k => k.Key).FirstOrDefault(k => k.Mark == fingerprint);
+        _keys.Select(k => k.Key).FirstOrDefault(k => k.Fingerprint == fingerprint);
 
     internal static byte[] ComputeHash(ApiKeyOptions key) =>
         key.KeyHash is { Length: > 0 } hash ? Convert.FromHexString(hash) : SHA256.HashData(Encoding.UTF8.GetBytes(key.Key!));
@@ -48,8 +48,8 @@ public sealed class ApiKeyRing
 /// <summary>Describes a configured API key without revealing it.</summary>
 /// <param name="Name">Identifies the key in logs.</param>
 /// <param name="Role">The key's permissions.</param>
-/// <param name="Mark">
+/// <param name="Fingerprint">
 /// Identifies the key's value, so a rotated key with the same name has a different fingerprint. Neither the key nor its hash can
 /// be derived from the fingerprint.
 /// </param>
-public sealed record KnownKey(string Name, ApiRole Role, string Mark);
+public sealed record KnownKey(string Name, ApiRole Role, string Fingerprint);

@@ -22,7 +22,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
     public static void Describe(HttpContext context, string detail) => context.Items[typeof(AuditLog)] = detail;
 
     /// <summary>Returns the audit detail for a reply, or null if the reply has none.</summary>
-    public static string? DetailOf(object? reply) => reply is Replayed replayed ? $"events: {replayed.Queued}" : null;
+    public static string? GetDetail(object? reply) => reply is Replayed replayed ? $"events: {replayed.Queued}" : null;
 
     /// <summary>Omits this request from the audit log because it changes nothing (a dry run, for example).</summary>
     public static void Skip(HttpContext context) => context.Items[typeof(AuditLog)] = null;
@@ -40,7 +40,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
         {
             var result = await next(context);
             status = (result as IStatusCodeHttpResult)?.StatusCode ?? http.Response.StatusCode;
-            if (DetailOf((result as IValueHttpResult)?.Value) is { } detail)
+            if (GetDetail((result as IValueHttpResult)?.Value) is { } detail)
             {
                 http.Items.TryAdd(typeof(AuditLog), detail);
             }
@@ -78,7 +78,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
 
         audit.Add(
             http.User.Identity?.Name ?? "", change, http.GetRouteValue("id") as string,
-            detail as string ?? http.GetRouteValue("eventId") as string, isSure: status < 400);
+            detail as string ?? http.GetRouteValue("eventId") as string, isConfirmed: status < 400);
     }
 }
 

@@ -23,7 +23,7 @@ public sealed partial class AuditSweep(
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var now = Clock.GetUtcNow();
-        if (await sweeps.TryTakeTurnAsync(Sweep.Audit, now, now + Interval, cancellationToken) is not null)
+        if (await sweeps.TryClaimAsync(Sweep.Audit, now, now + Interval, cancellationToken) is not null)
         {
             await audit.DeleteBeforeAsync(now - retention, cancellationToken);
         }

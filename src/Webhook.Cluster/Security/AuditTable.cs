@@ -112,7 +112,7 @@ public sealed record AuditEntry(
     [property: Column("result")] string Result)
 {
     /// <summary>The value of <see cref="By"/> for changes made through a customer portal link.</summary>
-    public const string CustomersLink = "customer's link";
+    public const string PortalLink = "customer's link";
 
     /// <summary>The change was made.</summary>
     public const string Done = "done";

@@ -27,12 +27,12 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
     private long _last;
 
     /// <summary>Queues an audit entry with the current time.</summary>
-    /// <param name="by">The name of the API key or user, or <see cref="AuditEntry.CustomersLink"/>.</param>
+    /// <param name="by">The name of the API key or user, or <see cref="AuditEntry.PortalLink"/>.</param>
     /// <param name="change">The action name.</param>
     /// <param name="target">A subscription id or a node address; null if the change has no single target.</param>
     /// <param name="detail">More about the change; null if there is none.</param>
-    /// <param name="isSure">False if the change may or may not have been made.</param>
-    public void Add(string by, string change, string? target, string? detail, bool isSure)
+    /// <param name="isConfirmed">False if the change may or may not have been made.</param>
+    public void Add(string by, string change, string? target, string? detail, bool isConfirmed)
     {
         var isSubscription = Ids.CheckAnySubscriptionId(target) is null;
         var details = string.Join(
@@ -43,7 +43,7 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
             _last = AuditEntry.NewId(clock.GetUtcNow(), _last);
             var entry = new AuditEntry(
                 Sanitize(by), Sanitize(change), isSubscription ? target : null, details.Length == 0 ? null : Sanitize(details),
-                isSure ? AuditEntry.Done : AuditEntry.Unknown)
+                isConfirmed ? AuditEntry.Done : AuditEntry.Unknown)
             {
                 Id = _last,
             };
@@ -91,7 +91,7 @@ public sealed partial class AuditWriter(AuditTable table, TimeProvider clock, IL
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                LogFailure(DatabaseFault.TextOf(e));
+                LogFailure(DatabaseFault.Describe(e));
                 await Task.Delay(RetryDelay, stoppingToken);
             }
         }

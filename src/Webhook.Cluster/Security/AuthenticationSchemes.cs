@@ -21,7 +21,7 @@ internal static class AuthenticationSchemes
             .AddScheme<AuthenticationSchemeOptions, ApiKeyHandler>(ApiKeyHandler.SchemeName, configureOptions: null)
             .AddCookie(Session.SchemeName);
         services.AddOptions<CookieAuthenticationOptions>(Session.SchemeName)
-            .Configure<ApiKeyRing, LiveSessions, IDataProtectionProvider>(SessionCookie.Configure);
+            .Configure<ApiKeyRing, SessionValidator, IDataProtectionProvider>(SessionCookie.Configure);
     }
 }
 

@@ -27,20 +27,20 @@ internal sealed class CustomerAccessHandler : AuthorizationHandler<CustomerAcces
         {
             // The Blazor connection grants nothing by itself: every read and change over it is authorized separately.
             HttpContext http when http.Request.Path.StartsWithSegments("/_blazor", StringComparison.Ordinal) => CustomerSession
-                .SubscriptionsOf(user).Any(),
+                .GetSubscriptions(user).Any(),
             HttpContext http => IsOwnPage(
                 http.GetEndpoint()?.Metadata.GetMetadata<ComponentTypeMetadata>()?.Type,
                 http.GetRouteValue(nameof(ICustomerPage.Id)), user),
             RouteData route => IsOwnPage(route.PageType, route.RouteValues.GetValueOrDefault(nameof(ICustomerPage.Id)), user),
-            SubscriptionView view => CustomerSession.Of(user, view.Id) is { } session
-                && CustomerSession.LinkOf(session)!.Generation == view.Generation,
+            SubscriptionView view => CustomerSession.Find(user, view.Id) is { } session
+                && CustomerSession.GetLink(session)!.Generation == view.Generation,
             _ => false,
         };
 
     private static bool IsOwnPage(Type? page, object? shown, ClaimsPrincipal user) =>
-        typeof(ICustomerPage).IsAssignableFrom(page) && CustomerSession.Of(user, shown as string) is not null;
+        typeof(ICustomerPage).IsAssignableFrom(page) && CustomerSession.Find(user, shown as string) is not null;
 
-    /// <summary>The requirement behind <see cref="Policies.Own"/> and <see cref="Policies.ChangingOwn"/>.</summary>
+    /// <summary>The requirement behind <see cref="Policies.ViewOwn"/> and <see cref="Policies.ChangeOwn"/>.</summary>
     /// <param name="Roles">The roles that have access without a portal link.</param>
     internal sealed record Requirement(string[] Roles) : IAuthorizationRequirement;
 }

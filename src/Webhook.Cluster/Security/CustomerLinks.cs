@@ -21,10 +21,10 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// </summary>
     public const string Page = "/link";
 
-    public static readonly TimeSpan Usual = TimeSpan.FromDays(7);
+    public static readonly TimeSpan DefaultLifetime = TimeSpan.FromDays(7);
 
     /// <summary>The allowed range for a link's lifetime.</summary>
-    public static readonly (TimeSpan Least, TimeSpan Most) Range = (TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
+    public static readonly (TimeSpan Min, TimeSpan Max) LifetimeRange = (TimeSpan.FromMinutes(1), TimeSpan.FromDays(30));
 
     /// <summary>
     /// The Data Protection purpose, which isolates link tokens from everything else that the key ring encrypts. Changing it would
@@ -48,7 +48,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
 
     /// <summary>Creates a token for <paramref name="link"/> that contains only letters, digits, <c>-</c> and <c>_</c>.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
-    public string Seal(CustomerLink link, DateTimeOffset until) =>
+    public string Encrypt(CustomerLink link, DateTimeOffset until) =>
         (link.Contact is null ? _protector : _contactProtector).Protect(JsonSerializer.Serialize(link), until);
 
     /// <summary>
@@ -57,17 +57,17 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
     /// <param name="pasted">
     /// The token, possibly with characters that chat and email clients add, such as a period, a bracket or a line break.
     /// </param>
-    public (CustomerLink Link, DateTimeOffset Until)? Open(string pasted)
+    public (CustomerLink Link, DateTimeOffset Until)? Decrypt(string pasted)
     {
         ArgumentNullException.ThrowIfNull(pasted);
         var token = Token.Match(InvisibleCharacters.Remove(Uri.UnescapeDataString(pasted))).Value;
-        return Open(token, _protector) ?? Open(token, _contactProtector);
+        return Decrypt(token, _protector) ?? Decrypt(token, _contactProtector);
     }
 
     /// <summary>
     /// Returns a hash that identifies the subscription's contact address without revealing it; null if there is no contact.
     /// </summary>
-    public static string? ContactOf(SubscriptionView view)
+    public static string? HashContact(SubscriptionView view)
     {
         ArgumentNullException.ThrowIfNull(view);
         return view.ContactEmail is { } address
@@ -77,7 +77,7 @@ public sealed partial class CustomerLinks(IDataProtectionProvider keys)
             : null;
     }
 
-    private static (CustomerLink Link, DateTimeOffset Until)? Open(string token, ITimeLimitedDataProtector protector)
+    private static (CustomerLink Link, DateTimeOffset Until)? Decrypt(string token, ITimeLimitedDataProtector protector)
     {
         try
         {
@@ -108,7 +108,7 @@ public sealed record CustomerLink(
         int Revocations = 0)
 {
     /// <summary>
-    /// For an emailed link, the recipient's hash (<see cref="CustomerLinks.ContactOf"/>); otherwise null. An emailed link stops
+    /// For an emailed link, the recipient's hash (<see cref="CustomerLinks.HashContact"/>); otherwise null. An emailed link stops
     /// working when the contact changes, and opens only a status page until the address is verified.
     /// </summary>
     [JsonPropertyName("Contact"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -18,7 +18,7 @@ internal static class CustomerSession
     private const string LinkExpiryClaim = "link_end";
     private const string ContactClaim = "contact";
 
-    public static ClaimsIdentity Begin(CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now) => new(
+    public static ClaimsIdentity Create(CustomerLink link, DateTimeOffset linkExpiry, DateTimeOffset now) => new(
         [
             new Claim(ClaimTypes.NameIdentifier, Session.NewId()),
             new Claim(ClaimTypes.Name, $"customer of {link.SubscriptionId}"),
@@ -33,7 +33,7 @@ internal static class CustomerSession
         Session.SchemeName);
 
     /// <summary>Returns the link that <paramref name="session"/> was opened with; null for a staff session.</summary>
-    public static CustomerLink? LinkOf(ClaimsIdentity session) =>
+    public static CustomerLink? GetLink(ClaimsIdentity session) =>
         session.FindFirst(SubscriptionClaim) is { } subscription
             ? new CustomerLink(
                 subscription.Value, GetNumber(session, GenerationClaim), session.FindFirst(IssuerClaim)!.Value,
@@ -46,36 +46,36 @@ internal static class CustomerSession
     /// <summary>
     /// Returns the customer session that <paramref name="user"/> has for <paramref name="subscription"/>, or null.
     /// </summary>
-    public static ClaimsIdentity? Of(ClaimsPrincipal user, string? subscription) =>
-        user.Identities.FirstOrDefault(identity => LinkOf(identity) is { } link && link.SubscriptionId == subscription);
+    public static ClaimsIdentity? Find(ClaimsPrincipal user, string? subscription) =>
+        user.Identities.FirstOrDefault(identity => GetLink(identity) is { } link && link.SubscriptionId == subscription);
 
     /// <summary>Returns the subscriptions that <paramref name="user"/> can access through portal links.</summary>
-    public static IEnumerable<string> SubscriptionsOf(ClaimsPrincipal user) =>
-        user.Identities.Select(LinkOf).OfType<CustomerLink>().Select(link => link.SubscriptionId);
+    public static IEnumerable<string> GetSubscriptions(ClaimsPrincipal user) =>
+        user.Identities.Select(GetLink).OfType<CustomerLink>().Select(link => link.SubscriptionId);
 
     /// <summary>
     /// Creates the replacement for <paramref name="session"/> when the customer chooses to stay signed in. Returns null if the
     /// link expires together with the session.
     /// </summary>
-    public static ClaimsIdentity? Continue(ClaimsIdentity session, DateTimeOffset now) =>
-        CanContinue(session) ? Begin(LinkOf(session)!, Session.GetTime(session, LinkExpiryClaim)!.Value, now) : null;
+    public static ClaimsIdentity? Extend(ClaimsIdentity session, DateTimeOffset now) =>
+        CanExtend(session) ? Create(GetLink(session)!, Session.GetTime(session, LinkExpiryClaim)!.Value, now) : null;
 
     /// <summary>Whether the link expires later than <paramref name="session"/>.</summary>
-    public static bool CanContinue(ClaimsIdentity session) =>
-        Session.GetTime(session, LinkExpiryClaim) > Session.EndOf(session);
+    public static bool CanExtend(ClaimsIdentity session) =>
+        Session.GetTime(session, LinkExpiryClaim) > Session.GetExpiry(session);
 
     /// <summary>
     /// Returns the name of the key that is accountable for an action of <paramref name="user"/> on <paramref name="target"/>: an
     /// operator's own key, or the key that created the customer's link.
     /// </summary>
-    public static string? KeyOf(ClaimsPrincipal user, string target) =>
-        IsCustomer(user, target) ? LinkOf(Of(user, target)!)!.IssuedBy : user.Identity?.Name;
+    public static string? GetKeyName(ClaimsPrincipal user, string target) =>
+        IsCustomer(user, target) ? GetLink(Find(user, target)!)!.IssuedBy : user.Identity?.Name;
 
     /// <summary>
     /// Whether <paramref name="user"/> has a portal session for <paramref name="subscription"/> and is not an operator.
     /// </summary>
     public static bool IsCustomer(ClaimsPrincipal user, string subscription) =>
-        !user.IsInRole(nameof(ApiRole.Operator)) && Of(user, subscription) is not null;
+        !user.IsInRole(nameof(ApiRole.Operator)) && Find(user, subscription) is not null;
 
     // compat: 0.3
     /// <summary>Returns 0 if the claim is missing. Sessions created by version 0.3.0 have no revocation count.</summary>

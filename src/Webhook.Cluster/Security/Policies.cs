@@ -7,47 +7,47 @@ namespace Webhook.Cluster.Security;
 internal static class Policies
 {
     /// <summary>Sending events: the <c>sender</c> and <c>operator</c> roles.</summary>
-    public const string Sending = nameof(Sending);
+    public const string SendEvents = nameof(SendEvents);
 
     /// <summary>
     /// Other API requests: GET requires any role except <c>sender</c>, and all other methods require <c>operator</c>.
     /// </summary>
-    public const string Calling = nameof(Calling);
+    public const string CallApi = nameof(CallApi);
 
     /// <summary>Viewing learners' data and all dashboard pages: the <c>support</c> and <c>operator</c> roles.</summary>
-    public const string Seeing = nameof(Seeing);
+    public const string ViewAll = nameof(ViewAll);
 
     /// <summary>The <c>operator</c> role only.</summary>
-    public const string Operating = nameof(Operating);
+    public const string Operate = nameof(Operate);
 
     /// <summary>
     /// Viewing one subscription: <c>support</c>, <c>operator</c> or the subscription's customer. The resource is a page or a
     /// <see cref="Webhook.Domain.Commands.SubscriptionView"/>.
     /// </summary>
-    public const string Own = nameof(Own);
+    public const string ViewOwn = nameof(ViewOwn);
 
     /// <summary>Changing one subscription: <c>operator</c> or the subscription's customer.</summary>
-    public const string ChangingOwn = nameof(ChangingOwn);
+    public const string ChangeOwn = nameof(ChangeOwn);
 
     private static readonly string[] ViewerRoles = [nameof(ApiRole.Support), nameof(ApiRole.Operator)];
 
     public static void AddWebhookPolicies(this IServiceCollection services) => services.AddAuthorizationBuilder()
-        .AddPolicy(Sending, p => p.RequireRole(nameof(ApiRole.Sender), nameof(ApiRole.Operator)))
-        .AddPolicy(Calling, p => p.RequireAssertion(CanCallApi))
-        .AddPolicy(Seeing, p => p.RequireRole(ViewerRoles))
-        .AddPolicy(Operating, p => p.RequireRole(nameof(ApiRole.Operator)))
-        .AddPolicy(Own, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(ViewerRoles)))
+        .AddPolicy(SendEvents, p => p.RequireRole(nameof(ApiRole.Sender), nameof(ApiRole.Operator)))
+        .AddPolicy(CallApi, p => p.RequireAssertion(CanCallApi))
+        .AddPolicy(ViewAll, p => p.RequireRole(ViewerRoles))
+        .AddPolicy(Operate, p => p.RequireRole(nameof(ApiRole.Operator)))
+        .AddPolicy(ViewOwn, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(ViewerRoles)))
         .AddPolicy(
-            ChangingOwn,
+            ChangeOwn,
             p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement([nameof(ApiRole.Operator)])));
 
     /// <summary>Whether <paramref name="user"/> may view learners' data in all subscriptions.</summary>
-    public static bool SeesAll(ClaimsPrincipal user) => Array.Exists(ViewerRoles, user.IsInRole);
+    public static bool CanViewAll(ClaimsPrincipal user) => Array.Exists(ViewerRoles, user.IsInRole);
 
     private static bool CanCallApi(AuthorizationHandlerContext context) =>
         context.User.IsInRole(nameof(ApiRole.Operator))
         || (
             context.Resource is HttpContext http
             && HttpMethods.IsGet(http.Request.Method)
-            && (context.User.IsInRole(nameof(ApiRole.Reader)) || SeesAll(context.User)));
+            && (context.User.IsInRole(nameof(ApiRole.Reader)) || CanViewAll(context.User)));
 }

@@ -9,22 +9,22 @@ internal static class RequestOrigin
     /// Whether the <c>Origin</c> header, which browsers send with forms, script requests and WebSockets, names another site.
     /// SameSite cookies are not enough protection, because a node without API keys requires no cookie.
     /// </summary>
-    public static bool ComesFromElsewhere(HttpRequest request) =>
+    public static bool IsCrossOrigin(HttpRequest request) =>
         request.Headers.Origin.ToString() is { Length: > 0 } origin
         && (
             !Uri.TryCreate(origin, UriKind.Absolute, out var site)
             || !string.Equals(site.Authority, GetAuthority(request), StringComparison.OrdinalIgnoreCase));
 
     /// <summary>Whether the request has an <c>Origin</c> header that matches this node.</summary>
-    public static bool ComesFromHere(HttpRequest request) =>
-        request.Headers.Origin.ToString().Length > 0 && !ComesFromElsewhere(request);
+    public static bool IsSameOrigin(HttpRequest request) =>
+        request.Headers.Origin.ToString().Length > 0 && !IsCrossOrigin(request);
 
     /// <summary>
     /// Whether a node without API keys was addressed by a non-loopback host name. This prevents DNS rebinding, where another site
     /// resolves its name to 127.0.0.1 to gain operator access. A missing <c>Host</c> is allowed: browsers always send the header,
     /// but some health probes don't.
     /// </summary>
-    public static bool IsMisnamed(HttpContext context) =>
+    public static bool HasForeignHost(HttpContext context) =>
         context.Request.Host.HasValue
         && HasNoKeys(context)
         && !(Uri.TryCreate($"http://{context.Request.Host}", UriKind.Absolute, out var host) && LoopbackHost.Is(host.Host));
@@ -34,7 +34,7 @@ internal static class RequestOrigin
     /// pages have their own check.
     /// </summary>
     public static void UseLoopbackGuard(this IApplicationBuilder app) => app.Use((context, next) =>
-        PageMetadata.IsOn(context) || !HasNoKeys(context) || (!ComesFromElsewhere(context.Request) && !IsMisnamed(context))
+        PageMetadata.IsOn(context) || !HasNoKeys(context) || (!IsCrossOrigin(context.Request) && !HasForeignHost(context))
             ? next(context)
             : Rejection.ExecuteAsync(context));
 

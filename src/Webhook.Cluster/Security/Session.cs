@@ -22,7 +22,7 @@ internal static class Session
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
 
     /// <summary>How long before a session expires its pages show a warning and allow extending it.</summary>
-    public static readonly TimeSpan Warning = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan ExpiryWarning = TimeSpan.FromMinutes(5);
 
     /// <summary>Limits the size of the cookie, which is sent with every request. The oldest link session is evicted.</summary>
     private const int MaxLinks = 10;
@@ -34,7 +34,7 @@ internal static class Session
     /// Creates a staff session. For single sign-on, <paramref name="key"/> holds the user's name and role and the settings'
     /// fingerprint.
     /// </summary>
-    public static ClaimsIdentity Begin(KnownKey key, DateTimeOffset now) => CreateIdentity(key, NewId(), now + Lifetime);
+    public static ClaimsIdentity Create(KnownKey key, DateTimeOffset now) => CreateIdentity(key, NewId(), now + Lifetime);
 
     /// <summary>
     /// Updates a staff session to its key's current name and role. Returns null if the key or the single sign-on provider is no
@@ -42,16 +42,16 @@ internal static class Session
     /// </summary>
     public static ClaimsIdentity? Renew(ClaimsIdentity session, ApiKeyRing keys, SignInOptions signIn) =>
         session.FindFirst(FingerprintClaim) is not { Value: var fingerprint } ? null
-        : fingerprint == signIn.Mark ? session
-        : keys.FindByFingerprint(fingerprint) is { } key ? CreateIdentity(key, IdOf(session)!, EndOf(session))
+        : fingerprint == signIn.Fingerprint ? session
+        : keys.FindByFingerprint(fingerprint) is { } key ? CreateIdentity(key, GetId(session)!, GetExpiry(session))
         : null;
 
     public static string NewId() => Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(16));
 
     /// <summary>Returns the session id; null on a node without API keys, which needs no sessions.</summary>
-    public static string? IdOf(ClaimsIdentity session) => session.FindFirst(ClaimTypes.NameIdentifier)?.Value;
+    public static string? GetId(ClaimsIdentity session) => session.FindFirst(ClaimTypes.NameIdentifier)?.Value;
 
-    public static DateTimeOffset EndOf(ClaimsIdentity session) => GetTime(session, ExpiryClaimType)!.Value;
+    public static DateTimeOffset GetExpiry(ClaimsIdentity session) => GetTime(session, ExpiryClaimType)!.Value;
 
     public static Claim ExpiryClaim(DateTimeOffset end) => TimeClaim(ExpiryClaimType, end);
 
@@ -67,7 +67,7 @@ internal static class Session
     /// Returns the staff session of <paramref name="user"/>; null for customers, for anonymous users and on a node without API
     /// keys.
     /// </summary>
-    public static ClaimsIdentity? OfStaff(ClaimsPrincipal user) =>
+    public static ClaimsIdentity? FindStaff(ClaimsPrincipal user) =>
         user.Identities.FirstOrDefault(identity => identity.HasClaim(claim => claim.Type == FingerprintClaim));
 
     /// <summary>
@@ -76,18 +76,18 @@ internal static class Session
     /// </summary>
     public static async Task AddAsync(HttpContext context, ClaimsIdentity session)
     {
-        var link = CustomerSession.LinkOf(session)?.SubscriptionId;
+        var link = CustomerSession.GetLink(session)?.SubscriptionId;
         // Authenticate explicitly: the OpenID Connect callback is not a page, so the cookie has not been read yet.
         var user = (await context.AuthenticateAsync(SchemeName)).Principal;
         var others = (user?.Identities ?? [])
-            .Where(other => other.AuthenticationType == SchemeName && CustomerSession.LinkOf(other)?.SubscriptionId != link)
+            .Where(other => other.AuthenticationType == SchemeName && CustomerSession.GetLink(other)?.SubscriptionId != link)
             .Append(session).ToList();
         // The staff session goes first, because the first identity provides the user's name.
         await context.SignInAsync(
             SchemeName,
             new ClaimsPrincipal(
-                others.Where(identity => CustomerSession.LinkOf(identity) is null)
-                    .Concat(others.Where(identity => CustomerSession.LinkOf(identity) is not null).TakeLast(MaxLinks))));
+                others.Where(identity => CustomerSession.GetLink(identity) is null)
+                    .Concat(others.Where(identity => CustomerSession.GetLink(identity) is not null).TakeLast(MaxLinks))));
     }
 
     private static ClaimsIdentity CreateIdentity(KnownKey key, string id, DateTimeOffset end) => new(
@@ -95,7 +95,7 @@ internal static class Session
             new Claim(ClaimTypes.NameIdentifier, id),
             new Claim(ClaimTypes.Name, key.Name),
             new Claim(ClaimTypes.Role, key.Role.ToString()),
-            new Claim(FingerprintClaim, key.Mark),
+            new Claim(FingerprintClaim, key.Fingerprint),
             ExpiryClaim(end),
         ],
         SchemeName);

@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Security;
 internal static class SessionCookie
 {
     public static void Configure(
-        CookieAuthenticationOptions options, ApiKeyRing keys, LiveSessions sessions, IDataProtectionProvider protection)
+        CookieAuthenticationOptions options, ApiKeyRing keys, SessionValidator sessions, IDataProtectionProvider protection)
     {
         options.Cookie.Name = "webhook-session";
         options.TicketDataFormat = new SecureDataFormat<AuthenticationTicket>(
@@ -54,7 +54,7 @@ internal static class SessionCookie
         return cookie is not null
             && context.Options.TicketDataFormat.Unprotect(cookie)?.Principal is { } before
             && CustomerSession
-                .SubscriptionsOf(before).Any(id => context.Request.Path.Value?.TrimEnd('.') == $"/subscriptions/{id}");
+                .GetSubscriptions(before).Any(id => context.Request.Path.Value?.TrimEnd('.') == $"/subscriptions/{id}");
     }
 
     private static Task RedirectToLink(RedirectContext<CookieAuthenticationOptions> context)
@@ -69,7 +69,7 @@ internal static class SessionCookie
     /// <summary>
     /// Revalidates the cookie on each request: sessions may have ended, and a key may have been removed or given another role.
     /// </summary>
-    private static async Task ValidateAsync(CookieValidatePrincipalContext context, LiveSessions sessions)
+    private static async Task ValidateAsync(CookieValidatePrincipalContext context, SessionValidator sessions)
     {
         var user = await sessions.RevalidateAsync(context.Principal!);
         if (user.Identities.Any())

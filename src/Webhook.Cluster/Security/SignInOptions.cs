@@ -37,7 +37,7 @@ public sealed class SignInOptions
     /// <summary>
     /// A hash of these settings, stored in sessions. Changing the provider, client id or role mapping ends existing sessions.
     /// </summary>
-    internal string Mark => Convert.ToHexStringLower(
+    internal string Fingerprint => Convert.ToHexStringLower(
         SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Authority, ClientId, RoleClaim, OperatorRole, SupportRole))));
 }
 

@@ -15,11 +15,11 @@ public sealed class LinkIssuer(
     SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, TimeProvider clock, string? publicUrl)
 {
     private static readonly CommandRejected DatabaseUnavailable = new(
-        CommandFault.Unavailable, null, "The database is unavailable. Retry shortly.");
+        CommandError.Unavailable, null, "The database is unavailable. Retry shortly.");
 
     /// <summary>Issues a portal link.</summary>
     /// <param name="id">The subscription id.</param>
-    /// <param name="validFor">The link's lifetime, within <see cref="CustomerLinks.Range"/>.</param>
+    /// <param name="validFor">The link's lifetime, within <see cref="CustomerLinks.LifetimeRange"/>.</param>
     /// <param name="issuedBy">The name of the API key that is accountable for the link.</param>
     /// <param name="requestOrigin">The request's scheme, host and port, used if no public URL is configured.</param>
     /// <param name="cancellation">Cancels the request.</param>
@@ -37,7 +37,7 @@ public sealed class LinkIssuer(
     /// </summary>
     /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
     public Task<object> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
-        CreateLinkAsync(view, CustomerLinks.ContactOf(view), validFor, "mail", "");
+        CreateLinkAsync(view, CustomerLinks.HashContact(view), validFor, "mail", "");
 
     /// <summary>
     /// Revokes all existing links and their sessions: immediately on this node, and within seconds on other nodes.
@@ -71,7 +71,7 @@ public sealed class LinkIssuer(
             {
                 Contact = contact,
             };
-            var token = links.Seal(link, until);
+            var token = links.Encrypt(link, until);
             return new IssuedLink(
                 $"{(string.IsNullOrEmpty(publicUrl) ? requestOrigin : publicUrl).TrimEnd('/')}{CustomerLinks.Page}#{token}",
                 until);
@@ -79,7 +79,7 @@ public sealed class LinkIssuer(
         catch (CryptographicException)
         {
             return new CommandRejected(
-                CommandFault.Unavailable, null, "The key ring for portal links is temporarily unavailable. Retry shortly.");
+                CommandError.Unavailable, null, "The key ring for portal links is temporarily unavailable. Retry shortly.");
         }
         catch (Exception e) when (Database.IsFault(e))
         {

@@ -31,7 +31,7 @@ public sealed class SettingsWriter(
         string id, SettingsChange requested, bool? discard, bool onlyNew, CancellationToken cancellation)
     {
         var change = SettingsRules.Trim(requested);
-        var (encrypted, rejection) = secrets.Seal(change);
+        var (encrypted, rejection) = secrets.Encrypt(change);
         rejection ??= CheckTransformation(change.Transformation.Value);
         var reply = rejection
             ?? await client.AskAsync(
@@ -49,11 +49,11 @@ public sealed class SettingsWriter(
 
         string?[] warnings =
         [
-            guard.Foresees(new Uri(stored.View.CallbackUrl), out var kind),
-            stored.View.OAuth is { } oauth && guard.Foresees(new Uri(oauth.TokenUrl), out _) is { } reason
+            guard.CheckUrl(new Uri(stored.View.CallbackUrl), out var kind),
+            stored.View.OAuth is { } oauth && guard.CheckUrl(new Uri(oauth.TokenUrl), out _) is { } reason
                 ? $"The OAuth token URL cannot be used. {reason}"
                 : null,
-            SettingsWarnings.Of(change, clock.GetUtcNow()),
+            SettingsWarnings.For(change, clock.GetUtcNow()),
             GetTransformationWarning(change.Transformation.Value),
         ];
         return stored with
@@ -78,7 +78,7 @@ public sealed class SettingsWriter(
             return reply is CommandRejected
                 ? reply
                 : new CommandRejected(
-                    CommandFault.Conflict, null, "The subscription is cancelled. Create it again first.");
+                    CommandError.Conflict, null, "The subscription is cancelled. Create it again first.");
         }
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
@@ -138,7 +138,7 @@ public sealed class SettingsWriter(
 
         return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { Error: { } error } failed
             ? new CommandRejected(
-                CommandFault.Invalid, "transformation",
+                CommandError.Invalid, "transformation",
                 failed.Position is { } position
                     ? $"Character {position}: {error}"
                     : $"The transformation fails on the sample event. {error}")

@@ -20,7 +20,7 @@ public sealed class SubscriptionClient(
     private const string TimeoutDetail =
         "Request timed out: the subscription is moving to another node, or the database is unavailable. Retry shortly.";
 
-    private static readonly CommandRejected ShuttingDown = new(CommandFault.Unavailable, null, NodeShutdown.TryAnotherNode);
+    private static readonly CommandRejected ShuttingDown = new(CommandError.Unavailable, null, NodeShutdown.TryAnotherNode);
 
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(10);
 
@@ -28,7 +28,7 @@ public sealed class SubscriptionClient(
     /// Sends an event that passed <see cref="EventCheck"/>, or an operator notification, and returns the receipt. The event may
     /// still be accepted after <paramref name="cancellation"/> is cancelled.
     /// </summary>
-    public async Task<Receipt> HandOverAsync(AcceptEvent accept, CancellationToken cancellation)
+    public async Task<Receipt> SendAsync(AcceptEvent accept, CancellationToken cancellation)
     {
         var reply = await AskAsync(accept, cancellation);
         if (reply is not CommandRejected rejection)
@@ -36,12 +36,12 @@ public sealed class SubscriptionClient(
             return (Receipt)reply;
         }
 
-        var reason = rejection.Reason == CommandFault.NotFound ? RejectReason.NoSubscription : RejectReason.Overloaded;
+        var reason = rejection.Reason == CommandError.NotFound ? RejectReason.NoSubscription : RejectReason.Overloaded;
         var rejected = new Rejected(accept.SubscriptionId, accept.EventId, reason, null, rejection.Detail);
         if (accept.HappenedAt is null)
         {
             // Subscriptions count their own receipts. Operator notifications that have no subscription are not counted.
-            meter.Answered(rejected);
+            meter.RecordReceipt(rejected);
         }
 
         return rejected;
@@ -64,7 +64,7 @@ public sealed class SubscriptionClient(
         {
             if (message is not PutSubscription && !await directory.ExistsAsync(message.SubscriptionId, linked.Token))
             {
-                return new CommandRejected(CommandFault.NotFound, "id", SubscriptionRules.NoSubscription);
+                return new CommandRejected(CommandError.NotFound, "id", SubscriptionRules.NoSubscription);
             }
 
             var reply = await region.ActorRef.Ask<object>(message, timeout ?? DefaultTimeout, linked.Token);
@@ -77,7 +77,7 @@ public sealed class SubscriptionClient(
         }
         catch (Exception e) when (e is AskTimeoutException || Database.IsFault(e))
         {
-            return new CommandRejected(CommandFault.Unavailable, null, TimeoutDetail);
+            return new CommandRejected(CommandError.Unavailable, null, TimeoutDetail);
         }
         catch (OperationCanceledException)
             when (shutdown.HandedOff.IsCancellationRequested && !cancellation.IsCancellationRequested)

@@ -40,7 +40,7 @@ public sealed class SubscriptionDirectory : IDisposable
     public SubscriptionDirectory(Database database, Func<bool>? hasJoined = null)
         : this(async (persistenceIds, cancellation) =>
         {
-            var found = await ExistingIds.OfAsync(database, persistenceIds, cancellation);
+            var found = await ExistingIds.FindAsync(database, persistenceIds, cancellation);
             return found.Count == persistenceIds.Length || hasJoined?.Invoke() != false
                 ? found
                 : throw new TimeoutException("This node has not joined a cluster yet; retry on another node.");

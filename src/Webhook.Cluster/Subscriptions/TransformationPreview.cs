@@ -26,7 +26,7 @@ public sealed class TransformationPreview(SubscriptionClient client, EventSearch
             : await events.GetAsync(id, eventId, cancellation);
         return reply is CommandRejected
             ? reply
-            : Of(
+            : Apply(
                 id,
                 expression,
                 reply is EventDetail detail ? Encoding.UTF8.GetBytes(detail.Payload.GetRawText()) : SampleLesson.Payload,
@@ -37,7 +37,7 @@ public sealed class TransformationPreview(SubscriptionClient client, EventSearch
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
     /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
-    internal static Preview Of(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
+    internal static Preview Apply(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {

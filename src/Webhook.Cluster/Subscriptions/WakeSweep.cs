@@ -35,7 +35,7 @@ internal sealed partial class WakeSweep(
     {
         var now = Clock.GetUtcNow();
         if (Akka.Cluster.Cluster.Get(system).SelfMember.Status != MemberStatus.Up
-            || await sweeps.TryTakeTurnAsync(Sweep.Wake, now, now + (Interval / 2), cancellationToken) is not { } turn)
+            || await sweeps.TryClaimAsync(Sweep.Wake, now, now + (Interval / 2), cancellationToken) is not { } turn)
         {
             return;
         }
@@ -43,7 +43,7 @@ internal sealed partial class WakeSweep(
         var (ids, next) = await search.PageAsync(turn.DoneUpTo, PageSize, now, cancellationToken);
         if ((next ?? "") != turn.DoneUpTo)
         {
-            await sweeps.MoveAsync(Sweep.Wake, turn, turn with { DoneUpTo = next ?? "" }, cancellationToken);
+            await sweeps.TrySaveAsync(Sweep.Wake, turn, turn with { DoneUpTo = next ?? "" }, cancellationToken);
         }
 
         var (woken, timedOut) = (0, 0);

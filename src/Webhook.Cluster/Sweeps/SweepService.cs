@@ -30,7 +30,7 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
                 // Don't log or rethrow errors during shutdown, including shutdown after a failed startup.
                 if (!stoppingToken.IsCancellationRequested)
                 {
-                    LogFailure(DatabaseFault.TextOf(e));
+                    LogFailure(DatabaseFault.Describe(e));
                 }
             }
         }

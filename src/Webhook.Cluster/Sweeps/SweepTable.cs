@@ -38,12 +38,12 @@ public sealed class SweepTable(Database database)
     /// <summary>Claims a sweep for this node until <paramref name="end"/>.</summary>
     /// <returns>The sweep's progress, or null if the sweep is not due or another node claimed it first.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<SweepProgress?> TryTakeTurnAsync(
+    public async Task<SweepProgress?> TryClaimAsync(
         Sweep sweep, DateTimeOffset now, DateTimeOffset end, CancellationToken cancellationToken)
     {
         var current = await ReadAsync(sweep, cancellationToken);
         var claimed = current with { DueAt = end };
-        return current.IsDue(now) && await MoveAsync(sweep, current, claimed, cancellationToken) ? claimed : null;
+        return current.IsDue(now) && await TrySaveAsync(sweep, current, claimed, cancellationToken) ? claimed : null;
     }
 
     public async Task<SweepProgress> ReadAsync(Sweep sweep, CancellationToken cancellationToken)
@@ -59,7 +59,7 @@ public sealed class SweepTable(Database database)
     /// Updates a sweep's progress. Returns false if another node has changed it since <paramref name="from"/> was read.
     /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<bool> MoveAsync(Sweep sweep, SweepProgress from, SweepProgress to, CancellationToken cancellationToken)
+    public async Task<bool> TrySaveAsync(Sweep sweep, SweepProgress from, SweepProgress to, CancellationToken cancellationToken)
     {
         var moved = 0;
         await database.WriteAsync(

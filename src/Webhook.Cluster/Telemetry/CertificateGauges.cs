@@ -76,7 +76,7 @@ internal sealed partial class CertificateGauges : BackgroundService
 
     private IEnumerable<(string Name, DateTimeOffset End, string Advice)> Expiries()
     {
-        if (_https.EndsAt is { } https)
+        if (_https.ExpiresAt is { } https)
         {
             yield return ("https", https, "Replace the certificate file; no restart is needed.");
         }

@@ -78,7 +78,7 @@ public sealed class WebhookMeter
     }
 
     /// <summary>Counts a receipt that is being sent.</summary>
-    public void Answered(Receipt receipt)
+    public void RecordReceipt(Receipt receipt)
     {
         switch (receipt)
         {
@@ -101,7 +101,7 @@ public sealed class WebhookMeter
     /// <param name="late">
     /// The time since the attempt could have started. Negative values, caused by clock changes, count as zero.
     /// </param>
-    public void Began(TimeSpan late) => _lateness.Record(Math.Max(0, late.TotalSeconds));
+    public void RecordLateness(TimeSpan late) => _lateness.Record(Math.Max(0, late.TotalSeconds));
 
     /// <summary>
     /// Records the time from each event's acceptance or replay to its delivery. Call it once the deliveries are durable.
@@ -110,7 +110,7 @@ public sealed class WebhookMeter
     /// <param name="creationRecord">
     /// Identifies the subscription's current creation. Attempts from an earlier one are ignored.
     /// </param>
-    public void DeliveredAfter(IReadOnlyList<RecordOutcome> successes, long creationRecord)
+    public void RecordLatency(IReadOnlyList<RecordOutcome> successes, long creationRecord)
     {
         for (var i = 0; i < successes.Count; i++)
         {

@@ -12,7 +12,7 @@ internal static class EventUuid
     /// <summary>Never change this namespace: every event's UUID depends on it.</summary>
     private static readonly Guid Namespace = new("e1686c14-e60e-41ee-bc11-9567f314c9c4");
 
-    public static Guid Of(string subscriptionId, string eventId)
+    public static Guid Create(string subscriptionId, string eventId)
     {
         // The slash is an unambiguous separator, since ids cannot contain it.
         byte[] name = [.. Namespace.ToByteArray(bigEndian: true), .. Encoding.UTF8.GetBytes($"{subscriptionId}/{eventId}")];

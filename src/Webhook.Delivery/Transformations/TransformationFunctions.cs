@@ -30,7 +30,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
     public TransformationFunctions(WorkMeter meter, TransformedEvent current) => _all
         .Register("event_id", new Metadata("event_id", () => new JValue(current.Id)))
         .Register(
-            "event_uuid", new Metadata("event_uuid", () => new JValue($"{EventUuid.Of(current.SubscriptionId, current.Id)}")))
+            "event_uuid", new Metadata("event_uuid", () => new JValue($"{EventUuid.Create(current.SubscriptionId, current.Id)}")))
         .Register("is_test", new Metadata("is_test", () => new JValue(current.IsTest)))
         .Register("join", new Join(meter))
         .Register("contains", new Contains(meter))

@@ -30,6 +30,6 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, All];
 
     /// <summary>Whether an event delivered at <paramref name="time"/> matches the filter.</summary>
-    internal bool Finds(string eventId, long number, Learner? learner, DateTimeOffset time) =>
+    internal bool Matches(string eventId, long number, Learner? learner, DateTimeOffset time) =>
         !(time < Since) && !(time >= Until) && (Search is null || Learner.MatchesSearch(Search, eventId, number, learner));
 }

@@ -29,11 +29,11 @@ public sealed record TestSent(string WebhookId, PostResult Result) : ISubscripti
 /// <param name="Reason">The category of the rejection.</param>
 /// <param name="Field">The invalid field; null if the rejection is not about a field.</param>
 /// <param name="Detail">The problem and how to fix it.</param>
-public sealed record CommandRejected(CommandFault Reason, string? Field, string Detail) : ISubscriptionReply
+public sealed record CommandRejected(CommandError Reason, string? Field, string Detail) : ISubscriptionReply
 {
     /// <summary>The reply to a customer who tries to end a pause.</summary>
     public static readonly CommandRejected PausedByOperator =
-        new(CommandFault.Conflict, null, "Delivery was paused by the platform. Contact support to resume it.");
+        new(CommandError.Conflict, null, "Delivery was paused by the platform. Contact support to resume it.");
 
     /// <summary>The category of the error in <see cref="Detail"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -41,7 +41,7 @@ public sealed record CommandRejected(CommandFault Reason, string? Field, string 
 }
 
 /// <summary>Why a command was rejected.</summary>
-public enum CommandFault
+public enum CommandError
 {
     /// <summary>The subscription or event does not exist.</summary>
     NotFound,

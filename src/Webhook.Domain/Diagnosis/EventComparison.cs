@@ -12,7 +12,7 @@ namespace Webhook.Domain;
 public static class EventComparison
 {
     /// <summary>Reporting more differences would bury the strongest.</summary>
-    public const int DifferencesAtMost = 3;
+    public const int MaxDifferences = 3;
 
     /// <summary>
     /// The nesting depth to compare, as in <c>user.custom_fields.Department</c>. Deeper objects are compared as values.
@@ -73,7 +73,7 @@ public static class EventComparison
             .. found
                 .Where(d => !found.Exists(outer => d.Field.StartsWith($"{outer.Field}.", StringComparison.Ordinal)))
                 .OrderByDescending(d => d.Events).ThenBy(d => d.Kind)
-                .Take(DifferencesAtMost),
+                .Take(MaxDifferences),
         ];
     }
 

@@ -17,12 +17,12 @@ public enum CustomerNotice
 }
 
 /// <summary>Tracks the emails sent to a customer about an outage.</summary>
-/// <param name="ToldAt">When the first email was sent.</param>
+/// <param name="NotifiedAt">When the first email was sent.</param>
 /// <param name="Messages">The number of outage emails sent, including reminders.</param>
-public sealed record CustomerOutage(DateTimeOffset ToldAt, int Messages)
+public sealed record CustomerOutage(DateTimeOffset NotifiedAt, int Messages)
 {
     /// <summary>When deliveries were first seen to succeed again; null while the endpoint is down.</summary>
-    public DateTimeOffset? FlowsSince { get; init; }
+    public DateTimeOffset? RecoveringSince { get; init; }
 
     /// <summary>When the recovery email was sent; null while the outage lasts.</summary>
     public DateTimeOffset? EndedAt { get; init; }
@@ -75,7 +75,7 @@ public static class CustomerNotices
 
         if (isDown)
         {
-            return Remind(known with { FlowsSince = null }, now);
+            return Remind(known with { RecoveringSince = null }, now);
         }
 
         if (health.FailingSince is not null)
@@ -83,8 +83,8 @@ public static class CustomerNotices
             return (null, known);
         }
 
-        var recovering = known with { FlowsSince = known.FlowsSince ?? now };
-        return now - recovering.FlowsSince >= RecoveryDelay(known.Recoveries, policy.Interval)
+        var recovering = known with { RecoveringSince = known.RecoveringSince ?? now };
+        return now - recovering.RecoveringSince >= RecoveryDelay(known.Recoveries, policy.Interval)
             ? (CustomerNotice.Recovered, recovering with { EndedAt = now, Recoveries = known.Recoveries + 1 })
             : (null, recovering);
     }
@@ -105,7 +105,7 @@ public static class CustomerNotices
             && now - health.FailingSince >= policy.Interval * Math.Max(1, policy.Retries));
 
     private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>
-        known.Messages <= Reminders.Length && now - known.ToldAt >= Reminders[known.Messages - 1]
+        known.Messages <= Reminders.Length && now - known.NotifiedAt >= Reminders[known.Messages - 1]
             ? (CustomerNotice.OutageReminder, known with { Messages = known.Messages + 1 })
             : (null, known);
 

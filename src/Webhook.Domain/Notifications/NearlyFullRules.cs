@@ -16,7 +16,7 @@ public static class NearlyFullRules
         state.Notifications.NearlyFullOf is null
         && (
             IsAtLeast(state.Held.Count + 1, policy.EventLimit)
-            || IsAtLeast(state.Held.Bytes + payloadBytes, DeliveryPolicy.HeldBytes))
+            || IsAtLeast(state.Held.Bytes + payloadBytes, DeliveryPolicy.MaxBytes))
             ? policy.EventLimit
             : null;
 
@@ -25,7 +25,7 @@ public static class NearlyFullRules
     /// nearly full.
     /// </summary>
     public static bool HasDrained(EventQueue held, int limit) =>
-        held.Count * 100L < (long)limit * DrainedPercent && held.Bytes * 100 < DeliveryPolicy.HeldBytes * DrainedPercent;
+        held.Count * 100L < (long)limit * DrainedPercent && held.Bytes * 100 < DeliveryPolicy.MaxBytes * DrainedPercent;
 
     /// <summary>The smallest number of events at which a queue with the given limit is nearly full.</summary>
     public static int EventThreshold(int eventLimit) => ((eventLimit * NearlyFullPercent) + 99) / 100;

@@ -29,7 +29,7 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
     /// <summary>
     /// Creates the event for the operators' subscription. The result is deterministic, so a resend is deduplicated.
     /// </summary>
-    public static AcceptEvent EventOf(string subscriptionId, OperatorNotification notification) =>
+    public static AcceptEvent CreateEvent(string subscriptionId, OperatorNotification notification) =>
         new(Ids.Operations, CreateEventId(subscriptionId, notification), Render(subscriptionId, notification))
         {
             HappenedAt = notification.At,
@@ -43,7 +43,7 @@ internal sealed record NotificationBody(string Type, DateTime Timestamp, Notific
                 new NotificationData(
                     subscriptionId, a.Host, a.EventId, a.Status, a.Reason, a.Attempts, a.Outage?.Since.UtcDateTime,
                     a.Outage?.Suspensions, a.Undelivered, a.Parked, a.Limit, a.Bytes,
-                    a.Bytes is null ? null : DeliveryPolicy.HeldBytes, NextStep(a.Type))),
+                    a.Bytes is null ? null : DeliveryPolicy.MaxBytes, NextStep(a.Type))),
             NotificationJson.Default.NotificationBody);
 
     private static string? NextStep(string type) =>

@@ -120,11 +120,11 @@ internal static class NotificationRules
         {
             EventId = attempt.EventId,
             Status = attempt.Status,
-            Reason = attempt.Problem is { } problem ? WholeCharacters.Begin(problem, OperatorNotification.ReasonLength) : null,
+            Reason = attempt.Problem is { } problem ? WholeCharacters.Truncate(problem, OperatorNotification.ReasonLength) : null,
         };
 
     private static OperatorNotification Create(SubscriptionState after, string type, DateTimeOffset at) =>
-        new(after.Sequence, type, at, after.Settings!.Host, after.Held.Outbox.Count, after.Held.Parked.Count);
+        new(after.Sequence, type, at, after.Settings!.Host, after.Held.Queued.Count, after.Held.Parked.Count);
 
     private static SubscriptionState Enqueue(
         SubscriptionState after, OperatorNotifications notifications, OperatorNotification notification)

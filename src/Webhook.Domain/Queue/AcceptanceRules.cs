@@ -28,7 +28,7 @@ internal static class AcceptanceRules
 
         if (KnownHash(state, command.EventId) is { } known)
         {
-            return known == PayloadHash.Of(command.Payload.Span)
+            return known == PayloadHash.Compute(command.Payload.Span)
                 ? new Decision([], new CommandReply.Direct(new Duplicate(command.SubscriptionId, command.EventId)))
                 : Reject(
                     command, RejectReason.Conflict,
@@ -72,7 +72,7 @@ internal static class AcceptanceRules
 
     /// <summary>Whether another payload of this size would exceed the queue's event or byte limit.</summary>
     public static bool IsFull(DeliveryPolicy policy, EventQueue held, int payloadBytes) =>
-        held.Count >= policy.EventLimit || held.Bytes + payloadBytes > DeliveryPolicy.HeldBytes;
+        held.Count >= policy.EventLimit || held.Bytes + payloadBytes > DeliveryPolicy.MaxBytes;
 
     /// <summary>
     /// Rejects an event because the queue is full. If the endpoint is accepting events, the time since the last delivery serves
@@ -103,7 +103,7 @@ internal static class AcceptanceRules
     }
 
     private static PayloadHash? KnownHash(SubscriptionState state, string eventId) =>
-        state.Held.Find(eventId)?.Hash ?? state.Remembered.Find(eventId)?.Hash;
+        state.Held.Find(eventId)?.Hash ?? state.Deduplication.Find(eventId)?.Hash;
 
     private static Decision Reject(AcceptEvent command, RejectReason reason, string detail) =>
         new([], new CommandReply.Direct(Rejection(command, reason, detail)));

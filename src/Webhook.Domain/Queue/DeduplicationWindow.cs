@@ -26,16 +26,16 @@ public sealed class DeduplicationWindow
         Count < 2 ? null : (_log![_end - 1].AcceptedAt, _log[_end - 1].AcceptedAt - _log[_end - 2].AcceptedAt);
 
     /// <summary>All ids in the window, oldest first.</summary>
-    public IReadOnlyList<RememberedId> ByAge => _log is null ? [] : _log.Slice(_first, Count);
+    public IReadOnlyList<DeduplicationEntry> ByAge => _log is null ? [] : _log.Slice(_first, Count);
 
     /// <summary>Rebuilds the window from a snapshot's ids, which are ordered oldest first.</summary>
-    public static DeduplicationWindow Restore(IReadOnlyList<RememberedId> byAge) =>
+    public static DeduplicationWindow Restore(IReadOnlyList<DeduplicationEntry> byAge) =>
         byAge.Count == 0 ? None : new(new DeduplicationLog(byAge), 0, byAge.Count);
 
-    public RememberedId? Find(string eventId) => _log?.Find(eventId, _first, _end);
+    public DeduplicationEntry? Find(string eventId) => _log?.Find(eventId, _first, _end);
 
     /// <summary>Adds <paramref name="id"/> and drops the ids that fall out of the window.</summary>
-    public DeduplicationWindow Add(RememberedId id)
+    public DeduplicationWindow Add(DeduplicationEntry id)
     {
         var (log, first) = Appendable();
         log.Append(id);
@@ -63,7 +63,7 @@ public sealed class DeduplicationWindow
 /// <param name="Hash">The hash of the accepted payload.</param>
 /// <param name="AcceptedAt">When the event was accepted.</param>
 /// <param name="PayloadRecord">The sequence number of the journal record that contains the payload.</param>
-public sealed record RememberedId(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
+public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
 
 /// <summary>Event ids in order of acceptance. The log is append-only, so existing slices stay valid.</summary>
 internal sealed class DeduplicationLog
@@ -72,11 +72,11 @@ internal sealed class DeduplicationLog
 
     /// <summary>For ids that were accepted again after expiring: maps the later index to the earlier index.</summary>
     private Dictionary<int, int>? _earlier;
-    private RememberedId[] _ids;
+    private DeduplicationEntry[] _ids;
 
-    public DeduplicationLog(IReadOnlyList<RememberedId> ids)
+    public DeduplicationLog(IReadOnlyList<DeduplicationEntry> ids)
     {
-        _ids = new RememberedId[Math.Max(4, ids.Count)];
+        _ids = new DeduplicationEntry[Math.Max(4, ids.Count)];
         _latest = new Dictionary<string, int>(ids.Count, StringComparer.Ordinal);
         foreach (var id in ids)
         {
@@ -86,9 +86,9 @@ internal sealed class DeduplicationLog
 
     public int Count { get; private set; }
 
-    public RememberedId this[int at] => _ids[at];
+    public DeduplicationEntry this[int at] => _ids[at];
 
-    public void Append(RememberedId id)
+    public void Append(DeduplicationEntry id)
     {
         if (Count == _ids.Length)
         {
@@ -108,7 +108,7 @@ internal sealed class DeduplicationLog
     /// <summary>
     /// Finds the newest entry for an id from index <paramref name="first"/> up to, but excluding, <paramref name="end"/>.
     /// </summary>
-    public RememberedId? Find(string eventId, int first, int end)
+    public DeduplicationEntry? Find(string eventId, int first, int end)
     {
         var isFound = _latest.TryGetValue(eventId, out var at);
         while (isFound && at >= end)
@@ -119,6 +119,6 @@ internal sealed class DeduplicationLog
         return isFound && at >= first ? _ids[at] : null;
     }
 
-    public IReadOnlyList<RememberedId> Slice(int first, int count) =>
-        new ArraySegment<RememberedId>(_ids, first, count);
+    public IReadOnlyList<DeduplicationEntry> Slice(int first, int count) =>
+        new ArraySegment<DeduplicationEntry>(_ids, first, count);
 }

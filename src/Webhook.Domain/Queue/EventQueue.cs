@@ -4,7 +4,7 @@ using Webhook.Domain.Events;
 namespace Webhook.Domain;
 
 /// <summary>A subscription's queued and parked events, keyed by position.</summary>
-/// <param name="Outbox">Queued events, oldest first.</param>
+/// <param name="Queued">Queued events, oldest first.</param>
 /// <param name="Parked">
 /// Events that were refused too often or failed their transformation. They are not retried automatically.
 /// </param>
@@ -12,7 +12,7 @@ namespace Webhook.Domain;
 /// <param name="Deferred">An index of deferred events by due time, since a busy subscription can have thousands.</param>
 /// <param name="Bytes">The total payload size of queued and parked events.</param>
 public sealed record EventQueue(
-    ImmutableSortedDictionary<long, QueuedEvent> Outbox,
+    ImmutableSortedDictionary<long, QueuedEvent> Queued,
     ImmutableSortedDictionary<long, QueuedEvent> Parked,
     ImmutableDictionary<string, long> Positions,
     ImmutableSortedSet<(DateTimeOffset Until, long Position)> Deferred,
@@ -41,7 +41,7 @@ public sealed record EventQueue(
                 return Pending.IsEmpty ? null : Pending.Min;
             }
 
-            foreach (var (_, oldest) in Outbox)
+            foreach (var (_, oldest) in Queued)
             {
                 return oldest.Number;
             }
@@ -55,7 +55,7 @@ public sealed record EventQueue(
 
     /// <summary>Finds a queued or parked event by id.</summary>
     public QueuedEvent? Find(string eventId) =>
-        Positions.TryGetValue(eventId, out var position) ? Outbox.GetValueOrDefault(position) ?? Parked[position] : null;
+        Positions.TryGetValue(eventId, out var position) ? Queued.GetValueOrDefault(position) ?? Parked[position] : null;
 
     public bool IsParked(string eventId) => Positions.TryGetValue(eventId, out var position) && Parked.ContainsKey(position);
 
@@ -63,10 +63,10 @@ public sealed record EventQueue(
     /// Adds an event at its position. A known id is ignored: two nodes can both accept an event if one was frozen and has not yet
     /// noticed that the other took over.
     /// </summary>
-    public EventQueue Queue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
+    public EventQueue Enqueue(QueuedEvent held) => Positions.ContainsKey(held.EventId) ? this : this with
     {
-        Outbox = Outbox.Add(held.Position, held),
-        Pending = held.IsReplayed ? Pending ?? PendingNumbers(Outbox) : Pending?.Add(held.Number),
+        Queued = Queued.Add(held.Position, held),
+        Pending = held.IsReplayed ? Pending ?? PendingNumbers(Queued) : Pending?.Add(held.Number),
         Positions = Positions.Add(held.EventId, held.Position),
         Bytes = Bytes + held.Payload.Length,
     };
@@ -81,7 +81,7 @@ public sealed record EventQueue(
 
         return Count == 1 ? None : this with
         {
-            Outbox = Outbox.Remove(held.Position),
+            Queued = Queued.Remove(held.Position),
             Pending = Pending?.Remove(held.Number),
             Parked = Parked.Remove(held.Position),
             Positions = Positions.Remove(eventId),
@@ -98,7 +98,7 @@ public sealed record EventQueue(
             return Remove(only.Attempt.EventId);
         }
 
-        var (queued, parked, positions, deferred, bytes) = (Outbox.ToBuilder(), Parked, Positions.ToBuilder(), Deferred, Bytes);
+        var (queued, parked, positions, deferred, bytes) = (Queued.ToBuilder(), Parked, Positions.ToBuilder(), Deferred, Bytes);
         var pending = Pending;
         for (var i = 0; i < delivered.Count; i++)
         {
@@ -128,7 +128,7 @@ public sealed record EventQueue(
     /// <param name="delivered">The subscription's delivery count.</param>
     public EventQueue Refuse(string eventId, Backoff? deferral, long delivered)
     {
-        if (!Positions.TryGetValue(eventId, out var position) || !Outbox.TryGetValue(position, out var held))
+        if (!Positions.TryGetValue(eventId, out var position) || !Queued.TryGetValue(position, out var held))
         {
             return this;
         }
@@ -142,7 +142,7 @@ public sealed record EventQueue(
         return deferral is { } wait
             ? this with
             {
-                Outbox = Outbox.SetItem(position, refused),
+                Queued = Queued.SetItem(position, refused),
                 Deferred = Without(Deferred, held).Add((wait.Until, position)),
             }
             : Park(held, refused);
@@ -150,7 +150,7 @@ public sealed record EventQueue(
 
     /// <summary>Parks a queued event without counting a refusal. An id that is not queued is ignored.</summary>
     public EventQueue Park(string eventId) =>
-        Positions.TryGetValue(eventId, out var position) && Outbox.TryGetValue(position, out var held)
+        Positions.TryGetValue(eventId, out var position) && Queued.TryGetValue(position, out var held)
             ? Park(held, held with { Deferral = null })
             : this;
 
@@ -160,16 +160,16 @@ public sealed record EventQueue(
     {
         var ended = only is null
             ? Deferred
-            : Deferred.Where(d => only.Contains(Outbox[d.Position].EventId)).ToImmutableSortedSet();
+            : Deferred.Where(d => only.Contains(Queued[d.Position].EventId)).ToImmutableSortedSet();
         return ended.IsEmpty
             ? this
             : this with
             {
-                Outbox = Outbox.SetItems(
+                Queued = Queued.SetItems(
                     ended.Select(deferred =>
                         KeyValuePair.Create(
                             deferred.Position,
-                            Outbox[deferred.Position] with
+                            Queued[deferred.Position] with
                             {
                                 Refusals = 0,
                                 Deferral = null,
@@ -189,7 +189,7 @@ public sealed record EventQueue(
         return held is null
             ? this
             : Remove(eventId)
-                .Queue(
+                .Enqueue(
                     held with
                     {
                         Position = position,
@@ -203,16 +203,16 @@ public sealed record EventQueue(
 
     // compat: 0.4
     /// <summary>Whether any event lacks a sequence number, which versions up to 0.4 did not assign.</summary>
-    public bool HasUnnumbered => Outbox.Values.Concat(Parked.Values).Any(held => held.Number == 0);
+    public bool HasUnnumbered => Queued.Values.Concat(Parked.Values).Any(held => held.Number == 0);
 
     /// <summary>Assigns sequence numbers after <paramref name="last"/> to unnumbered events, in order of position.</summary>
     /// <returns>The updated queue and the last number assigned.</returns>
     public (EventQueue Held, long Last) NumberFrom(long last)
     {
-        var (queued, parked) = (Outbox.ToBuilder(), Parked.ToBuilder());
-        foreach (var held in Outbox.Values.Concat(Parked.Values).Where(held => held.Number == 0).OrderBy(held => held.Position))
+        var (queued, parked) = (Queued.ToBuilder(), Parked.ToBuilder());
+        foreach (var held in Queued.Values.Concat(Parked.Values).Where(held => held.Number == 0).OrderBy(held => held.Position))
         {
-            (Outbox.ContainsKey(held.Position) ? queued : parked)[held.Position] = held with { Number = ++last };
+            (Queued.ContainsKey(held.Position) ? queued : parked)[held.Position] = held with { Number = ++last };
         }
 
         return (Restore(queued.ToImmutable(), parked.ToImmutable()), last);
@@ -236,7 +236,7 @@ public sealed record EventQueue(
 
     private EventQueue Park(QueuedEvent held, QueuedEvent parked) => this with
     {
-        Outbox = Outbox.Remove(held.Position),
+        Queued = Queued.Remove(held.Position),
         Pending = Pending?.Remove(held.Number),
         Parked = Parked.Add(held.Position, parked),
         Deferred = Without(Deferred, held),

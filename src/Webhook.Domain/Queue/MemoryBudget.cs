@@ -20,7 +20,7 @@ public sealed class MemoryBudget(long limit)
     private const int FreeBudgetDivisor = 128;
 
     /// <summary>Reserved for each recovery, since its size is unknown until it ends.</summary>
-    private const long RecoveryBytes = DeliveryPolicy.HeldBytes;
+    private const long RecoveryBytes = DeliveryPolicy.MaxBytes;
 
     private readonly Lock _lock = new();
 
@@ -46,7 +46,7 @@ public sealed class MemoryBudget(long limit)
     public bool IsUsedUp => Used >= 1;
 
     /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
-    public static MemoryBudget OfProcess(long bytes) => new(bytes / ProcessMemoryDivisor);
+    public static MemoryBudget ForProcess(long bytes) => new(bytes / ProcessMemoryDivisor);
 
     /// <summary>Whether a subscription that holds <paramref name="backlogBytes"/> may accept another event.</summary>
     public bool Admits(long backlogBytes) => !IsUsedUp && !IsLarge(backlogBytes);

@@ -8,7 +8,7 @@ namespace Webhook.Domain;
 /// </summary>
 public readonly record struct PayloadHash(ulong High, ulong Low)
 {
-    public static PayloadHash Of(ReadOnlySpan<byte> payload)
+    public static PayloadHash Compute(ReadOnlySpan<byte> payload)
     {
         var hash = XxHash128.HashToUInt128(payload);
         return new PayloadHash((ulong)(hash >> 64), (ulong)hash);

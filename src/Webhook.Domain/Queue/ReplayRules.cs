@@ -46,7 +46,7 @@ internal static class ReplayRules
         if (command.ReadAt < Math.Max(state.CreationRecord, state.ErasureRecord))
         {
             return Decision.Rejected(
-                CommandFault.Conflict, null,
+                CommandError.Conflict, null,
                 "A learner was erased or the subscription was recreated during the replay. Retry the request.");
         }
 
@@ -75,7 +75,7 @@ internal static class ReplayRules
             ? new Decision(
                 ResumeIfNeeded(state, now),
                 new CommandReply.Direct(new CommandRejected(
-                    CommandFault.Full, "events",
+                    CommandError.Full, "events",
                     $"The queue is full ({state.Held.Count} events). Wait for deliveries, or drop some events.")))
             : new Decision(
                 [
@@ -101,7 +101,7 @@ internal static class ReplayRules
                 [new EventDropped(command.EventId, now)],
                 new CommandReply.Direct(SubscriptionViews.Event(held, state.Held.IsParked(held.EventId))))
             : Decision.Rejected(
-                CommandFault.NotFound, "event",
+                CommandError.NotFound, "event",
                 "No queued or parked event has this id. Delivered events cannot be dropped.");
     }
 

@@ -40,7 +40,7 @@ public sealed record Attempt(
     /// <param name="state">The subscription's current state.</param>
     /// <param name="queued">The event to deliver.</param>
     /// <param name="readySince">The time from which nothing else has blocked the attempt.</param>
-    public static Attempt Of(SubscriptionState state, QueuedEvent queued, DateTimeOffset readySince = default)
+    public static Attempt Create(SubscriptionState state, QueuedEvent queued, DateTimeOffset readySince = default)
     {
         ArgumentNullException.ThrowIfNull(state);
         ArgumentNullException.ThrowIfNull(queued);

@@ -48,7 +48,7 @@ public sealed record AttemptRecord(
     /// <summary>
     /// Removes everything taken from the response, including a redirect's target, since it can echo the payload.
     /// </summary>
-    public AttemptRecord WithoutAnswer() =>
+    public AttemptRecord WithoutResponse() =>
         Excerpt is null && (Error is null || Status is null)
             ? this
             : this with

@@ -7,7 +7,7 @@ namespace Webhook.Domain;
 internal static class AttemptRules
 {
     /// <summary>Classifies an HTTP status code, before any rule that considers other events.</summary>
-    public static Outcome OutcomeOf(int status) => status switch
+    public static Outcome Classify(int status) => status switch
     {
         >= 200 and <= 299 => Outcome.Delivered,
         401 or 407 or 408 or 421 or 425 or RetryRules.TooManyRequests => Outcome.Failed,
@@ -40,7 +40,7 @@ internal static class AttemptRules
     /// </summary>
     public static bool NeedsProbe(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
         Counts(policy, state, outcome, now)
-        && !state.IsHeldBack
+        && !state.IsStopped
         && outcome.Result is { Outcome: not Outcome.Delivered, Reached: true }
         && !RetryRules.RequestsDelay(outcome.Result)
         && !IsRefusal(policy, state, outcome);
@@ -190,7 +190,7 @@ internal static class AttemptRules
     private static AttemptRecord ToRecord(SubscriptionState state, RecordOutcome outcome, Outcome counted)
     {
         var record = AttemptRecord.From(outcome.Attempt, outcome.Result, counted);
-        var redacted = record.WithoutAnswer();
+        var redacted = record.WithoutResponse();
         // Most responses have nothing to remove, which saves the lookup.
         return ReferenceEquals(redacted, record) || state.Held.Find(record.EventId) is not null ? record : redacted;
     }

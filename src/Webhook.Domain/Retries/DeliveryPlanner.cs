@@ -29,7 +29,7 @@ public static class DeliveryPlanner
         SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
     {
         IReadOnlyList<Attempt> outdated = Outdated(ahead, inFlight) ?? [];
-        if (inFlight.IsStopping || ahead.IsHeldBack || ahead.Held.Outbox.IsEmpty)
+        if (inFlight.IsStopping || ahead.IsStopped || ahead.Held.Queued.IsEmpty)
         {
             return CreatePlan([], outdated, null);
         }
@@ -75,7 +75,7 @@ public static class DeliveryPlanner
     ) =>
         durable.ControlVersion == ahead.ControlVersion
         && inFlight.Attempts.Length < ahead.Settings!.MaxInFlight
-        && inFlight.Unrecorded.Length < InFlightAttempts.UnrecordedAtMost
+        && inFlight.Unrecorded.Length < InFlightAttempts.MaxUnrecorded
         && !(now - inFlight.UnrecordedSince > InFlightAttempts.MaxUnrecordedTime);
 
     /// <summary>
@@ -100,7 +100,7 @@ public static class DeliveryPlanner
     {
         var delivered = inFlight.Unrecorded.Select(attempt => attempt.Position).ToHashSet();
         var (learners, overtaking) = (new HashSet<ulong>(), new HashSet<long>());
-        foreach (var (position, queued) in ahead.Held.Outbox)
+        foreach (var (position, queued) in ahead.Held.Queued)
         {
             if (!delivered.Contains(position) && Learner.HashId(queued.Payload) is { } learner && !learners.Add(learner))
             {
@@ -138,13 +138,13 @@ public static class DeliveryPlanner
 
     /// <summary>Comparing the control version first avoids the queue lookup in the common case.</summary>
     private static bool IsDropped(Attempt attempt, SubscriptionState ahead) =>
-        attempt.ControlVersion != ahead.ControlVersion && !ahead.Held.Outbox.ContainsKey(attempt.Position);
+        attempt.ControlVersion != ahead.ControlVersion && !ahead.Held.Queued.ContainsKey(attempt.Position);
 
     private static int FreeSlots(SubscriptionState ahead, InFlightAttempts inFlight)
     {
         var slots = Math.Min(
             ahead.Settings!.MaxInFlight - inFlight.Attempts.Length,
-            InFlightAttempts.UnrecordedAtMost - inFlight.Unrecorded.Length);
+            InFlightAttempts.MaxUnrecorded - inFlight.Unrecorded.Length);
         if (ahead.Retry is null)
         {
             // A throttled endpoint gets one POST at a time.
@@ -171,12 +171,12 @@ public static class DeliveryPlanner
         HashSet<ulong>? learners = null)
     {
         var scanned = 0;
-        var eligible = new List<QueuedEvent>(Math.Min(slots, ahead.Held.Outbox.Count));
+        var eligible = new List<QueuedEvent>(Math.Min(slots, ahead.Held.Queued.Count));
         // Both lists are sorted by position, so they are walked together. A busy subscription has dozens of unrecorded deliveries
         // ahead of the first event that it can send.
         var unrecorded = inFlight.Unrecorded;
         var next = 0;
-        foreach (var (position, held) in ahead.Held.Outbox)
+        foreach (var (position, held) in ahead.Held.Queued)
         {
             if (eligible.Count == slots || position > durable.LastPosition || scanned == MaxLookahead)
             {
@@ -250,7 +250,7 @@ public static class DeliveryPlanner
                 && !inFlight.DuePositions.Contains(position)
                 && !inFlight.IsAwaitingProbe(position))
             {
-                return ahead.Held.Outbox[position].Deferral;
+                return ahead.Held.Queued[position].Deferral;
             }
         }
 

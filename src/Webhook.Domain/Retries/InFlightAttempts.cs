@@ -13,7 +13,7 @@ namespace Webhook.Domain;
 public sealed record InFlightAttempts
 {
     /// <summary>No attempt starts while this many deliveries are unrecorded.</summary>
-    public const int UnrecordedAtMost = 64;
+    public const int MaxUnrecorded = 64;
 
     /// <summary>No attempt starts while a delivery has been unrecorded for longer than this.</summary>
     public static readonly TimeSpan MaxUnrecordedTime = TimeSpan.FromMilliseconds(100);
@@ -113,7 +113,7 @@ public sealed record InFlightAttempts
                 state.Held.Deferred.TakeWhile(deferred => deferred.Until <= until)
                     .Concat(
                         state.Held.Deferred.Reverse()
-                            .TakeWhile(deferred => state.Held.Outbox[deferred.Position].Deferral!.From > now))
+                            .TakeWhile(deferred => state.Held.Queued[deferred.Position].Deferral!.From > now))
                     .Select(deferred => deferred.Position)
                     .Where(position => !HasPosition(position) && !IsAwaitingProbe(position))),
         };

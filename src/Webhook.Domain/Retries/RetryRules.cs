@@ -108,7 +108,7 @@ internal static class RetryRules
     {
         var requested = RequestedDelay(result);
         var wait = BackoffAfter(result, TimeSpan.Zero, requested, now);
-        return requested > TimeSpan.Zero && !state.IsHeldBack && state.Retry is { } retry && wait.Until > retry.Wait.Until
+        return requested > TimeSpan.Zero && !state.IsStopped && state.Retry is { } retry && wait.Until > retry.Wait.Until
             ? retry with { Wait = wait }
             : null;
     }

@@ -12,7 +12,7 @@ namespace Webhook.Domain;
 public sealed record Secret(string Value)
 {
     /// <summary>Whether <see cref="Value"/> is encrypted. Encrypting the same text twice gives different ciphertexts.</summary>
-    public bool IsSealed { get; init; }
+    public bool IsEncrypted { get; init; }
 
     /// <summary>Keeps the value out of logs and error messages.</summary>
     public override string ToString() => "[secret]";
@@ -32,13 +32,13 @@ internal sealed class SecretConverter : JsonConverter<Secret>
             json.RootElement.ValueKind == JsonValueKind.Object
             && json.RootElement.TryGetProperty(Sealed, out var text)
             && text.ValueKind == JsonValueKind.String
-            ? new Secret(text.GetString()!) { IsSealed = true }
+            ? new Secret(text.GetString()!) { IsEncrypted = true }
             : throw new JsonException("Expected an encrypted secret.");
     }
 
     public override void Write(Utf8JsonWriter writer, Secret value, JsonSerializerOptions options)
     {
-        if (!value.IsSealed)
+        if (!value.IsEncrypted)
         {
             throw new InvalidOperationException("A secret must be encrypted before it is serialized.");
         }

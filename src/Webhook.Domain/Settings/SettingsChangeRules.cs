@@ -18,18 +18,18 @@ internal static class SettingsChangeRules
 
         var old = state.IsActive ? state.Settings! : Blank;
         var settings = Merge(old, command.Change, now);
-        if (settings.Headers?.Count > SettingsRules.HeadersAtMost)
+        if (settings.Headers?.Count > SettingsRules.MaxHeaders)
         {
             return Decision.Rejected(
-                CommandFault.Invalid, "headers",
-                $"Too many custom headers: {settings.Headers.Count}, but the limit is {SettingsRules.HeadersAtMost}. To remove a "
+                CommandError.Invalid, "headers",
+                $"Too many custom headers: {settings.Headers.Count}, but the limit is {SettingsRules.MaxHeaders}. To remove a "
                 + "header, set its value to null.");
         }
 
         if (command.Change.OAuth.Value?.FirstMissingField(old.OAuth) is { } missing)
         {
             return Decision.Rejected(
-                CommandFault.Invalid, $"oauth.{missing}",
+                CommandError.Invalid, $"oauth.{missing}",
                 "A value is missing. OAuth requires token_url, client_id and client_secret. To remove OAuth, set oauth to null.");
         }
 
@@ -41,7 +41,7 @@ internal static class SettingsChangeRules
         if (command is CreateSubscription)
         {
             return Decision.Rejected(
-                CommandFault.Exists, "If-None-Match",
+                CommandError.Exists, "If-None-Match",
                 "The subscription already exists and was not changed. Choose another id, or omit If-None-Match to update it.");
         }
 
@@ -59,8 +59,8 @@ internal static class SettingsChangeRules
         if (isKept && isOtherUrl && state.Held.Count > 0 && command.Discard is null)
         {
             return Decision.Rejected(
-                CommandFault.Conflict, "discard",
-                $"The cancelled subscription still has {state.Held.Outbox.Count} queued and {state.Held.Parked.Count} parked "
+                CommandError.Conflict, "discard",
+                $"The cancelled subscription still has {state.Held.Queued.Count} queued and {state.Held.Parked.Count} parked "
                 + "events that were meant for a different URL. Use discard=false to deliver them to the new URL, or discard=true "
                 + "to delete them.");
         }

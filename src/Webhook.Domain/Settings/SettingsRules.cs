@@ -9,10 +9,10 @@ namespace Webhook.Domain;
 public static partial class SettingsRules
 {
     /// <summary>The maximum number of custom headers.</summary>
-    public const int HeadersAtMost = 10;
+    public const int MaxHeaders = 10;
 
     /// <summary>The maximum length of a transformation, in characters.</summary>
-    public const int TransformationLength = 4_096;
+    public const int MaxTransformationLength = 4_096;
 
     private const int MaxUrlLength = 2_048;
     private const int MaxValueLength = 4_096;
@@ -59,7 +59,7 @@ public static partial class SettingsRules
     {
         ArgumentNullException.ThrowIfNull(change);
         return change.SelectSecrets(
-            static (given, _) => given.IsSealed ? given : new Secret(InvisibleCharacters.Trim(given.Value))) with
+            static (given, _) => given.IsEncrypted ? given : new Secret(InvisibleCharacters.Trim(given.Value))) with
         {
             CallbackUrl = change.CallbackUrl.Select(InvisibleCharacters.Trim),
             Transformation = change.Transformation.Select(InvisibleCharacters.Trim),
@@ -148,7 +148,7 @@ public static partial class SettingsRules
                 "The URL must be absolute, such as https://example.com/hook, without quotes or other surrounding characters.");
         }
 
-        if (HostName.InAscii(url) is null)
+        if (HostName.ToAscii(url) is null)
         {
             return Invalid(
                 field,
@@ -243,13 +243,13 @@ public static partial class SettingsRules
 
     /// <summary>Rejects an expression that is too long to parse; otherwise returns null.</summary>
     public static CommandRejected? CheckTransformation(string? expression) =>
-        expression?.Length > TransformationLength
+        expression?.Length > MaxTransformationLength
             ? Invalid(
-                "transformation", $"The expression has {expression.Length} characters; the limit is {TransformationLength}.")
+                "transformation", $"The expression has {expression.Length} characters; the limit is {MaxTransformationLength}.")
             : null;
 
     private static CommandRejected? CheckEmail(string? email) =>
-        string.IsNullOrWhiteSpace(email) || EmailAddress.Is(email)
+        string.IsNullOrWhiteSpace(email) || EmailAddress.IsValid(email)
             ? null
             : Invalid(
                 "contact_email",
@@ -286,9 +286,9 @@ public static partial class SettingsRules
                     "secret", "Expected a Standard Webhooks secret: whsec_ followed by 24 to 64 random bytes in base64.");
     }
 
-    private static Secret? Plaintext(Optional<Secret> given) => given.Value is { IsSealed: false } secret ? secret : null;
+    private static Secret? Plaintext(Optional<Secret> given) => given.Value is { IsEncrypted: false } secret ? secret : null;
 
     private static Secret? Plaintext(Optional<string> given) => given.Value is { } text ? new Secret(text) : null;
 
-    private static CommandRejected Invalid(string field, string detail) => new(CommandFault.Invalid, field, detail);
+    private static CommandRejected Invalid(string field, string detail) => new(CommandError.Invalid, field, detail);
 }

@@ -83,12 +83,12 @@ public static class SettingsWarnings
             + @"|\byour[-_ ]?(api|app|token|key|secret|password|value|id|domain|url)\b";
 
     /// <summary>Returns the warnings for a change whose secrets are still plaintext; null if there are none.</summary>
-    public static string? Of(SettingsChange change, DateTimeOffset now)
+    public static string? For(SettingsChange change, DateTimeOffset now)
     {
         ArgumentNullException.ThrowIfNull(change);
         string?[] warnings =
         [
-            change.CallbackUrl.Value is { } url ? OfUrl(url) : null,
+            change.CallbackUrl.Value is { } url ? ForUrl(url) : null,
             ForHeader("The header value", change.Authorization.Value, now),
             .. (change.Headers.Value ?? HeaderCollection.None).Select(h => ForHeader($"The value of {h.Key}", h.Value, now)),
             ForHeader("The client secret", change.OAuth.Value?.ClientSecret.Value, now),
@@ -97,10 +97,10 @@ public static class SettingsWarnings
     }
 
     /// <summary>Returns the warning for a callback URL; null if there is none.</summary>
-    public static string? OfUrl(string url) => First(UrlRules, url) is { } warning ? $"The callback URL {warning}" : null;
+    public static string? ForUrl(string url) => First(UrlRules, url) is { } warning ? $"The callback URL {warning}" : null;
 
     private static string? ForHeader(string subject, Secret? secret, DateTimeOffset now) =>
-        secret is not { IsSealed: false, Value: var value } ? null
+        secret is not { IsEncrypted: false, Value: var value } ? null
         : First(HeaderRules, value) is { } warning ? $"{subject} {warning}"
         : !IsValidIfBasic(value)
             ? $"{subject} is not valid for Basic authentication. “Basic” must be followed by the base64 of name:password."

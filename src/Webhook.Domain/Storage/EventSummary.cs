@@ -12,7 +12,7 @@ public sealed record EventSummary(long Number, string EventId)
     public DateTimeOffset? DeliveredAt { get; init; }
 
     /// <summary>Hashes that identify the learner for erasure requests.</summary>
-    public LearnerMark Learner { get; init; }
+    public LearnerHash Learner { get; init; }
 
     /// <summary>Combines the entries of each event into one, and keeps the order of first deliveries.</summary>
     public static IReadOnlyList<EventSummary> Merge(IEnumerable<EventSummary> entries)
@@ -31,7 +31,7 @@ public sealed record EventSummary(long Number, string EventId)
 
     /// <summary>Adds the acceptance time and the payload's learner.</summary>
     public EventSummary Accepted(DateTimeOffset at, ReadOnlyMemory<byte> payload) =>
-        this with { AcceptedAt = Truncate(at), Learner = payload.IsEmpty ? default : LearnerMark.In(payload) };
+        this with { AcceptedAt = Truncate(at), Learner = payload.IsEmpty ? default : LearnerHash.FromPayload(payload) };
 
     /// <summary>Adds the delivery time.</summary>
     public EventSummary Delivered(DateTimeOffset at) => this with { DeliveredAt = Truncate(at) };

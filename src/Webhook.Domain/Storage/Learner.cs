@@ -24,7 +24,7 @@ public sealed record Learner(string Name, string Email)
     internal int MaxBytes => 40 + (CharacterBytes * (Name.Length + Email.Length));
 
     /// <summary>Reads the learner from a payload. Returns null if there is none, as in operator notifications.</summary>
-    public static Learner? In(ReadOnlyMemory<byte> payload) =>
+    public static Learner? FromPayload(ReadOnlyMemory<byte> payload) =>
         ReadFields(payload) is var (name, email, _) ? new Learner(name, email) : null;
 
     /// <summary>Hashes a payload's <c>user.id</c>. Returns null if the field is missing.</summary>

@@ -28,7 +28,7 @@ public static class RetentionRules
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
             SubscriptionCreated when before.Held.Count > 0 =>
             [
-                .. before.Held.Outbox.Values.Concat(before.Held.Parked.Values).Select(Stored),
+                .. before.Held.Queued.Values.Concat(before.Held.Parked.Values).Select(Stored),
             ],
             _ => [],
         };
@@ -41,9 +41,9 @@ public static class RetentionRules
     {
         if (state.IsCancelled
             && (state.CancelledAt ?? DateTimeOffset.MinValue) <= endedBefore
-            && (state.Held.Count > 0 || state.Remembered.Count > 0))
+            && (state.Held.Count > 0 || state.Deduplication.Count > 0))
         {
-            state = state with { Held = EventQueue.None, Remembered = DeduplicationWindow.None };
+            state = state with { Held = EventQueue.None, Deduplication = DeduplicationWindow.None };
         }
 
         return state.Attempts.Any(HasExpired)

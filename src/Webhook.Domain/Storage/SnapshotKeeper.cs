@@ -270,7 +270,7 @@ public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList
     public IReadOnlyList<KeyValuePair<long, SubscriptionEvent>> RecordsAfter(long highest, DateTimeOffset now)
     {
         var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = OperatorsNotified.NoOp(now) };
-        foreach (var record in State.Held.Outbox.Values.Concat(State.Held.Parked.Values)
+        foreach (var record in State.Held.Queued.Values.Concat(State.Held.Parked.Values)
                 .Where(e => e.PayloadRecord > highest)
                 .GroupBy(e => e.PayloadRecord))
         {
@@ -311,5 +311,5 @@ public static class SnapshotRules
     /// <param name="lastPosition">The last queue position that the previous snapshot covers.</param>
     public static bool IsDue(SubscriptionState durable, long sequence, long lastPosition) =>
         Math.Max(durable.Sequence - sequence, durable.LastPosition - Math.Max(lastPosition, sequence))
-        >= Math.Max(MinInterval, Math.Max(2L * durable.Held.Count, durable.Remembered.Count / 2));
+        >= Math.Max(MinInterval, Math.Max(2L * durable.Held.Count, durable.Deduplication.Count / 2));
 }

@@ -14,7 +14,7 @@ namespace Webhook.Domain;
 public static class WriteCoalescing
 {
     /// <summary>The maximum number of buffered deliveries.</summary>
-    public const int MaxDeliveries = InFlightAttempts.UnrecordedAtMost / 2;
+    public const int MaxDeliveries = InFlightAttempts.MaxUnrecorded / 2;
 
     /// <summary>The maximum number of events in one record.</summary>
     public const int MaxEvents = 64;
@@ -33,7 +33,7 @@ public static class WriteCoalescing
         !inFlight.IsStopping
         && inFlight.Unrecorded.Length < MaxDeliveries
         && ChangesNothingElse(ahead)
-        && (HasMoreToSend(ahead, inFlight) || IsBurst(policy, ahead.Remembered, now));
+        && (HasMoreToSend(ahead, inFlight) || IsBurst(policy, ahead.Deduplication, now));
 
     /// <summary>
     /// Decides on a batch of events, and combines the accepted events and the buffered deliveries into one record. Stops at an
@@ -87,7 +87,7 @@ public static class WriteCoalescing
     }
 
     private static bool HasMoreToSend(SubscriptionState ahead, InFlightAttempts inFlight) =>
-        ahead.Held.Outbox.Count - ahead.Held.Deferred.Count > inFlight.Unrecorded.Length;
+        ahead.Held.Queued.Count - ahead.Held.Deferred.Count > inFlight.Unrecorded.Length;
 
     /// <summary>Whether another event is likely soon: the last two arrived close together, and recently.</summary>
     private static bool IsBurst(DeliveryPolicy policy, DeduplicationWindow window, DateTimeOffset now) =>
@@ -99,7 +99,7 @@ public static class WriteCoalescing
     /// Whether a delivery would affect only its own event, without ending a retry wait or triggering a notification.
     /// </summary>
     private static bool ChangesNothingElse(SubscriptionState state) =>
-        state is { Retry: null, LastError: null, IsHeldBack: false, Notifications.Outage: null };
+        state is { Retry: null, LastError: null, IsStopped: false, Notifications.Outage: null };
 }
 
 /// <summary>The result of deciding on a batch of events.</summary>

@@ -9,10 +9,10 @@ public static class EmailAddress
     private const int MaxLength = 254;
 
     /// <summary>Whether <paramref name="text"/> is exactly one email address, without a display name.</summary>
-    public static bool Is(string text) => Read(text)?.Address == text && !text.Contains(' ');
+    public static bool IsValid(string text) => Parse(text)?.Address == text && !text.Contains(' ');
 
     /// <summary>Parses <c>ann@example.com</c> or <c>Ann &lt;ann@example.com&gt;</c>. Returns null for anything else.</summary>
-    public static MailAddress? Read(string text) =>
+    public static MailAddress? Parse(string text) =>
         InvisibleCharacters.Find(text, new Rune(' ')) is null
         && MailAddress.TryCreate(text, out var mail)
         && mail.Address.Length <= MaxLength

@@ -54,7 +54,7 @@ public static class HostName
     };
 
     /// <summary>The ASCII (Punycode) form of the URL's host; null if the host has no valid form.</summary>
-    public static string? InAscii(Uri url)
+    public static string? ToAscii(Uri url)
     {
         ArgumentNullException.ThrowIfNull(url);
         try
@@ -72,9 +72,9 @@ public static class HostName
     }
 
     /// <summary>The Unicode form of the URL's host for display, such as <c>bücher.example</c>.</summary>
-    public static string ForPeople(Uri url)
+    public static string ToUnicode(Uri url)
     {
-        var host = InAscii(url) ?? url.Host;
+        var host = ToAscii(url) ?? url.Host;
         try
         {
             return Mapping.GetUnicode(host) is var name && InvisibleCharacters.Find(name) is null ? name : host;

@@ -15,7 +15,7 @@ public static partial class PastedKey
     /// Describes the extra text around a key, without quoting the key; null if there is none. Assumes that valid keys contain no
     /// spaces or quotes.
     /// </summary>
-    public static string? FaultOf(string pasted)
+    public static string? Check(string pasted)
     {
         ArgumentNullException.ThrowIfNull(pasted);
         var problems = new List<string>();

@@ -6,11 +6,11 @@ namespace Webhook.Domain;
 internal static class TimeText
 {
     /// <summary>Formats a relative time, such as <c>in 4 min</c> or <c>12 s ago</c>.</summary>
-    public static string Of(DateTimeOffset time, DateTimeOffset now) =>
-        time >= now ? $"in {Of(time - now)}" : $"{Of(now - time)} ago";
+    public static string Format(DateTimeOffset time, DateTimeOffset now) =>
+        time >= now ? $"in {Format(time - now)}" : $"{Format(now - time)} ago";
 
     /// <summary>Formats a rounded duration, such as <c>12 s</c>, <c>4 min</c>, <c>3 hours</c> or <c>2 days</c>.</summary>
-    public static string Of(TimeSpan span) => span switch
+    public static string Format(TimeSpan span) => span switch
     {
         { TotalSeconds: < 90 } => $"{Math.Ceiling(span.TotalSeconds):0} s",
         { TotalMinutes: < 90 } => $"{Math.Round(span.TotalMinutes):0} min",

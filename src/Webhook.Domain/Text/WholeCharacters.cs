@@ -4,13 +4,13 @@ namespace Webhook.Domain;
 public static class WholeCharacters
 {
     /// <summary>Returns at most the first <paramref name="length"/> UTF-16 code units.</summary>
-    public static string Begin(string text, int length)
+    public static string Truncate(string text, int length)
     {
         ArgumentNullException.ThrowIfNull(text);
         return text.Length <= length ? text : text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)];
     }
 
-    /// <summary>Truncates like <see cref="Begin"/>, and appends an ellipsis if text was removed.</summary>
+    /// <summary>Truncates like <see cref="Truncate"/>, and appends an ellipsis if text was removed.</summary>
     public static string Shorten(string text, int length) =>
-        Begin(text, length) is var start && start.Length < text.Length ? $"{start}…" : start;
+        Truncate(text, length) is var start && start.Length < text.Length ? $"{start}…" : start;
 }

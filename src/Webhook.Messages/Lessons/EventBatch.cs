@@ -27,7 +27,7 @@ public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
     internal static int SizeOf(RenderedEvent e) => e.Payload.Length + e.SubscriptionId.Length + e.EventId.Length + Overhead;
 
     internal static (BatchHeader Header, ReadOnlyMemory<byte> Payloads) Split(EventBatch batch) =>
-        (new BatchHeader([.. batch.Events.Select(ToHeader)]), PayloadBlock.Of(batch.Events, static e => e.Payload));
+        (new BatchHeader([.. batch.Events.Select(ToHeader)]), PayloadBlock.Concat(batch.Events, static e => e.Payload));
 
     internal static EventBatch Join(BatchHeader header, ReadOnlyMemory<byte> payloads)
     {

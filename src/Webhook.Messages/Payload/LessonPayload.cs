@@ -10,7 +10,7 @@ public static class LessonPayload
     /// <summary>
     /// The maximum size of the input. It exceeds the payload limit because canonicalization removes whitespace and escapes.
     /// </summary>
-    internal const int LongestJson = 4 * Limits.PayloadBytes;
+    internal const int MaxJsonBytes = 4 * Limits.PayloadBytes;
 
     /// <summary>The maximum number of errors listed in one rejection.</summary>
     private const int MaxListedErrors = 20;
@@ -48,9 +48,9 @@ public static class LessonPayload
         canonical = null;
         try
         {
-            if (json.Length > LongestJson)
+            if (json.Length > MaxJsonBytes)
             {
-                return [TooLarge($"more than {LongestJson}", json.Span[..LongestJson])];
+                return [TooLarge($"more than {MaxJsonBytes}", json.Span[..MaxJsonBytes])];
             }
 
             if (PayloadText.TryDecode(json, out var text) is { } undecodable)

@@ -4,7 +4,7 @@ namespace Webhook.Messages.Serialization;
 internal static class PayloadBlock
 {
     /// <summary>Concatenates the payloads of <paramref name="items"/>.</summary>
-    public static byte[] Of<T>(IReadOnlyList<T> items, Func<T, ReadOnlyMemory<byte>> payloadOf)
+    public static byte[] Concat<T>(IReadOnlyList<T> items, Func<T, ReadOnlyMemory<byte>> payloadOf)
     {
         var payloads = new byte[items.Sum(item => payloadOf(item).Length)];
         var at = 0;

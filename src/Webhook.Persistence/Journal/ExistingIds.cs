@@ -9,7 +9,7 @@ public static class ExistingIds
 {
     /// <summary>Returns the subset of <paramref name="persistenceIds"/> that have records.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public static async Task<HashSet<string>> OfAsync(
+    public static async Task<HashSet<string>> FindAsync(
         Database database, string[] persistenceIds, CancellationToken cancellationToken)
     {
         if (database.Provider == DatabaseProvider.PostgreSql)

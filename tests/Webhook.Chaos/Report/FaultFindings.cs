@@ -7,7 +7,7 @@ namespace Webhook.Chaos.Report;
 internal static class FaultFindings
 {
     /// <summary>The most successes of one subscription that may wait for their record.</summary>
-    private const int UnrecordedAtMost = 64;
+    private const int MaxUnrecorded = 64;
 
     /// <summary>What a process sent just before it died may arrive a little later.</summary>
     private static readonly TimeSpan StillOnItsWay = TimeSpan.FromMilliseconds(200);
@@ -18,7 +18,7 @@ internal static class FaultFindings
         var near = evidence.Arrivals
             .Where(a => a.Delivered && fault.Subscriptions.Contains(a.Subscription) && a.At + a.Took >= fault.Began - Duplicates.Unrecorded && a.At <= fault.Gone)
             .GroupBy(a => a.Subscription);
-        var inFlight = near.Sum(s => Math.Min(s.DistinctBy(a => a.EventId).Count(), UnrecordedAtMost + Behaviours.WidthOf(s.Key)));
+        var inFlight = near.Sum(s => Math.Min(s.DistinctBy(a => a.EventId).Count(), MaxUnrecorded + Behaviours.WidthOf(s.Key)));
         var again = Again(evidence, index);
         return new FaultFinding(
             fault,

@@ -19,7 +19,7 @@ internal static partial class AnswerParsing
     {
         using var response = new HttpResponseMessage(HttpStatusCode.ServiceUnavailable);
         response.Headers.TryAddWithoutValidation("Retry-After", text);
-        Surface.Promise(AnswerReader.RetryAfter(response, Now) is not { } wait || wait >= TimeSpan.Zero, "A wait that is asked for is not negative.");
+        Surface.Promise(ResponseReader.RetryAfter(response, Now) is not { } wait || wait >= TimeSpan.Zero, "A wait that is asked for is not negative.");
     }
 
     /// <summary>A line with the header value, then the body.</summary>
@@ -28,9 +28,9 @@ internal static partial class AnswerParsing
         var end = text.IndexOf('\n', StringComparison.Ordinal);
         var (secret, body) = end < 0 ? (text, text) : (text[..end], text[(end + 1)..]);
         var request = new PostRequest(Url, new SubscriptionSettings(Url.OriginalString, new Secret(secret), 1, null, null, null), "event-1", default, IsTest: false);
-        var excerpt = AnswerBody.Read(Encoding.UTF8.GetBytes(body), SecretRedactor.Of(request)).Excerpt;
+        var excerpt = ResponseBody.Read(Encoding.UTF8.GetBytes(body), SecretRedactor.For(request)).Excerpt;
         Surface.Promise(Encoding.UTF8.GetByteCount(excerpt) <= 256 && !excerpt.Any(char.IsControl), "An excerpt is short and one line.");
-        var hidden = secret[SecretRedactor.OpenLengthOf(secret)..];
+        var hidden = secret[SecretRedactor.PublicPrefixLength(secret)..];
         Surface.Promise(LongWord().IsMatch(hidden) || !Shows(excerpt, LettersOf(hidden)), "An excerpt shows no eight letters or digits of a secret in a row, but for ordinary words.");
     }
 

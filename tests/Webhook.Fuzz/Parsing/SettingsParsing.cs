@@ -22,7 +22,7 @@ internal static class SettingsParsing
         }
 
         var url = new Uri(text);
-        _ = Guard.Foresees(url, out _);
+        _ = Guard.CheckUrl(url, out _);
         _ = new PostCommand(text, ["Authorization"], [], "event-1", (1, 0), "{}", DateTimeOffset.UnixEpoch).PowerShell;
         using var message = new HttpRequestMessage(HttpMethod.Post, url);
         Surface.Promise(url.IdnHost.Length > 0 && url.IdnHost.All(IsSent), "A callback URL has a host that can be looked up.");
@@ -64,7 +64,7 @@ internal static class SettingsParsing
 
     public static void Transformation(string text)
     {
-        if (text.Length > SettingsRules.TransformationLength)
+        if (text.Length > SettingsRules.MaxTransformationLength)
         {
             return;
         }

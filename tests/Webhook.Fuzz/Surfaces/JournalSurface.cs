@@ -38,7 +38,7 @@ internal sealed class JournalSurface : Surface
 
     private static void Check(SubscriptionState state, IReadOnlyList<StoredPayload> discarded)
     {
-        var held = state.Held.Outbox.Values.Concat(state.Held.Parked.Values).ToList();
+        var held = state.Held.Queued.Values.Concat(state.Held.Parked.Values).ToList();
         Promise(held.Sum(e => (long)e.Payload.Length) == state.Held.Bytes, "The bytes held are those of the events held.");
         Promise(held.Count == state.Held.Count && held.TrueForAll(e => state.Held.Find(e.EventId) == e), "Every event held is found by its id.");
         _ = DeliveryPlanner.Next(state, state, InFlightAttempts.None, Now);

@@ -15,7 +15,7 @@ internal static class Dump
             .AppendLine($"refused {string.Join(' ', state.ConsecutiveRefusals.Order(StringComparer.Ordinal))}")
             .AppendLine($"aside {string.Join(' ', state.Held.Deferred)}, {state.Held.Bytes} bytes");
         text.AppendLine($"{state.Notifications.Outage} {state.Notifications.NearlyFullOf} {state.Notifications.OperatorsSince}").AppendJoin('\n', state.Notifications.Waiting).AppendLine();
-        foreach (var (place, held) in state.Held.Outbox.Concat(state.Held.Parked))
+        foreach (var (place, held) in state.Held.Queued.Concat(state.Held.Parked))
         {
             text.AppendLine($"{place} {held with { Payload = default }} {Convert.ToHexString(held.Payload.Span)}");
         }
@@ -25,7 +25,7 @@ internal static class Dump
             text.AppendLine($"{id} at {place}");
         }
 
-        foreach (var id in state.Remembered.ByAge.Concat(state.Remembered.ByAge.Select(r => state.Remembered.Find(r.EventId)!)))
+        foreach (var id in state.Deduplication.ByAge.Concat(state.Deduplication.ByAge.Select(r => state.Deduplication.Find(r.EventId)!)))
         {
             text.AppendLine($"{id}");
         }

@@ -72,7 +72,7 @@ public class GenerationTests
         subscription.Accept("a");
         subscription.Cancel();
         var rejected = Assert.IsType<CommandRejected>(subscription.Put(url: other));
-        Assert.Equal((CommandFault.Conflict, "discard"), (rejected.Reason, rejected.Field));
+        Assert.Equal((CommandError.Conflict, "discard"), (rejected.Reason, rejected.Field));
         Assert.Contains("discard=false", rejected.Detail, StringComparison.Ordinal);
         Assert.Contains("discard=true", rejected.Detail, StringComparison.Ordinal);
         Assert.Equal(Phase.Cancelled, subscription.Phase);
@@ -188,7 +188,7 @@ public class GenerationTests
         Assert.IsType<SubscriptionView>(subscription.Cancel());
         Assert.All(
             [subscription.Pause(), subscription.Resume(), subscription.Replay(), subscription.ReplayDelivered("a")],
-            answer => Assert.Equal(CommandFault.Conflict, Assert.IsType<CommandRejected>(answer).Reason));
+            answer => Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(answer).Reason));
         Assert.Equal(records, subscription.Journal.Count);
     }
 
@@ -199,7 +199,7 @@ public class GenerationTests
         Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(subscription.Accept("a")).Reason);
         Assert.All(
             [subscription.Pause(), subscription.Resume(), subscription.Cancel(), subscription.Replay(), subscription.ReplayDelivered("a"), subscription.Drop("a")],
-            answer => Assert.Equal(CommandFault.NotFound, Assert.IsType<CommandRejected>(answer).Reason));
+            answer => Assert.Equal(CommandError.NotFound, Assert.IsType<CommandRejected>(answer).Reason));
         Assert.Empty(subscription.Journal);
     }
 }

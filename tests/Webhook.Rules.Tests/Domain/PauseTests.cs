@@ -51,7 +51,7 @@ public class PauseTests
         subscription.Finish("a", End.Refused);
 
         subscription.Pause();
-        Assert.Equal(CommandFault.Conflict, Assert.IsType<CommandRejected>(subscription.Do(resume)).Reason);
+        Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(subscription.Do(resume)).Reason);
         subscription.Put(url: "https://example.com/other", authorization: "Bearer new");
         subscription.Replay();
         subscription.ReplayDelivered("earlier");

@@ -76,7 +76,7 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
                 {
                     Unreached => End.Unreached,
                     Silence => End.Timeout,
-                    _ => new End(AttemptRules.OutcomeOf(status), status, RetryAfter: status == 200 ? null : RetryAfter),
+                    _ => new End(AttemptRules.Classify(status), status, RetryAfter: status == 200 ? null : RetryAfter),
                 });
             }
             else if (at == arrival)

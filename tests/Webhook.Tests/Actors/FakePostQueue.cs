@@ -58,6 +58,6 @@ internal sealed class FakePostQueue(Func<DateTimeOffset> now) : IPostQueue
             new PostResult(Outcome.Failed, null, "Connection refused.", "", null, false, _startedAt, now() - _startedAt));
 
         public void Answer(int status, TimeSpan? retryAfter = null) => ended(
-            new PostResult(AttemptRules.OutcomeOf(status), status, null, "", retryAfter, false, _startedAt, now() - _startedAt) { Reached = true });
+            new PostResult(AttemptRules.Classify(status), status, null, "", retryAfter, false, _startedAt, now() - _startedAt) { Reached = true });
     }
 }

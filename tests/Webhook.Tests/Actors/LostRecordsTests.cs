@@ -138,7 +138,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         string[] ids = ["a", "A", "a", .. Enumerable.Range(1, 1200).Select(i => $"{i}")];
         long[] expected = [7, 2, 7, .. new long[1199], 3];
         Assert.Equal(expected, await Task.WhenAll(ids.Select(highest.GetAsync)));
-        Assert.Equal(["b"], await ExistingIds.OfAsync(database, ["B", "b"], default));
+        Assert.Equal(["b"], await ExistingIds.FindAsync(database, ["B", "b"], default));
     }
 
     private static Task<ApiNode> StartAsync(NodeDatabase database, params string[] settings) => ApiNode.StartAsync(

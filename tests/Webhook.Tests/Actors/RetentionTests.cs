@@ -27,8 +27,8 @@ public sealed class RetentionTests : ActorSpec
         ExpectMsg<ExpiredDeleted>();
         var deletion = Assert.Single(_deletions);
         Assert.Equal(Time.Now - RetentionRules.LateAfter, deletion.WrittenBefore);
-        Assert.Equal(["event-2"], deletion.Held.Outbox.Values.Select(e => e.EventId));
-        Assert.Equal(deletion.Held.Outbox.Values.Single().PayloadRecord, deletion.UpTo);
+        Assert.Equal(["event-2"], deletion.Held.Queued.Values.Select(e => e.EventId));
+        Assert.Equal(deletion.Held.Queued.Values.Single().PayloadRecord, deletion.UpTo);
         Assert.Empty(deletion.Discarded);
         Assert.Equal((1, 1), (View(Restart(actor)).Undelivered, (int)View(Restart(StartActor())).Delivered));
     }

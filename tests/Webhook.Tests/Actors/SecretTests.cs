@@ -35,11 +35,11 @@ public sealed class SecretTests : ActorSpec
     public void A_value_whose_key_is_lost_is_repaired_by_writing_it_again()
     {
         var actor = StartSubscription();
-        PutSealed(actor, Vaults.InMemory().Seal(new Secret("Bearer a")));
+        PutSealed(actor, Vaults.InMemory().Encrypt(new Secret("Bearer a")));
         Accept(actor, 1);
         Posts.Next().Answer(500);
         AwaitPhase(actor, Phase.Waiting);
-        PutSealed(actor, Vaults.Shared.Seal(new Secret("Bearer a")));
+        PutSealed(actor, Vaults.Shared.Encrypt(new Secret("Bearer a")));
         Assert.Equal("Bearer a", Opened(Posts.Next().Request.Settings.Authorization!));
     }
 
@@ -56,7 +56,7 @@ public sealed class SecretTests : ActorSpec
 
     private void Put(IActorRef actor, string authorization, string key)
     {
-        var (change, fault) = Vaults.Shared.Seal(SettingsChange.None with { Authorization = new Secret(authorization), SigningSecret = new Secret(key) });
+        var (change, fault) = Vaults.Shared.Encrypt(SettingsChange.None with { Authorization = new Secret(authorization), SigningSecret = new Secret(key) });
         Assert.Null(fault);
         actor.Tell(new PutSubscription(Id, change, false), TestActor);
         ExpectMsg<SubscriptionStored>();

@@ -43,7 +43,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
         Assert.False(stored.TryGetProperty("transformation", out _));
         Assert.False(stored.TryGetProperty("contact_email", out _));
         await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/later-1/test");
-        Assert.Equal(PostBody.Of(SampleLesson.Payload).ToArray(), endpoint.All[1].Body);
+        Assert.Equal(PostBody.Encode(SampleLesson.Payload).ToArray(), endpoint.All[1].Body);
         Assert.Equal(("1", false, false), (endpoint.All[1].Headers["X-More"], endpoint.All[1].Headers.ContainsKey("X-Api-Key"), endpoint.All[1].Headers.ContainsKey("X-Tenant")));
         Assert.False((await PutAsync("later-1", new { headers = (object?)null })).TryGetProperty("headers_set", out _));
     }

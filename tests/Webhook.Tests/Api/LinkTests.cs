@@ -26,7 +26,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
         {
             var link = new Uri(answer.GetProperty("link").GetString()!);
             Assert.Equal((_node.Http.BaseAddress!.Authority, "/link", ""), (link.Authority, link.AbsolutePath, link.Query));
-            var (opened, until) = _node.Services.GetRequiredService<CustomerLinks>().Open(link.Fragment[1..])!.Value;
+            var (opened, until) = _node.Services.GetRequiredService<CustomerLinks>().Decrypt(link.Fragment[1..])!.Value;
             Assert.Equal(new CustomerLink("link-1", 1, "loopback"), opened);
             Assert.Equal(until, answer.GetProperty("valid_until").GetDateTimeOffset());
             Assert.InRange(until - before - validFor, TimeSpan.FromSeconds(-1), TimeSpan.FromMinutes(1));
@@ -52,15 +52,15 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
     [Fact]
     public void Expired_tampered_or_foreign_token_is_rejected()
     {
-        var token = _links.Seal(Link, DateTimeOffset.UtcNow.AddMinutes(1));
-        Assert.Equal(Link, _links.Open(token)!.Value.Link);
-        Assert.Null(_links.Open(_links.Seal(Link, DateTimeOffset.UtcNow.AddSeconds(-1))));
-        Assert.All(Enumerable.Range(0, token.Length - 1), i => Assert.Null(_links.Open($"{token[..i]}{(token[i] == 'A' ? 'B' : 'A')}{token[(i + 1)..]}")));
-        Assert.Equal(Link, _links.Open($"“{token[..20]}\r\n{token[20..]}”.")!.Value.Link);
-        Assert.Equal(Link, _links.Open($"{token}%3E")!.Value.Link);
-        Assert.Null(_links.Open(""));
-        Assert.Null(_links.Open("nonsense"));
-        Assert.Null(new CustomerLinks(new EphemeralDataProtectionProvider()).Open(token));
+        var token = _links.Encrypt(Link, DateTimeOffset.UtcNow.AddMinutes(1));
+        Assert.Equal(Link, _links.Decrypt(token)!.Value.Link);
+        Assert.Null(_links.Decrypt(_links.Encrypt(Link, DateTimeOffset.UtcNow.AddSeconds(-1))));
+        Assert.All(Enumerable.Range(0, token.Length - 1), i => Assert.Null(_links.Decrypt($"{token[..i]}{(token[i] == 'A' ? 'B' : 'A')}{token[(i + 1)..]}")));
+        Assert.Equal(Link, _links.Decrypt($"“{token[..20]}\r\n{token[20..]}”.")!.Value.Link);
+        Assert.Equal(Link, _links.Decrypt($"{token}%3E")!.Value.Link);
+        Assert.Null(_links.Decrypt(""));
+        Assert.Null(_links.Decrypt("nonsense"));
+        Assert.Null(new CustomerLinks(new EphemeralDataProtectionProvider()).Decrypt(token));
     }
 
     [Fact]
@@ -69,7 +69,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
         var ring = new EphemeralDataProtectionProvider();
         var token = ring.CreateProtector("Webhook.Subscriptions.CustomerLink").ToTimeLimitedDataProtector()
             .Protect("""{"SubscriptionId":"customer-1","Generation":1,"IssuedBy":"ops"}""", DateTimeOffset.UtcNow.AddDays(1));
-        Assert.Equal(Link, new CustomerLinks(ring).Open(token)!.Value.Link);
+        Assert.Equal(Link, new CustomerLinks(ring).Decrypt(token)!.Value.Link);
         Assert.Equal(0, Link.Revocations);
     }
 
@@ -86,7 +86,7 @@ public sealed class LinkTests(SharedNode shared) : IClassFixture<SharedNode>
         async Task<int> RevocationsAsync()
         {
             var link = new Uri((await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/revoked-1/link")).GetProperty("link").GetString()!);
-            return _node.Services.GetRequiredService<CustomerLinks>().Open(link.Fragment[1..])!.Value.Link.Revocations;
+            return _node.Services.GetRequiredService<CustomerLinks>().Decrypt(link.Fragment[1..])!.Value.Link.Revocations;
         }
     }
 

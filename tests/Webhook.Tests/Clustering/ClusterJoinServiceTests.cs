@@ -84,7 +84,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     [Fact]
     public async Task Time_in_which_the_database_was_read_only_does_not_count_against_its_members()
     {
-        await _table.SeenAsync(B, B, CancellationToken.None);
+        await _table.HeartbeatAsync(B, B, CancellationToken.None);
         _isReadOnly = true;
         await JoinAsync();
         await UntilAsync(() => _lines.Count(l => l.Contains("read-only replica", StringComparison.Ordinal)) >= 2, "a minute has passed");
@@ -110,7 +110,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         {
             foreach (var address in elsewhere)
             {
-                await _table.SeenAsync(address, address, CancellationToken.None);
+                await _table.HeartbeatAsync(address, address, CancellationToken.None);
             }
 
             _clock.Advance(TimeSpan.FromSeconds(1));

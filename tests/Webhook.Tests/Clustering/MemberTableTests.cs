@@ -25,9 +25,9 @@ public sealed class MemberTableTests : IDisposable
     public async Task Members_are_in_the_table_until_they_leave()
     {
         Assert.Empty(await ReadAsync());
-        await _table.SeenAsync(A, "a", CancellationToken.None);
-        await _table.SeenAsync(A, "a", CancellationToken.None);
-        await _table.SeenAsync(B, "b", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
+        await _table.HeartbeatAsync(B, "b", CancellationToken.None);
         Assert.Equal([(A, "a", true), (B, "b", true)], await ReadAsync());
         await _table.ForgetAsync("b", CancellationToken.None);
         Assert.Equal([(A, "a", true)], await ReadAsync());
@@ -40,7 +40,7 @@ public sealed class MemberTableTests : IDisposable
     [InlineData(70, false)]
     public async Task A_member_counts_as_recent_for_a_while_also_when_the_databases_clock_stepped_back(int seconds, bool recent)
     {
-        await SeenAsync(B, TimeSpan.FromSeconds(seconds));
+        await HeartbeatAsync(B, TimeSpan.FromSeconds(seconds));
         Assert.Equal([(B, "process", recent)], await ReadAsync());
     }
 
@@ -49,8 +49,8 @@ public sealed class MemberTableTests : IDisposable
     [InlineData(2)]
     public async Task Row_without_a_heartbeat_for_an_hour_is_deleted(int hours)
     {
-        await SeenAsync(B, TimeSpan.FromHours(hours));
-        await _table.SeenAsync(A, "a", CancellationToken.None);
+        await HeartbeatAsync(B, TimeSpan.FromHours(hours));
+        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
         Assert.Equal([(A, "a", true)], await ReadAsync());
     }
 
@@ -60,7 +60,7 @@ public sealed class MemberTableTests : IDisposable
         await ExecuteAsync("CREATE TABLE webhook_members (address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL)");
         const string older = $"INSERT INTO webhook_members (address, seen_at) VALUES ('{B}', 0) ON CONFLICT (address) DO UPDATE SET seen_at = 0";
         await ExecuteAsync(older);
-        await _table.SeenAsync(A, "a", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
         await ExecuteAsync(older);
         Assert.Equal([(A, "a", true), (B, null, false)], await ReadAsync());
     }
@@ -68,28 +68,28 @@ public sealed class MemberTableTests : IDisposable
     [Fact]
     public async Task Only_one_process_gets_the_claim_and_bootstrapping_deletes_dead_members()
     {
-        await _table.SeenAsync(B, "dead", CancellationToken.None);
-        Assert.False(await _table.ClaimAsync(A, "a", [], founds: false, CancellationToken.None));
+        await _table.HeartbeatAsync(B, "dead", CancellationToken.None);
+        Assert.False(await _table.ClaimAsync(A, "a", [], bootstraps: false, CancellationToken.None));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
-        Assert.True(await _table.ClaimAsync(A, "a", dead, founds: false, CancellationToken.None));
+        Assert.True(await _table.ClaimAsync(A, "a", dead, bootstraps: false, CancellationToken.None));
         Assert.Equal([(A, "a", true), (B, "dead", true)], await ReadAsync());
-        Assert.False(await _table.ClaimAsync(B, "b", dead, founds: true, CancellationToken.None));
-        Assert.True(await _table.ClaimAsync(A, "a", dead, founds: true, CancellationToken.None));
+        Assert.False(await _table.ClaimAsync(B, "b", dead, bootstraps: true, CancellationToken.None));
+        Assert.True(await _table.ClaimAsync(A, "a", dead, bootstraps: true, CancellationToken.None));
         Assert.Equal([(A, "a", true)], await ReadAsync());
     }
 
     [Fact]
     public async Task Member_with_a_new_heartbeat_blocks_the_claim()
     {
-        await SeenAsync(B, TimeSpan.FromSeconds(-10));
+        await HeartbeatAsync(B, TimeSpan.FromSeconds(-10));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
-        await _table.SeenAsync(B, "process", CancellationToken.None);
-        Assert.False(await _table.ClaimAsync(A, "a", dead, founds: true, CancellationToken.None));
+        await _table.HeartbeatAsync(B, "process", CancellationToken.None);
+        Assert.False(await _table.ClaimAsync(A, "a", dead, bootstraps: true, CancellationToken.None));
     }
 
-    private async Task SeenAsync(string address, TimeSpan ago)
+    private async Task HeartbeatAsync(string address, TimeSpan ago)
     {
-        await _table.SeenAsync(address, "process", CancellationToken.None);
+        await _table.HeartbeatAsync(address, "process", CancellationToken.None);
         await ExecuteAsync($"UPDATE webhook_members SET seen_at = seen_at + {(long)ago.TotalMilliseconds}");
     }
 

@@ -18,7 +18,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
         var time = new JumpingTime();
         var ended = new TaskCompletionSource<TimeSpan>();
         using var guard = new ProcessPauseGuard(Limit, time, ended.SetResult);
-        var database = Database.Open(DatabaseProvider.Sqlite, $"Data Source={_folder.File}", guard.ThrowIfStoodStill);
+        var database = Database.Open(DatabaseProvider.Sqlite, $"Data Source={_folder.File}", guard.ThrowIfPaused);
         await using var connection = database.Connect();
         await connection.ExecuteAsync("CREATE TABLE t (n integer)");
         time.Jump(TimeSpan.FromSeconds(11));
@@ -37,7 +37,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
         using var guard = new ProcessPauseGuard(Limit, time, ended.SetResult);
         time.Jump(TimeSpan.FromSeconds(11));
         await ended.Task.WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.Throws<InvalidOperationException>(guard.ThrowIfStoodStill);
+        Assert.Throws<InvalidOperationException>(guard.ThrowIfPaused);
     }
 
     [Fact]
@@ -48,7 +48,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
         var ended = new TaskCompletionSource<TimeSpan>();
         using var guard = new ProcessPauseGuard(Limit, time, ended.SetResult);
         Assert.InRange(await ended.Task.WaitAsync(TimeSpan.FromSeconds(10)), TimeSpan.FromSeconds(11), TimeSpan.FromSeconds(20));
-        Assert.Throws<InvalidOperationException>(guard.ThrowIfStoodStill);
+        Assert.Throws<InvalidOperationException>(guard.ThrowIfPaused);
     }
 
     [Fact]
@@ -57,7 +57,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
         var time = new JumpingTime();
         using var guard = new ProcessPauseGuard(Limit, time, _ => Assert.Fail("It ended."));
         time.Jump(TimeSpan.FromSeconds(9));
-        guard.ThrowIfStoodStill();
+        guard.ThrowIfPaused();
     }
 
     [Fact]

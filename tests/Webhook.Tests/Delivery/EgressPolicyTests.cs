@@ -31,8 +31,8 @@ public sealed class EgressPolicyTests
     public void An_address_that_is_not_public_is_blocked_unless_it_is_allowed(string text)
     {
         var address = IPAddress.Parse(text);
-        Assert.NotNull(new EgressPolicy([]).Blocks(address));
-        Assert.Null(new EgressPolicy([text]).Blocks(address));
+        Assert.NotNull(new EgressPolicy([]).GetBlockReason(address));
+        Assert.Null(new EgressPolicy([text]).GetBlockReason(address));
     }
 
     /// <summary>Each address embeds 169.254.169.254, the cloud metadata service.</summary>
@@ -55,14 +55,14 @@ public sealed class EgressPolicyTests
     public void Embedded_private_address_is_blocked_even_if_the_IPv6_network_is_allowed(string text)
     {
         var address = IPAddress.Parse(text);
-        var reason = new EgressPolicy(["::/0", address.ToString()]).Blocks(address);
+        var reason = new EgressPolicy(["::/0", address.ToString()]).GetBlockReason(address);
         Assert.Contains("embeds 169.254.169.254", reason, StringComparison.Ordinal);
     }
 
     [Theory]
     [InlineData("::ffff:10.0.0.1")]
     [InlineData("64:ff9b::10.0.0.1")]
-    public void An_embedded_address_that_is_allowed_is_not_blocked(string text) => Assert.Null(new EgressPolicy(["10.0.0.0/8"]).Blocks(IPAddress.Parse(text)));
+    public void An_embedded_address_that_is_allowed_is_not_blocked(string text) => Assert.Null(new EgressPolicy(["10.0.0.0/8"]).GetBlockReason(IPAddress.Parse(text)));
 
     [Theory]
     [InlineData("::ffff:93.184.216.34")]
@@ -70,12 +70,12 @@ public sealed class EgressPolicyTests
     [InlineData("64:ff9b::5db8:d822")]
     [InlineData("64:ff9b:1::5db8:d822")]
     [InlineData("64:ff9b:1:5db8:d8:2200::")]
-    public void Translated_public_address_is_allowed(string text) => Assert.Null(new EgressPolicy([]).Blocks(IPAddress.Parse(text)));
+    public void Translated_public_address_is_allowed(string text) => Assert.Null(new EgressPolicy([]).GetBlockReason(IPAddress.Parse(text)));
 
     [Theory]
     [InlineData("93.184.216.34")]
     [InlineData("2606:2800:220:1:248:1893:25c8:1946")]
-    public void A_public_address_is_not_blocked(string text) => Assert.Null(new EgressPolicy([]).Blocks(IPAddress.Parse(text)));
+    public void A_public_address_is_not_blocked(string text) => Assert.Null(new EgressPolicy([]).GetBlockReason(IPAddress.Parse(text)));
 
     [Fact]
     public async Task One_blocked_address_rejects_the_whole_DNS_response()

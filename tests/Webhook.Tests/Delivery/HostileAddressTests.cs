@@ -94,7 +94,7 @@ public sealed class HostileAddressTests
     [InlineData("https://93.184.216.34/", false)]
     [InlineData("https://example.com/", false)]
     public void URL_that_can_only_fail_gets_a_warning(string url, bool foreseen) =>
-        Assert.Equal(foreseen, new EgressPolicy([]).Foresees(new Uri(url), out _) is not null);
+        Assert.Equal(foreseen, new EgressPolicy([]).CheckUrl(new Uri(url), out _) is not null);
 
     private static void AssertBlocked(PostResult result, NoDialler dialler)
     {
@@ -113,8 +113,8 @@ public sealed class HostileAddressTests
         using var poster = new WebhookHttpClient(new DeliveryOptions(), guard, new SystemNameResolver(new DeliveryOptions()), Vaults.Shared, TimeProvider.System);
         var result = await poster.PostAsync(Posting.Request(url, "secret"), CancellationToken.None);
         Assert.Equal((Outcome.Failed, "Blocked: plain http:// is not allowed; use https://."), (result.Outcome, result.Error));
-        Assert.Equal("Every POST to this URL will fail: plain http:// is not allowed; use https://.", guard.Foresees(url, out _));
-        Assert.Null(guard.Foresees(new Uri("https://127.0.0.1:1/hook"), out _));
+        Assert.Equal("Every POST to this URL will fail: plain http:// is not allowed; use https://.", guard.CheckUrl(url, out _));
+        Assert.Null(guard.CheckUrl(new Uri("https://127.0.0.1:1/hook"), out _));
     }
 
     /// <summary>Resolves localhost names, like a system resolver.</summary>

@@ -17,7 +17,7 @@ public sealed class OutcomeTests
         for (var status = 100; status <= 599; status++)
         {
             var expected = status / 100 == 2 ? Outcome.Delivered : status / 100 == 4 && !failedOf400.Contains(status) ? Outcome.Refused : Outcome.Failed;
-            Assert.Equal((status, expected), (status, AttemptRules.OutcomeOf(status)));
+            Assert.Equal((status, expected), (status, AttemptRules.Classify(status)));
         }
     }
 
@@ -213,7 +213,7 @@ public sealed class OutcomeTests
     [InlineData("The endpoint answered 302 and redirects to https://example.com/?name=Ann.", "The endpoint answered 302.")]
     [InlineData("Connection refused. Nothing is listening.", "Connection refused. Nothing is listening.")]
     public void Response_details_are_stripped_from_current_and_legacy_errors(string error, string stripped) =>
-        Assert.Equal(stripped, AnswerReader.WithoutAnswer(error));
+        Assert.Equal(stripped, ResponseReader.StripDetails(error));
 
     [Fact]
     public async Task A_certificate_for_another_host_names_both()

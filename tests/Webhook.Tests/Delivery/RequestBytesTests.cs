@@ -60,7 +60,7 @@ public sealed class RequestBytesTests
             {
                 // Uri would normalize only the first of these percent-encodings.
                 var url = new Uri($"https://example.com/%7E{start}{text}z");
-                Assert.Equal($"/%7E{url.PathAndQuery[2..]}", RequestTarget.Of(url).PathAndQuery);
+                Assert.Equal($"/%7E{url.PathAndQuery[2..]}", RequestTarget.From(url).PathAndQuery);
             }
         });
 
@@ -83,9 +83,9 @@ public sealed class RequestBytesTests
     public void A_body_that_would_be_too_long_in_ASCII_is_UTF_8_and_says_so()
     {
         var longest = Encoding.UTF8.GetBytes($"\"{new string('é', ((64 * 1024) - 2) / 6)}\"");
-        Assert.Equal("application/json", PostBody.TypeOf(PostBody.Of(longest).Span));
+        Assert.Equal("application/json", PostBody.TypeOf(PostBody.Encode(longest).Span));
         var longer = Encoding.UTF8.GetBytes($"\"{new string('é', (64 * 1024 / 6) + 1)}\"");
-        Assert.Equal(longer, PostBody.Of(longer).ToArray());
+        Assert.Equal(longer, PostBody.Encode(longer).ToArray());
         Assert.Equal("application/json; charset=utf-8", PostBody.TypeOf(longer));
     }
 

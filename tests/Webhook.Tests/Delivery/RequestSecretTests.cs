@@ -31,7 +31,7 @@ public sealed class RequestSecretTests
     [Fact]
     public async Task New_secret_signs_even_if_the_previous_secret_is_undecryptable()
     {
-        var settings = Sealed(Vaults.Shared) with { PreviousSecret = Vaults.InMemory().Seal(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
+        var settings = Sealed(Vaults.Shared) with { PreviousSecret = Vaults.InMemory().Encrypt(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
         var (result, sent) = await PostAsync(settings);
         Assert.Equal(Outcome.Delivered, result.Outcome);
         Assert.Contains($"\r\nwebhook-signature: {SignatureBy(Signing)}\r\n", sent, StringComparison.Ordinal);
@@ -48,9 +48,9 @@ public sealed class RequestSecretTests
     private static string SignatureBy(string secret)
     {
         var request = Posting.Request(new Uri("https://host.test/"));
-        return WebhookSignature.Sign([new Secret(secret)], request.WebhookId, Posting.Now.ToUnixTimeSeconds(), PostBody.Of(request.Payload).Span);
+        return WebhookSignature.Sign([new Secret(secret)], request.WebhookId, Posting.Now.ToUnixTimeSeconds(), PostBody.Encode(request.Payload).Span);
     }
 
     private static SubscriptionSettings Sealed(SecretVault vault) =>
-        new("https://host.test/", vault.Seal(new Secret("Bearer a")), 1, vault.Seal(new Secret(Signing)), null, null);
+        new("https://host.test/", vault.Encrypt(new Secret("Bearer a")), 1, vault.Encrypt(new Secret(Signing)), null, null);
 }

@@ -51,5 +51,5 @@ public sealed class TokenCacheTests
     }
 
     private TokenCache Cache(TimeSpan lifetime) => new(
-        _ => Task.FromResult(new TokenAnswer(new Secret($"Bearer {++_asked}")) { Lifetime = lifetime }), _clock);
+        _ => Task.FromResult(new TokenResult(new Secret($"Bearer {++_asked}")) { Lifetime = lifetime }), _clock);
 }

@@ -42,7 +42,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
 
         await endpoint.CountAsync(1);
         Assert.Equal(
-            PostBody.Of(EventCheck.Check(new RenderedEvent("customer-1", "event-1", Encoding.UTF8.GetBytes(lesson))).Canonical!.Payload).ToArray(),
+            PostBody.Encode(EventCheck.Check(new RenderedEvent("customer-1", "event-1", Encoding.UTF8.GetBytes(lesson))).Canonical!.Payload).ToArray(),
             endpoint.All[0].Body);
     }
 

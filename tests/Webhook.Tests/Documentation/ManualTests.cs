@@ -88,7 +88,7 @@ public sealed partial class ManualTests
                 Limit = Of("events_limit")?.GetInt32(),
                 Bytes = Of("bytes")?.GetInt64(),
             };
-            Assert.Equal(line, Encoding.UTF8.GetString(NotificationBody.EventOf(data.GetProperty("subscription").GetString()!, notification).Payload.Span));
+            Assert.Equal(line, Encoding.UTF8.GetString(NotificationBody.CreateEvent(data.GetProperty("subscription").GetString()!, notification).Payload.Span));
 
             JsonElement? Of(string name) => data.TryGetProperty(name, out var value) ? value : null;
         });

@@ -18,8 +18,8 @@ public sealed class HostNameTests
     public void Equivalent_spellings_give_the_same_ASCII_host_name(string written, string ascii)
     {
         var url = new Uri($"https://{written}:8443/hook?q=Ä");
-        Assert.Equal(ascii, HostName.InAscii(url));
-        var target = RequestTarget.Of(url);
+        Assert.Equal(ascii, HostName.ToAscii(url));
+        var target = RequestTarget.From(url);
         Assert.Equal((ascii, 8443, "/hook?q=%C3%84"), (target.IdnHost, target.Port, target.PathAndQuery));
     }
 
@@ -29,8 +29,8 @@ public sealed class HostNameTests
     [InlineData("https://xn--a.example/hook", "xn--a.example")]
     [InlineData("https://Example.com:8443/hook", "example.com")]
     [InlineData("https://[::1]/hook", "::1")]
-    public void Host_names_are_displayed_in_Unicode(string url, string host) => Assert.Equal(host, HostName.ForPeople(new Uri(url)));
+    public void Host_names_are_displayed_in_Unicode(string url, string host) => Assert.Equal(host, HostName.ToUnicode(new Uri(url)));
 
     [Fact]
-    public void An_invalid_host_name_has_no_ASCII_form() => Assert.Null(HostName.InAscii(new Uri("https://xn--a\uFFFD.example/hook")));
+    public void An_invalid_host_name_has_no_ASCII_form() => Assert.Null(HostName.ToAscii(new Uri("https://xn--a\uFFFD.example/hook")));
 }

@@ -10,5 +10,5 @@ internal static class OptionsFaults
         .Read(new ConfigurationBuilder()
             .AddInMemoryCollection(settings.GroupBy(s => s.Key).Select(g => KeyValuePair.Create($"Webhook:{g.Key}", (string?)g.Last().Value)))
             .Build())
-        .Faults;
+        .Errors;
 }

@@ -25,7 +25,7 @@ public sealed class ClusterRecordTests : TestKit
     public static TheoryData<object> Messages() =>
     [
         new AcceptEvent(Id, "event-1", Payload),
-        new PutSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Authorization = (Secret?)null, MaxInFlight = 3, SigningSecret = new Secret("CfDJ8-new") { IsSealed = true } }, true),
+        new PutSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Authorization = (Secret?)null, MaxInFlight = 3, SigningSecret = new Secret("CfDJ8-new") { IsEncrypted = true } }, true),
         new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com" }, null),
         new CancelSubscription(Id), new PauseSubscription(Id), new ResumeSubscription(Id),
         new ReplayParkedEvents(Id, ["event-1"]),
@@ -34,7 +34,7 @@ public sealed class ClusterRecordTests : TestKit
         new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10), new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"), new GetAttempts(Id), new GetGenerationStart(Id),
         new SubscriptionStored(true, View), View, new Replayed(2, ["event-9"]),
         new TestSent("test-1", new PostResult(Outcome.Failed, 503, null, "busy", TimeSpan.FromSeconds(30), false, At, TimeSpan.FromMilliseconds(12))),
-        new CommandRejected(CommandFault.Conflict, "id", "It is cancelled."),
+        new CommandRejected(CommandError.Conflict, "id", "It is cancelled."),
         Event, new EventList([Event], 7), new EventFound(Event, 7, "https://example.com", true, Payload), new GenerationStart(4),
         new AttemptList([new AttemptRecord("event-1", 7, At, 1.5, Outcome.Delivered, 200, null, null, false)]),
         new ForwardedEvents(new EventBatch([new RenderedEvent(Id, "event-1", Payload), new RenderedEvent("customer-2", "event-2", Payload) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" }])),
@@ -60,7 +60,7 @@ public sealed class ClusterRecordTests : TestKit
     {
         var change = SettingsChange.None with
         {
-            Headers = HeaderCollection.None.With("X-Api-Key", new Secret("CfDJ8-key") { IsSealed = true }).With("X-Old", null),
+            Headers = HeaderCollection.None.With("X-Api-Key", new Secret("CfDJ8-key") { IsEncrypted = true }).With("X-Old", null),
             Transformation = "{id: user.id}",
             ContactEmail = (string?)null,
         };
@@ -78,7 +78,7 @@ public sealed class ClusterRecordTests : TestKit
 
     public static TheoryData<object> MessagesWithOAuth()
     {
-        var client = new OAuthChange("https://login.example.com/token", "client-1", new Secret("CfDJ8-client") { IsSealed = true }, (string?)null);
+        var client = new OAuthChange("https://login.example.com/token", "client-1", new Secret("CfDJ8-client") { IsEncrypted = true }, (string?)null);
         return
         [
             new PutSubscription(Id, SettingsChange.None with { OAuth = client }, null),
@@ -106,7 +106,7 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new EventFound(Event with { Number = 7 }, 7, "https://example.com", true, Payload) { CompleteUntil = 6 }, "number");
         var found = new EventFound(null, 7, "https://example.com", true, default)
         {
-            SigningSecrets = [new Secret("CfDJ8-new") { IsSealed = true }],
+            SigningSecrets = [new Secret("CfDJ8-new") { IsEncrypted = true }],
             HeadersSet = ["X-Api-Key"],
             Transformation = "user",
         };

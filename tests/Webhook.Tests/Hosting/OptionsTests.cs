@@ -160,7 +160,7 @@ public sealed class OptionsTests
             ("Mail:Host", "mail.example.com"), ("Mail:User", "webhooks"), ("Mail:Password", "hunter2"), ("Mail:From", "Webhooks <webhooks@example.com>"),
             ("Http:PublicUrl", "https://webhooks.example.com"),
         ];
-        Assert.Equal(587, Valid(good).Mail.PortOrUsual);
+        Assert.Equal(587, Valid(good).Mail.EffectivePort);
         var fault = Assert.Single(Faults([.. good, (key, value)]));
         Assert.StartsWith($"Webhook:{key} ", fault, StringComparison.Ordinal);
         Assert.DoesNotContain("hunter2", fault, StringComparison.Ordinal);
@@ -206,7 +206,7 @@ public sealed class OptionsTests
     [Fact]
     public void Ambiguous_duration_causes_a_warning()
     {
-        var notes = OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection([new("Webhook:Delivery:Interval", "5:00")]).Build()).Notes;
+        var notes = OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection([new("Webhook:Delivery:Interval", "5:00")]).Build()).Warnings;
         Assert.Matches("^Webhook:Delivery:Interval .*5 hours.*05:00:00", Assert.Single(notes));
         Assert.Contains("300 days", Assert.Single(Faults(("Delivery:Interval", "300"))), StringComparison.Ordinal);
     }
@@ -302,7 +302,7 @@ public sealed class OptionsTests
         Assert.StartsWith("Webhook:Http:Url uses HTTPS, but no certificate", Assert.Single(Faults(("Http:Url", "https://127.0.0.1:8443"))), StringComparison.Ordinal);
         var configuration = new ConfigurationBuilder()
             .AddInMemoryCollection([new("Webhook:Http:Url", "https://127.0.0.1:8443"), new("Kestrel:Certificates:Default:Path", "node.pfx")]).Build();
-        Assert.Empty(OptionsReader.Read(configuration).Faults);
+        Assert.Empty(OptionsReader.Read(configuration).Errors);
     }
 
     [Theory]
@@ -340,7 +340,7 @@ public sealed class OptionsTests
         return options!;
     }
 
-    private static OptionsReading Read((string Key, string Value)[] settings) =>
+    private static OptionsResult Read((string Key, string Value)[] settings) =>
         OptionsReader.Read(new ConfigurationBuilder()
             .AddInMemoryCollection(settings.Select(s => KeyValuePair.Create($"Webhook:{s.Key}", (string?)s.Value)).GroupBy(p => p.Key).Select(g => g.Last()))
             .Build());

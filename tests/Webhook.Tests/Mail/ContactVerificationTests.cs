@@ -24,7 +24,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
 
         await server.StopAsync();
         var unavailable = Assert.IsType<CommandRejected>(await verification.SendEmailAsync(view));
-        Assert.Equal(CommandFault.Unavailable, unavailable.Reason);
+        Assert.Equal(CommandError.Unavailable, unavailable.Reason);
         Assert.DoesNotContain("127.0.0.1", unavailable.Detail, StringComparison.Ordinal);
         await server.RunAsync();
 
@@ -63,7 +63,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
 
         var view = await SetContactAsync(node, "bob@example.com");
         Assert.Equal("unverified", await StatusAsync());
-        await node.Services.GetRequiredService<ContactTable>().SaveStatusAsync(view.Id, CustomerLinks.ContactOf(view)!, isVerified: false, default);
+        await node.Services.GetRequiredService<ContactTable>().SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: false, default);
         Assert.IsType<CommandRejected>(await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view));
         Assert.Equal((HttpStatusCode.Conflict, "declined"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
         Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"bob@example.com","force":true}"""), await StatusAsync()));
@@ -97,7 +97,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
             await connection.ExecuteAsync(
                 $"CREATE TABLE webhook_contacts (id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed varchar(32) DEFAULT '' NOT NULL, "
                 + "declined varchar(32) DEFAULT '' NOT NULL, told varchar(32) DEFAULT '' NOT NULL, parked_told_at bigint DEFAULT 0 NOT NULL)");
-            await connection.ExecuteAsync($"INSERT INTO webhook_contacts (id, confirmed) VALUES ('customer-1', '{CustomerLinks.ContactOf(view)}')");
+            await connection.ExecuteAsync($"INSERT INTO webhook_contacts (id, confirmed) VALUES ('customer-1', '{CustomerLinks.HashContact(view)}')");
         }
 
         var contacts = new ContactTable(database);
@@ -110,7 +110,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
             Assert.Equal(next, await contacts.ReadLimitAsync(id, default));
         }
 
-        Assert.Equal(ContactAnswer.Confirmed, await contacts.AnswerAsync(view, default));
+        Assert.Equal(ContactStatus.Confirmed, await contacts.GetStatusAsync(view, default));
     }
 
     private static async Task<SubscriptionView> SetContactAsync(ApiNode node, string? email)

@@ -337,7 +337,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
     private static void AssertLinkOpens(ApiNode node, MimeMessage mail, string id)
     {
         Assert.Contains($"href=\"https://webhooks.example.com/link#{TokenOf(mail)}\"", mail.HtmlBody, StringComparison.Ordinal);
-        Assert.Equal(id, node.Services.GetRequiredService<CustomerLinks>().Open(TokenOf(mail))?.Link.SubscriptionId);
+        Assert.Equal(id, node.Services.GetRequiredService<CustomerLinks>().Decrypt(TokenOf(mail))?.Link.SubscriptionId);
     }
 
     private static string TokenOf(MimeMessage mail) =>

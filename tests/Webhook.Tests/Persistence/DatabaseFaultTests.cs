@@ -46,7 +46,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
     public async Task Role_timeouts_are_named_and_treated_as_transient(string code, string expected)
     {
         var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync($"DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '{code}'; END $$"));
-        Assert.Matches($"{expected}.*SQLSTATE {code}", DatabaseFault.TextOf(refusal));
+        Assert.Matches($"{expected}.*SQLSTATE {code}", DatabaseFault.Describe(refusal));
         Assert.True(DatabaseRetry.IsTransient(refusal));
     }
 
@@ -79,7 +79,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
         spoil(spoilt);
         var database = Database.Open(DatabaseProvider.PostgreSql, spoilt.ToString());
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => DatabaseSchema.CreateAsync(database, []));
-        var description = DatabaseFault.TextOf(failure);
+        var description = DatabaseFault.Describe(failure);
         Assert.Matches(expected, description);
         Assert.DoesNotContain(spoilt.Host!, description, StringComparison.Ordinal);
         Assert.DoesNotContain(_role, description, StringComparison.Ordinal);

@@ -34,7 +34,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             (await connection.QueryToListAsync<string>("SHOW TABLES")).Order(StringComparer.Ordinal));
 
         var claims = await Task.WhenAll(nodes.Index().Select(
-            n => new MemberTable(n.Item).ClaimAsync($"akka.tcp://webhook@127.0.0.1:{n.Index}", $"{n.Index}", [], founds: true, CancellationToken.None)));
+            n => new MemberTable(n.Item).ClaimAsync($"akka.tcp://webhook@127.0.0.1:{n.Index}", $"{n.Index}", [], bootstraps: true, CancellationToken.None)));
         Assert.Single(claims, claimed => claimed);
     }
 
@@ -170,7 +170,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await frozen.ExecuteAsync("INSERT INTO webhook_members (address, seen_at) VALUES ('frozen', 0)");
 
         var members = new MemberTable(database);
-        await members.SeenAsync("akka.tcp://webhook@127.0.0.1:1", "1", CancellationToken.None);
+        await members.HeartbeatAsync("akka.tcp://webhook@127.0.0.1:1", "1", CancellationToken.None);
         await members.ForgetAsync("1", CancellationToken.None);
         var snapshots = Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor("");
         Assert.IsType<DeleteSnapshotsSuccess>(
@@ -202,7 +202,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await using var connection = Open(_own.ConnectionString).Connect();
         var refusal = await Assert.ThrowsAsync<MySqlException>(
             () => connection.ExecuteAsync($"SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {error}, MESSAGE_TEXT = '{message}'"));
-        Assert.Matches($"{expected}.*MySQL error {error}", DatabaseFault.TextOf(refusal));
+        Assert.Matches($"{expected}.*MySQL error {error}", DatabaseFault.Describe(refusal));
         Assert.Equal(passes, DatabaseRetry.IsTransient(refusal));
     }
 
@@ -227,7 +227,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await list.UpsertAsync([Row("b", "Old", 1, 9, null)]);
         var rows = await new SubscriptionListSearch(list).PageAsync(new SubscriptionListFilter(), after: "A", before: null, 10);
         Assert.Equal([("B", "Paused", null), ("a", "Waiting", due), ("b", "Suspended", null)], rows.Select(r => (r.Id, r.Phase, r.DueAt)));
-        Assert.Equal(1, (await new SubscriptionListCounter(list, new DeliveryOptions(), TimeProvider.System).CountAsync()).Of(Phase.Suspended).Undelivered);
+        Assert.Equal(1, (await new SubscriptionListCounter(list, new DeliveryOptions(), TimeProvider.System).CountAsync()).For(Phase.Suspended).Undelivered);
     }
 
     [Fact]
@@ -253,7 +253,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         var spoilt = new MySqlConnectionStringBuilder(_own.ConnectionString);
         spoil(spoilt);
         var failure = await Assert.ThrowsAnyAsync<Exception>(() => DatabaseSchema.CreateAsync(Open(spoilt.ConnectionString), []));
-        var description = DatabaseFault.TextOf(failure);
+        var description = DatabaseFault.Describe(failure);
         Assert.Matches(expected, description);
         Assert.DoesNotContain(spoilt.Server, description, StringComparison.Ordinal);
         Assert.DoesNotContain(spoilt.UserID, description, StringComparison.Ordinal);

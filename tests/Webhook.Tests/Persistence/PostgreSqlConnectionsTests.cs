@@ -46,12 +46,12 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     {
         await DatabaseSchema.CreateAsync(Open(), []);
         await new JournalTable(Open()).InsertAsync([new SerializedRecord("known", 1, 1, [1], "m", 1, "writer")]);
-        Assert.Empty(await ExistingIds.OfAsync(Open(), ["unknown"], CancellationToken.None));
+        Assert.Empty(await ExistingIds.FindAsync(Open(), ["unknown"], CancellationToken.None));
         await SetAsync("default_transaction_read_only = on");
         var standby = Open("Command Timeout=1");
-        Assert.Equal(["known"], await ExistingIds.OfAsync(standby, ["known"], CancellationToken.None));
-        var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExistingIds.OfAsync(standby, ["known", "unknown"], CancellationToken.None));
-        Assert.Contains("read-only", DatabaseFault.TextOf(refusal), StringComparison.Ordinal);
+        Assert.Equal(["known"], await ExistingIds.FindAsync(standby, ["known"], CancellationToken.None));
+        var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExistingIds.FindAsync(standby, ["known", "unknown"], CancellationToken.None));
+        Assert.Contains("read-only", DatabaseFault.Describe(refusal), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -36,7 +36,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         {
             await Task.WhenAll(Enumerable.Range(0, 10).Select(n => _table.InsertAsync([Row($"subscription-{n}", i)])));
             await EndAsync("state = 'idle'");
-            Assert.Equal(["subscription-3"], await ExistingIds.OfAsync(_database, ["subscription-3", "subscription-x"], CancellationToken.None));
+            Assert.Equal(["subscription-3"], await ExistingIds.FindAsync(_database, ["subscription-3", "subscription-x"], CancellationToken.None));
             await EndAsync("state = 'idle'");
             Assert.Equal(i, (await _table.HighestAsync(["subscription-3"], CancellationToken.None))["subscription-3"]);
             await EndAsync("state = 'idle'");

@@ -166,7 +166,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
         for (var i = 0; i < 12; i++)
         {
             await PrefetchedRecovery.ReadAsync(one, [Id], CancellationToken.None);
-            await ExistingIds.OfAsync(one, [Id], CancellationToken.None);
+            await ExistingIds.FindAsync(one, [Id], CancellationToken.None);
             await new JournalTable(one).HighestAsync([Id], CancellationToken.None);
         }
 

@@ -104,7 +104,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
         for (var number = 2; number <= 3; number++)
         {
             var failure = await Assert.ThrowsAsync<SqliteException>(() => writes.InsertAsync([Row(number)], _ => true));
-            Assert.Contains("deleted or replaced", DatabaseFault.TextOf(failure), StringComparison.Ordinal);
+            Assert.Contains("deleted or replaced", DatabaseFault.Describe(failure), StringComparison.Ordinal);
         }
     }
 

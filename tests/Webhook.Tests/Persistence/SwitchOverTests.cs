@@ -46,7 +46,7 @@ public sealed class SwitchOverTests : IAsyncLifetime
 
         // A connection string with only the new standby gets an error that explains the fix.
         var refused = await Assert.ThrowsAsync<PostgresException>(() => new JournalTable(Open(new($"{first};Command Timeout=1"))).InsertAsync([Row(4)]));
-        Assert.Contains("connect to the primary", DatabaseFault.TextOf(refused), StringComparison.Ordinal);
+        Assert.Contains("connect to the primary", DatabaseFault.Describe(refused), StringComparison.Ordinal);
     }
 
     private static NpgsqlConnectionStringBuilder PartsOf(PostgresServer server) => new(server.ConnectionString);

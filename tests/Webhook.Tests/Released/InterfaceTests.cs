@@ -46,11 +46,11 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     public void Every_released_setting_is_still_read(string version)
     {
         var settings = new ReleasedState(version).Lines("settings.txt").Select(line => line.Split('=', 2)).ToLookup(words => words.Length == 2, words => KeyValuePair.Create($"Webhook:{words[0]}", words.ElementAtOrDefault(1)));
-        Assert.Empty(Read(settings[true]).Faults);
+        Assert.Empty(Read(settings[true]).Errors);
         // Those without an example want a file or exclude another: they are known by their names.
-        Assert.All(settings[false], setting => Assert.DoesNotContain(Read([KeyValuePair.Create(setting.Key, (string?)"")]).Faults, fault => fault.Contains("is unknown", StringComparison.Ordinal)));
+        Assert.All(settings[false], setting => Assert.DoesNotContain(Read([KeyValuePair.Create(setting.Key, (string?)"")]).Errors, fault => fault.Contains("is unknown", StringComparison.Ordinal)));
 
-        static OptionsReading Read(IEnumerable<KeyValuePair<string, string?>> given) => OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build());
+        static OptionsResult Read(IEnumerable<KeyValuePair<string, string?>> given) => OptionsReader.Read(new ConfigurationBuilder().AddInMemoryCollection(given).Build());
     }
 
     [Theory]

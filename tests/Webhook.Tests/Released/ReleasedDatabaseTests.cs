@@ -33,7 +33,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var subscriptions = released.ContentsOf(database).GetProperty("subscriptions");
         var posts = new HeldPosts();
         await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
-        await node.Services.GetServices<IHostedService>().OfType<SubscriptionListCompletion>().Single().RunAsync(CancellationToken.None);
+        await node.Services.GetServices<IHostedService>().OfType<SubscriptionListBackfill>().Single().RunAsync(CancellationToken.None);
         await Eventually.TrueAsync(async () => await ReasonsAsync(node) is { Count: > 0 } reasons && reasons.All(reason => reason is not null), "the list says why subscriptions are suspended");
         // The operators' subscription is told at once what waited for it in the others, so it holds more than is listed.
         Assert.Empty(Undelivered(subscriptions, Operators).Except(await ListAsync(node, Operators, "undelivered")));
@@ -208,7 +208,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     }
 
     private static byte[] BodyOf(RenderedEvent accepted, string? transformation) =>
-        PostBody.Of(transformation is null ? accepted.Payload : PayloadTransformer.Transform(transformation, accepted.Payload).Body).ToArray();
+        PostBody.Encode(transformation is null ? accepted.Payload : PayloadTransformer.Transform(transformation, accepted.Payload).Body).ToArray();
 
     private static void AssertHeaders(Received post, string? authorization, IReadOnlyList<Secret> secrets)
     {

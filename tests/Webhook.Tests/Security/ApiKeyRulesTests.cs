@@ -55,7 +55,7 @@ public sealed class ApiKeyRulesTests
         Assert.All([Key, Hash], secret => Assert.DoesNotContain(secret, message, StringComparison.OrdinalIgnoreCase));
     }
 
-    private static OptionsReading Read(string first, string second, string secondRole)
+    private static OptionsResult Read(string first, string second, string secondRole)
     {
         string[] settings = ["0:Name=lessons", "0:Role=sender", $"0:{first}", "1:Name=imports", $"1:Role={secondRole}", $"1:{second}"];
         return OptionsReader.Read(new ConfigurationBuilder().AddCommandLine([.. settings.Select(s => $"--Webhook:ApiKeys:{s}")]).Build());

@@ -15,12 +15,12 @@ public sealed class SessionTests : IDisposable
     private readonly TempFolder _folder = new();
     private readonly FakeTimeProvider _clock = new();
     private readonly LinkRevocations _revocations;
-    private readonly LiveSessions _sessions;
+    private readonly SessionValidator _sessions;
 
     public SessionTests()
     {
         _revocations = new LinkRevocations(_folder.OpenDatabase(), _clock);
-        _sessions = new LiveSessions(Keys, new SignInOptions(), _revocations, _clock);
+        _sessions = new SessionValidator(Keys, new SignInOptions(), _revocations, _clock);
     }
 
     public void Dispose()
@@ -44,7 +44,7 @@ public sealed class SessionTests : IDisposable
     {
         var (one, customer, other) = (Operator(), Customer("customer-1"), Operator());
         _sessions.SignOut(new ClaimsPrincipal([one, customer]));
-        Assert.Equal(Session.IdOf(other), Session.IdOf(Assert.Single(await LiveAsync(one, customer, other))));
+        Assert.Equal(Session.GetId(other), Session.GetId(Assert.Single(await LiveAsync(one, customer, other))));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class SessionTests : IDisposable
             [Operator(), .. Enumerable.Range(0, 10).Select(_ => Customer(RandomNumberGenerator.GetString("abcdefghijklmnopqrstuvwxyz0123456789", 128)))]);
         var text = cookie.TicketDataFormat.Protect(new AuthenticationTicket(user, Session.SchemeName));
         Assert.InRange(text.Length, 1, 3_000);
-        Assert.Equal(user.Identities.Select(Session.IdOf), cookie.TicketDataFormat.Unprotect(text)!.Principal.Identities.Select(Session.IdOf));
+        Assert.Equal(user.Identities.Select(Session.GetId), cookie.TicketDataFormat.Unprotect(text)!.Principal.Identities.Select(Session.GetId));
     }
 
     [Fact]
@@ -96,7 +96,7 @@ public sealed class SessionTests : IDisposable
         _clock.Advance(TimeSpan.FromSeconds(2));
         Assert.Equal(2, await _revocations.CountAsync("customer-1"));
         var made = Customer("customer-1", revocations: 2);
-        Assert.Equal([Session.IdOf(other), Session.IdOf(made)], (await LiveAsync(old, other, made)).Select(Session.IdOf));
+        Assert.Equal([Session.GetId(other), Session.GetId(made)], (await LiveAsync(old, other, made)).Select(Session.GetId));
     }
 
     [Fact]
@@ -104,9 +104,9 @@ public sealed class SessionTests : IDisposable
     {
         var link = new CustomerLink("customer-1", 1, "ops", 3);
         var ends = _clock.GetUtcNow().AddMinutes(90);
-        var next = CustomerSession.Continue(CustomerSession.Begin(link, ends, _clock.GetUtcNow()), _clock.GetUtcNow().AddMinutes(58))!;
-        Assert.Equal((link, ends), (CustomerSession.LinkOf(next), Session.EndOf(next)));
-        Assert.Null(CustomerSession.Continue(next, _clock.GetUtcNow().AddMinutes(89)));
+        var next = CustomerSession.Extend(CustomerSession.Create(link, ends, _clock.GetUtcNow()), _clock.GetUtcNow().AddMinutes(58))!;
+        Assert.Equal((link, ends), (CustomerSession.GetLink(next), Session.GetExpiry(next)));
+        Assert.Null(CustomerSession.Extend(next, _clock.GetUtcNow().AddMinutes(89)));
     }
 
     [Fact]
@@ -116,9 +116,9 @@ public sealed class SessionTests : IDisposable
         var keys = new ApiKeyRing(
             [new() { Name = "a", KeyHash = hash, Role = ApiRole.Operator }, new() { Name = "b", Key = "another-key-of-this-test", Role = ApiRole.Sender }]);
         var found = keys.Find("operator-key-of-this-test")!;
-        Assert.Equal(found, keys.FindByFingerprint(found.Mark));
-        Assert.NotEqual(hash, found.Mark);
-        Assert.NotEqual(found.Mark, keys.Find("another-key-of-this-test")!.Mark);
+        Assert.Equal(found, keys.FindByFingerprint(found.Fingerprint));
+        Assert.NotEqual(hash, found.Fingerprint);
+        Assert.NotEqual(found.Fingerprint, keys.Find("another-key-of-this-test")!.Fingerprint);
         Assert.Null(keys.FindByFingerprint(hash));
     }
 
@@ -127,29 +127,29 @@ public sealed class SessionTests : IDisposable
     {
         var now = _clock.GetUtcNow();
         var link = new CustomerLink("customer-1", 2, "ops");
-        var session = CustomerSession.Begin(link, now.AddDays(7), now);
-        Assert.Equal(link, CustomerSession.LinkOf(session));
-        Assert.Equal(now.AddHours(1), Session.EndOf(session));
-        Assert.Equal(now.AddMinutes(3), Session.EndOf(CustomerSession.Begin(link, now.AddMinutes(3), now)));
+        var session = CustomerSession.Create(link, now.AddDays(7), now);
+        Assert.Equal(link, CustomerSession.GetLink(session));
+        Assert.Equal(now.AddHours(1), Session.GetExpiry(session));
+        Assert.Equal(now.AddMinutes(3), Session.GetExpiry(CustomerSession.Create(link, now.AddMinutes(3), now)));
         Assert.DoesNotContain(session.Claims, claim => claim.Type == ClaimTypes.Role);
-        Assert.Null(CustomerSession.LinkOf(new ClaimsIdentity()));
+        Assert.Null(CustomerSession.GetLink(new ClaimsIdentity()));
     }
 
     [Fact]
     public void Customer_actions_are_attributed_to_the_issuing_key_and_operator_actions_to_their_own()
     {
         var now = _clock.GetUtcNow();
-        var customer = CustomerSession.Begin(new CustomerLink("customer-1", 2, "ops"), now.AddDays(7), now);
-        var other = CustomerSession.Begin(new CustomerLink("customer-2", 1, "support"), now.AddDays(7), now);
-        var nightShift = Session.Begin(new KnownKey("night-shift", ApiRole.Operator, "mark"), now);
-        Assert.Equal("ops", CustomerSession.KeyOf(new ClaimsPrincipal([other, customer]), "customer-1"));
-        Assert.Equal("night-shift", CustomerSession.KeyOf(new ClaimsPrincipal([nightShift, other, customer]), "customer-1"));
+        var customer = CustomerSession.Create(new CustomerLink("customer-1", 2, "ops"), now.AddDays(7), now);
+        var other = CustomerSession.Create(new CustomerLink("customer-2", 1, "support"), now.AddDays(7), now);
+        var nightShift = Session.Create(new KnownKey("night-shift", ApiRole.Operator, "mark"), now);
+        Assert.Equal("ops", CustomerSession.GetKeyName(new ClaimsPrincipal([other, customer]), "customer-1"));
+        Assert.Equal("night-shift", CustomerSession.GetKeyName(new ClaimsPrincipal([nightShift, other, customer]), "customer-1"));
     }
 
-    private ClaimsIdentity Operator() => Session.Begin(Keys.Find("operator-key-of-this-test")!, _clock.GetUtcNow());
+    private ClaimsIdentity Operator() => Session.Create(Keys.Find("operator-key-of-this-test")!, _clock.GetUtcNow());
 
     private ClaimsIdentity Customer(string id, int revocations = 0) =>
-        CustomerSession.Begin(new CustomerLink(id, 1, "ops", revocations), _clock.GetUtcNow().AddDays(7), _clock.GetUtcNow());
+        CustomerSession.Create(new CustomerLink(id, 1, "ops", revocations), _clock.GetUtcNow().AddDays(7), _clock.GetUtcNow());
 
     private async Task<List<ClaimsIdentity>> LiveAsync(params ClaimsIdentity[] sessions) => [.. (await _sessions.RevalidateAsync(new ClaimsPrincipal(sessions))).Identities];
 }

@@ -30,7 +30,7 @@ public sealed class SubscriptionClientTests : TestKit
     [Fact]
     public async Task Event_is_sent_through_the_shard_region_and_the_subscription_counts_its_receipt()
     {
-        var sending = _client.HandOverAsync(Event(Known), CancellationToken.None);
+        var sending = _client.SendAsync(Event(Known), CancellationToken.None);
         Assert.Equal("event-1", _region.ExpectMsg<AcceptEvent>().EventId);
         var receipt = new Rejected(Known, "event-1", RejectReason.OutboxFull, null, "It is full.");
         _region.Reply(receipt);
@@ -41,10 +41,10 @@ public sealed class SubscriptionClientTests : TestKit
     [Fact]
     public async Task Event_for_an_unknown_subscription_wakes_no_actor_and_is_counted_unless_it_is_a_notification()
     {
-        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await _client.HandOverAsync(Event("nobody"), CancellationToken.None)).Reason);
+        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await _client.SendAsync(Event("nobody"), CancellationToken.None)).Reason);
         Assert.Equal(1, _measured.Count("webhook.events.rejected", "no_subscription"));
         var notification = Event(Ids.Operations) with { HappenedAt = DateTimeOffset.UtcNow };
-        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await _client.HandOverAsync(notification, CancellationToken.None)).Reason);
+        Assert.Equal(RejectReason.NoSubscription, Assert.IsType<Rejected>(await _client.SendAsync(notification, CancellationToken.None)).Reason);
         Assert.Equal(1, _measured.Count("webhook.events.rejected"));
         Assert.False(_region.HasMessages);
     }

@@ -21,6 +21,6 @@ public sealed class SweepTableTests : IDisposable
         Assert.True(await IsTakenAsync(now + Interval));
 
         async Task<bool> IsTakenAsync(DateTimeOffset at) =>
-            await sweeps.TryTakeTurnAsync(Sweep.Audit, at, at + Interval, CancellationToken.None) is not null;
+            await sweeps.TryClaimAsync(Sweep.Audit, at, at + Interval, CancellationToken.None) is not null;
     }
 }

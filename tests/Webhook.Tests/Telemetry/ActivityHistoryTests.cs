@@ -31,11 +31,11 @@ public sealed class ActivityHistoryTests : IDisposable
     [Fact]
     public void Counts_fall_into_the_slot_they_were_counted_in()
     {
-        _meter.Answered(new Accepted("a", "1"));
+        _meter.RecordReceipt(new Accepted("a", "1"));
         _history.EndSlot();
-        _meter.Answered(new Accepted("a", "2"));
-        _meter.Answered(new Accepted("a", "3"));
-        _meter.Answered(new Duplicate("a", "3"));
+        _meter.RecordReceipt(new Accepted("a", "2"));
+        _meter.RecordReceipt(new Accepted("a", "3"));
+        _meter.RecordReceipt(new Duplicate("a", "3"));
         var (last, counts) = _history.Read();
         Assert.Equal(100_000_000, last);
         Assert.Equal([1, 2], counts(NodeActivity.Accepted));
@@ -46,8 +46,8 @@ public sealed class ActivityHistoryTests : IDisposable
     {
         var attempt = new AttemptRecord("1", 7, _clock.GetUtcNow(), 1.5, Outcome.Delivered, 200, null, null, false);
         _meter.Recorded(new EventsDelivered([new EventDelivered(attempt, true)], _clock.GetUtcNow()), SubscriptionState.Initial);
-        _meter.Began(TimeSpan.FromSeconds(11));
-        _meter.Began(TimeSpan.FromSeconds(9));
+        _meter.RecordLateness(TimeSpan.FromSeconds(11));
+        _meter.RecordLateness(TimeSpan.FromSeconds(9));
         _meter.JournalFailed();
         var (_, counts) = _history.Read();
         Assert.Equal((1, 0, 1, 1), (counts(NodeActivity.Delivered)[0], counts(NodeActivity.Failed)[0], counts(NodeActivity.Late)[0], counts(NodeActivity.JournalFailures)[0]));
@@ -58,7 +58,7 @@ public sealed class ActivityHistoryTests : IDisposable
     {
         for (var i = 0; i < 2 * ActivityHistory.Slots; i++)
         {
-            _meter.Answered(new Accepted("a", "1"));
+            _meter.RecordReceipt(new Accepted("a", "1"));
             _history.EndSlot();
         }
 
@@ -70,7 +70,7 @@ public sealed class ActivityHistoryTests : IDisposable
     public void Counts_of_another_node_in_the_same_process_are_ignored()
     {
         using var other = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        new WebhookMeter(other.GetRequiredService<IMeterFactory>()).Answered(new Accepted("a", "1"));
+        new WebhookMeter(other.GetRequiredService<IMeterFactory>()).RecordReceipt(new Accepted("a", "1"));
         Assert.Equal([0], _history.Read().Counts(NodeActivity.Accepted));
     }
 }

@@ -9,7 +9,7 @@ internal static class EventsAcceptedFormat
 {
     public static (EventsAcceptedHeader Header, ReadOnlyMemory<byte> Payloads) Split(EventsAccepted record) => (
         new EventsAcceptedHeader(CreateHeaders(record.Accepted), record.At, record.Delivered),
-        record.Accepted is [var only] ? only.Payload : PayloadBlock.Of(record.Accepted, static e => e.Payload));
+        record.Accepted is [var only] ? only.Payload : PayloadBlock.Concat(record.Accepted, static e => e.Payload));
 
     public static EventsAccepted Join(EventsAcceptedHeader header, ReadOnlyMemory<byte> payloads)
     {

@@ -53,7 +53,7 @@ internal static class EventsSummarizedFormat
                 events.Add(
                     new EventSummary(number, reader.ReadString())
                     {
-                        Learner = new LearnerMark(reader.ReadUInt32(), reader.ReadUInt32()),
+                        Learner = new LearnerHash(reader.ReadUInt32(), reader.ReadUInt32()),
                         AcceptedAt = ReadTime(),
                         DeliveredAt = ReadTime(),
                     });

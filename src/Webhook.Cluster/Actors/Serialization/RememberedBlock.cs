@@ -15,7 +15,7 @@ internal static class RememberedBlock
     public static long LengthOf(int count) => (long)count * Bytes;
 
     /// <summary>Writes the entries into <paramref name="to"/>, which must have the size of the block.</summary>
-    public static void Write(IReadOnlyList<RememberedId> ids, Span<byte> to)
+    public static void Write(IReadOnlyList<DeduplicationEntry> ids, Span<byte> to)
     {
         foreach (var id in ids)
         {
@@ -29,13 +29,13 @@ internal static class RememberedBlock
 
     /// <summary>Combines the ids from the snapshot's header with their entries.</summary>
     /// <exception cref="ArgumentOutOfRangeException">A timestamp is invalid.</exception>
-    public static List<RememberedId> Read(IReadOnlyList<string> ids, ReadOnlySpan<byte> from)
+    public static List<DeduplicationEntry> Read(IReadOnlyList<string> ids, ReadOnlySpan<byte> from)
     {
-        var remembered = new List<RememberedId>(ids.Count);
+        var remembered = new List<DeduplicationEntry>(ids.Count);
         foreach (var id in ids)
         {
             ArgumentNullException.ThrowIfNull(id);
-            remembered.Add(new RememberedId(
+            remembered.Add(new DeduplicationEntry(
                 id,
                 new PayloadHash(BinaryPrimitives.ReadUInt64BigEndian(from), BinaryPrimitives.ReadUInt64BigEndian(from[8..])),
                 new DateTimeOffset(BinaryPrimitives.ReadInt64BigEndian(from[16..]), TimeSpan.Zero),

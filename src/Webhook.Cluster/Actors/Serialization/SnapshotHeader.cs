@@ -60,10 +60,10 @@ internal sealed record SnapshotHeader(
     public static (SnapshotHeader Header, ReadOnlyMemory<byte> Payload) Split(SubscriptionSnapshot snapshot)
     {
         var state = snapshot.State;
-        var remembered = state.Remembered.ByAge;
+        var remembered = state.Deduplication.ByAge;
         var payloads = new byte[state.Held.Bytes + RememberedBlock.LengthOf(remembered.Count)];
         var at = 0;
-        foreach (var held in state.Held.Outbox.Values.Concat(state.Held.Parked.Values))
+        foreach (var held in state.Held.Queued.Values.Concat(state.Held.Parked.Values))
         {
             held.Payload.Span.CopyTo(payloads.AsSpan(at));
             at += held.Payload.Length;
@@ -81,7 +81,7 @@ internal sealed record SnapshotHeader(
             state.IsPaused,
             state.IsSuspended,
             state.Retry,
-            Headers(state.Held.Outbox),
+            Headers(state.Held.Queued),
             Headers(state.Held.Parked),
             [.. state.ConsecutiveRefusals.Order(StringComparer.Ordinal)],
             state.Delivered,
@@ -128,7 +128,7 @@ internal sealed record SnapshotHeader(
             IsSuspended = header.IsSuspended,
             Retry = header.Retry,
             Held = held,
-            Remembered = DeduplicationWindow.Restore(RememberedBlock.Read(ids, payloads.Span[heldBytes..])),
+            Deduplication = DeduplicationWindow.Restore(RememberedBlock.Read(ids, payloads.Span[heldBytes..])),
             ConsecutiveRefusals = header.RefusedInARow.ToImmutableHashSet(StringComparer.Ordinal),
             Delivered = header.Delivered,
             DeliveredAt = header.DeliveredAt,

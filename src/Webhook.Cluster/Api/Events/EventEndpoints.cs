@@ -30,7 +30,7 @@ internal static class EventEndpoints
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
             .ProducesProblem(StatusCodes.Status429TooManyRequests).ProducesProblem(StatusCodes.Status503ServiceUnavailable)
-            .RequireAuthorization(Policies.Sending);
+            .RequireAuthorization(Policies.SendEvents);
 
     public static void Map(IEndpointRouteBuilder routes)
     {
@@ -39,16 +39,16 @@ internal static class EventEndpoints
             .WithSummary("List events")
             .WithDescription("Returns a page of queued, parked or delivered events, optionally filtered by text and time.")
             .Produces<EventList>().ProducesProblem(StatusCodes.Status404NotFound)
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.Seeing);
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.ViewAll);
         routes.MapGet("/{id}/events/{eventId}", GetAsync)
             .WithName("GetEvent").WithSummary("Get an event")
             .WithDescription("Returns the payload, the attempts, and curl and PowerShell commands that reproduce the request.")
-            .Produces<EventDetail>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.Seeing);
+            .Produces<EventDetail>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.ViewAll);
         routes.MapGet("/{id}/comparison", CompareAsync)
             .WithName("CompareEvents")
             .WithSummary("Compare refused and delivered events")
             .WithDescription("Shows what refused events have in common that the most recently delivered events do not.")
-            .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.Seeing);
+            .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.ViewAll);
         routes.MapDelete("/{id}/events/{eventId}", DropAsync)
             .WithName("DropEvent").Audited("drop").WithSummary("Drop an event")
             .WithDescription("Permanently deletes a queued or parked event.").Produces<EventView>()
@@ -66,7 +66,7 @@ internal static class EventEndpoints
         // The header is a structured field (RFC 8941), so its value should be quoted, but most senders omit the quotes.
         var eventId = HeaderUtilities.RemoveQuotes(keys.ToString()).ToString();
         // Read one byte past the limit, so that event validation detects and reports an oversized body.
-        var (bytes, problem) = await JsonBody.ReadPrefixAsync(context, LessonPayload.LongestJson + 1);
+        var (bytes, problem) = await JsonBody.ReadPrefixAsync(context, LessonPayload.MaxJsonBytes + 1);
         if (problem is not null)
         {
             return problem;
@@ -76,13 +76,13 @@ internal static class EventEndpoints
         var (canonical, rejected) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
         if (canonical is null)
         {
-            meter.Answered(rejected!);
+            meter.RecordReceipt(rejected!);
             return ApiResults.From(rejected!);
         }
 
         using var activity = LessonGateway.BeginSpan(ref canonical);
         return ApiResults.From(
-            await client.HandOverAsync(
+            await client.SendAsync(
                 new AcceptEvent(id, eventId, canonical.Payload) { TraceParent = canonical.TraceParent }, context.RequestAborted));
     }
 

@@ -13,7 +13,7 @@ internal static class StatementEndpoint
             .WithName("GetStatement").WithSummary("Download a delivery statement")
             .WithDescription("Returns a CSV file with the sequence number and outcome of each event in a time range.")
             .Produces<Stream>(StatusCodes.Status200OK, "text/csv").ProducesProblem(StatusCodes.Status404NotFound)
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.Seeing);
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.ViewAll);
 
     private static async Task<IResult> GetAsync(
         string id,
@@ -25,7 +25,7 @@ internal static class StatementEndpoint
         TimeField.ReadRange(since, until, out var from, out var to)
         ?? await statements.OpenAsync(id, from, to, cancellation) switch
         {
-            IAsyncEnumerable<StatementLine> lines => StatementCsv.Of(id, lines),
+            IAsyncEnumerable<StatementLine> lines => StatementCsv.ToFile(id, lines),
             var reply => ApiResults.From(reply),
         };
 }

@@ -34,7 +34,7 @@ internal static class ContactEndpoints
         string id, SubscriptionClient client, ContactTable contacts, CancellationToken cancellation
     ) =>
         await client.AskAsync(new GetSubscription(id), cancellation) is var reply && reply is SubscriptionView view
-            ? Results.Ok(ContactView.From(view, await contacts.AnswerAsync(view, cancellation)))
+            ? Results.Ok(ContactView.From(view, await contacts.GetStatusAsync(view, cancellation)))
             : ApiResults.From(reply);
 
     private static async Task<IResult> VerifyAsync(
@@ -59,19 +59,19 @@ internal static class ContactEndpoints
         var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
         return reply is not SubscriptionView view ? ApiResults.From(reply)
             : await verification.MarkVerifiedAsync(view, email, force) is { } rejected ? Problem.From(rejected)
-            : Results.Ok(ContactView.From(view, ContactAnswer.Confirmed));
+            : Results.Ok(ContactView.From(view, ContactStatus.Confirmed));
     }
 
     private sealed record VerifyContactBody(string Email, bool? Force = null);
 
     private sealed record ContactView(string? Email, string Status)
     {
-        public static ContactView From(SubscriptionView view, ContactAnswer answer) => new(
+        public static ContactView From(SubscriptionView view, ContactStatus answer) => new(
             view.ContactEmail,
             answer switch
             {
-                ContactAnswer.Confirmed => "verified",
-                ContactAnswer.Declined => "declined",
+                ContactStatus.Confirmed => "verified",
+                ContactStatus.Declined => "declined",
                 _ => view.ContactEmail is null ? "none" : "unverified",
             });
     }

@@ -59,19 +59,19 @@ internal static class LinkEndpoint
     {
         if (context.Features.Get<IHttpRequestBodyDetectionFeature>() is { CanHaveBody: false })
         {
-            return (CustomerLinks.Usual, null);
+            return (CustomerLinks.DefaultLifetime, null);
         }
 
         var (body, problem) = await JsonBody.ReadObjectAsync(context, Field);
         return problem is not null ? (default, problem)
             : !body.TryGetProperty(Field, out var value) || value.ValueKind == JsonValueKind.Null
-                ? (CustomerLinks.Usual, null)
+                ? (CustomerLinks.DefaultLifetime, null)
             : Parse(value);
     }
 
     private static (TimeSpan ValidFor, IResult? Problem) Parse(JsonElement value)
     {
-        var (min, max) = CustomerLinks.Range;
+        var (min, max) = CustomerLinks.LifetimeRange;
         return !JsonBody.TryReadText(value, out var text) || !TimeSpanText.TryParse(text, out var span, out var reading)
                 ? (default, Problem.Invalid(Field, $"Invalid duration. Use the format {TimeSpanText.Form}."))
             : span < min || span > max

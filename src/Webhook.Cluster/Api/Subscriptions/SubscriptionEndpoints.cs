@@ -109,7 +109,7 @@ internal static class SubscriptionEndpoints
             return Problem.Invalid("after", error);
         }
 
-        var wanted = phase is null ? null : SubscriptionListFilter.PhaseNamed(phase);
+        var wanted = phase is null ? null : SubscriptionListFilter.ParsePhase(phase);
         if (phase is not null && wanted is null)
         {
             return Problem.Invalid("phase", $"Unknown phase. Use one of: {string.Join(", ", Enum.GetNames<Phase>())}.");

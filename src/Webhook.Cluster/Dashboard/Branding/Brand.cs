@@ -19,7 +19,7 @@ internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, strin
         options.SupportAddress is { } address ? HrefFor(address) : null);
 
     /// <summary>Returns a validation error for each invalid setting, starting with the setting's full key.</summary>
-    public static IEnumerable<string> FaultsOf(DashboardOptions options)
+    public static IEnumerable<string> Validate(DashboardOptions options)
     {
         if (options.Name.Length > MaxNameLength)
         {
@@ -44,7 +44,7 @@ internal sealed record Brand(string Name, Logo? Logo, AccentColor? Accent, strin
 
     private static string? HrefFor(string address) =>
         Uri.TryCreate(address, UriKind.Absolute, out var url) && url.Scheme is "https" or "http" or "mailto" ? url.AbsoluteUri
-        : EmailAddress.Is(address) && EmailAddress.Read(address) is { } mail
+        : EmailAddress.IsValid(address) && EmailAddress.Parse(address) is { } mail
             ? $"mailto:{Uri.EscapeDataString(mail.User)}@{mail.Host}"
         : null;
 }

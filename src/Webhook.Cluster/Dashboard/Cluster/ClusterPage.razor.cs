@@ -48,7 +48,7 @@ public sealed partial class ClusterPage
             _regionsQuery = AskRegionsAsync(cancellation);
         }
 
-        var view = await Inspector.LookAsync(withRegions: false, cancellation);
+        var view = await Inspector.GetViewAsync(withRegions: false, cancellation);
         var oldest = Inspector.Oldest;
         return () =>
         {
@@ -68,7 +68,7 @@ public sealed partial class ClusterPage
     {
         try
         {
-            _regions = (await Inspector.LookAsync(withRegions: true, cancellation)).Regions;
+            _regions = (await Inspector.GetViewAsync(withRegions: true, cancellation)).Regions;
             _regionsAsked = true;
         }
         catch (OperationCanceledException)

@@ -13,12 +13,12 @@ namespace Webhook.Cluster.Dashboard.Docs;
 internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string Id, string Title)> Sections)
 {
     /// <summary>Renders the guide, using <paramref name="phrases"/> to replace the default settings.</summary>
-    public static ReceiverGuide Of(IReadOnlyDictionary<string, string> phrases)
+    public static ReceiverGuide Create(IReadOnlyDictionary<string, string> phrases)
     {
         // Use GitHub's heading ids, so that anchors work both here and in the repository.
         var pipeline = new MarkdownPipelineBuilder().UsePipeTables().UseAutoIdentifiers(AutoIdentifierOptions.GitHub)
             .DisableHtml().Build();
-        var markdown = InlineSamples(OwnSettings.Apply(LessonFiles.Read(LessonFiles.Guide), phrases));
+        var markdown = InlineSamples(GuideSettings.Apply(LessonFiles.Read(LessonFiles.Guide), phrases));
         var document = Markdown.Parse(markdown, pipeline);
         foreach (var code in document.Descendants<CodeInline>())
         {

@@ -81,9 +81,9 @@ internal static class CustomerLinkEndpoints
                 .LogInformation("Contact address of {Subscription} verified", opened.View.Id);
             audit.Add(
                 CustomerSession.IsCustomer(context.User, opened.View.Id)
-                    ? AuditEntry.CustomersLink
+                    ? AuditEntry.PortalLink
                     : context.User.Identity?.Name ?? "",
-                "verify contact", opened.View.Id, detail: null, isSure: true);
+                "verify contact", opened.View.Id, detail: null, isConfirmed: true);
         }
 
         return await SignInAsync(context, clock, logs, opened);
@@ -119,9 +119,9 @@ internal static class CustomerLinkEndpoints
     {
         var (link, until, _, _) = opened;
         // Staff need no customer session: their role covers every subscription, and the log records their own name.
-        if (!Policies.SeesAll(context.User))
+        if (!Policies.CanViewAll(context.User))
         {
-            await Session.AddAsync(context, CustomerSession.Begin(link, until, clock.GetUtcNow()));
+            await Session.AddAsync(context, CustomerSession.Create(link, until, clock.GetUtcNow()));
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation("Portal link issued by {Key} opened {Subscription}", link.IssuedBy, link.SubscriptionId);
         }
@@ -153,16 +153,16 @@ internal static class CustomerLinkEndpoints
     /// </summary>
     private static async Task<bool> HasPortalAccessAsync(HttpContext context, OpenedLink opened) =>
         (await context.RequestServices.GetRequiredService<IAuthorizationService>()
-            .AuthorizeAsync(context.User, opened.View, Policies.ChangingOwn)).Succeeded;
+            .AuthorizeAsync(context.User, opened.View, Policies.ChangeOwn)).Succeeded;
 
     private static async Task<IResult> ContinueAsync(
         HttpContext context, SubscriptionClient client, TimeProvider clock, [FromForm] string? subscription,
         [FromForm] string? from)
     {
-        if (CustomerSession.Of(context.User, subscription) is { } session
+        if (CustomerSession.Find(context.User, subscription) is { } session
             && await client.AskAsync(new GetSubscription(subscription!), context.RequestAborted) is SubscriptionView view
-            && LinkReader.MatchesContact(CustomerSession.LinkOf(session)!, view)
-            && CustomerSession.Continue(session, clock.GetUtcNow()) is { } next)
+            && LinkReader.MatchesContact(CustomerSession.GetLink(session)!, view)
+            && CustomerSession.Extend(session, clock.GetUtcNow()) is { } next)
         {
             await Session.AddAsync(context, next);
         }

@@ -17,13 +17,13 @@ internal sealed record LinkReader(
     /// <summary>Returns the validated link, or an error page that explains why <paramref name="token"/> was rejected.</summary>
     public async Task<(OpenedLink? Opened, IResult? Error)> ReadAsync(string? token, CancellationToken cancellation)
     {
-        if (Links.Open(token ?? "") is not var (link, until))
+        if (Links.Decrypt(token ?? "") is not var (link, until))
         {
             return Error(StatusCodes.Status410Gone, Expired);
         }
 
         var reply = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
-        if (reply is CommandRejected { Reason: not CommandFault.NotFound } rejected)
+        if (reply is CommandRejected { Reason: not CommandError.NotFound } rejected)
         {
             return Error(StatusCodes.Status503ServiceUnavailable, rejected.Detail);
         }
@@ -47,7 +47,7 @@ internal sealed record LinkReader(
                 : (
                     new OpenedLink(
                         link, until, view,
-                        link.Contact is null || await Contacts.AnswerAsync(view, cancellation) == ContactAnswer.Confirmed),
+                        link.Contact is null || await Contacts.GetStatusAsync(view, cancellation) == ContactStatus.Confirmed),
                     null);
         }
         catch (Exception e) when (Database.IsFault(e))
@@ -62,7 +62,7 @@ internal sealed record LinkReader(
     /// Whether <paramref name="link"/> still applies: an emailed link is void once the contact address changes.
     /// </summary>
     public static bool MatchesContact(CustomerLink link, SubscriptionView view) =>
-        link.Contact is null || link.Contact == CustomerLinks.ContactOf(view);
+        link.Contact is null || link.Contact == CustomerLinks.HashContact(view);
 
     private static (OpenedLink? Opened, IResult? Error) Error(int status, string text) =>
         (null, CustomerLinkEndpoints.Page(status, text));

@@ -97,7 +97,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Warning,
-                $"Lists and totals may lag by {TimeText.Of(TimeSpan.FromSeconds(report.SummaryLag))} "
+                $"Lists and totals may lag by {TimeText.Format(TimeSpan.FromSeconds(report.SummaryLag))} "
                     + $"for subscriptions on {name}.");
         }
     }
@@ -118,10 +118,10 @@ internal static class Alerts
                 Severity.Error,
                 $"{DisplayText.Format(table.NearlyFull, "subscription")} "
                     + $"{(table.NearlyFull == 1 ? "has" : "have")} a nearly full queue. A full queue rejects new events.",
-                $"subscriptions?held={table.NearlyFullFrom}");
+                $"subscriptions?held={table.NearlyFullAt}");
         }
 
-        if (table.Of(Phase.Suspended) is { Subscriptions: > 0 } suspended)
+        if (table.For(Phase.Suspended) is { Subscriptions: > 0 } suspended)
         {
             yield return new Alert(
                 Severity.Error,
@@ -133,7 +133,7 @@ internal static class Alerts
         }
 
         // A busy subscription is hardly ever seen as suspended, because each new event ends the suspension.
-        var down = table.FailingLong - table.Of(Phase.Suspended).FailingLong;
+        var down = table.FailingLong - table.For(Phase.Suspended).FailingLong;
         if (down > 0)
         {
             yield return new Alert(
@@ -143,7 +143,7 @@ internal static class Alerts
                 "subscriptions?failing=true");
         }
 
-        if (table.Failing - table.Of(Phase.Suspended).Subscriptions - down is > 0 and var failing)
+        if (table.Failing - table.For(Phase.Suspended).Subscriptions - down is > 0 and var failing)
         {
             yield return new Alert(
                 Severity.Info,
@@ -151,7 +151,7 @@ internal static class Alerts
                 "subscriptions?failing=true");
         }
 
-        if (table.Of(Phase.Idle).Parked + table.Of(Phase.Waiting).Parked is > 0 and var parked)
+        if (table.For(Phase.Idle).Parked + table.For(Phase.Waiting).Parked is > 0 and var parked)
         {
             yield return new Alert(
                 Severity.Warning,

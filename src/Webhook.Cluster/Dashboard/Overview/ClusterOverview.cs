@@ -47,7 +47,7 @@ internal sealed class ClusterOverview(
             _table = ReadTableAsync();
         }
 
-        var view = await cluster.LookAsync(withRegions: false, CancellationToken.None);
+        var view = await cluster.GetViewAsync(withRegions: false, CancellationToken.None);
         var nodeReports = await reports.AskAsync(view, CancellationToken.None);
         return new OverviewData(view, nodeReports, await OrNullAsync(_table));
     }

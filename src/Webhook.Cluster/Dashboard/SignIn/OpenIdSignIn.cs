@@ -100,7 +100,8 @@ internal static partial class OpenIdSignIn
         var services = context.HttpContext.RequestServices;
         await Session.AddAsync(
             context.HttpContext,
-            Session.Begin(new KnownKey(name, role, settings.Mark), services.GetRequiredService<TimeProvider>().GetUtcNow()));
+            Session.Create(
+                new KnownKey(name, role, settings.Fingerprint), services.GetRequiredService<TimeProvider>().GetUtcNow()));
         LogSignIn(LogOf(services.GetRequiredService<ILoggerFactory>()), name, role);
         context.Response.Redirect(context.ReturnUri!);
     }

@@ -45,7 +45,8 @@ internal static class SignInEndpoints
     /// <summary>Redirects users who are already signed in, unless their session is about to expire and needs renewing.</summary>
     private static IResult Show(HttpContext context, ApiKeyRing keys, TimeProvider clock, [FromQuery] string? from) =>
         keys.IsEmpty
-        || (Session.OfStaff(context.User) is { } session && Session.EndOf(session) - clock.GetUtcNow() > Session.Warning)
+        || (Session.FindStaff(context.User) is { } session
+            && Session.GetExpiry(session) - clock.GetUtcNow() > Session.ExpiryWarning)
             ? Results.LocalRedirect(PageForms.LocalUrl(context, from))
             : Page(context, StatusCodes.Status200OK, null, from);
 
@@ -67,7 +68,7 @@ internal static class SignInEndpoints
             case null:
                 return Page(
                     context, StatusCodes.Status401Unauthorized,
-                    PastedKey.FaultOf(key ?? "") ?? "Unknown API key. Check the key in the node's configuration.", from);
+                    PastedKey.Check(key ?? "") ?? "Unknown API key. Check the key in the node's configuration.", from);
             case { Role: ApiRole.Sender }:
                 return Page(
                     context, StatusCodes.Status403Forbidden,
@@ -77,21 +78,21 @@ internal static class SignInEndpoints
                     context, StatusCodes.Status403Forbidden,
                     $"Reader keys cannot open the dashboard, which shows learner data. {RoleHint}", from);
             case { } known:
-                await Session.AddAsync(context, Session.Begin(known, clock.GetUtcNow()));
+                await Session.AddAsync(context, Session.Create(known, clock.GetUtcNow()));
                 logs.CreateLogger(AuditLog.Category).LogInformation("Key {Key} signed in to the dashboard", known.Name);
                 return Results.LocalRedirect(PageForms.LocalUrl(context, from));
         }
     }
 
-    private static async Task<IResult> SignOutAsync(HttpContext context, LiveSessions sessions, ApiKeyRing keys)
+    private static async Task<IResult> SignOutAsync(HttpContext context, SessionValidator sessions, ApiKeyRing keys)
     {
         if (keys.IsEmpty)
         {
             return Results.LocalRedirect(PageForms.UrlFor(context, "/"));
         }
 
-        var left = Session.OfStaff(context.User) is null
-            ? CustomerSession.SubscriptionsOf(context.User).FirstOrDefault()
+        var left = Session.FindStaff(context.User) is null
+            ? CustomerSession.GetSubscriptions(context.User).FirstOrDefault()
             : null;
         sessions.SignOut(context.User);
         await context.SignOutAsync(Session.SchemeName);

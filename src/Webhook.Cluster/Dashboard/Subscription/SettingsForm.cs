@@ -36,7 +36,7 @@ internal sealed class SettingsForm(SubscriptionView view)
     };
 
     /// <summary>A warning about a likely mistake in the URL, or null.</summary>
-    public string? UrlWarning => SettingsWarnings.OfUrl(InvisibleCharacters.Trim(CallbackUrl));
+    public string? UrlWarning => SettingsWarnings.ForUrl(InvisibleCharacters.Trim(CallbackUrl));
 
     /// <summary>The validation error that prevents saving, or null.</summary>
     public string? Problem =>
@@ -161,7 +161,7 @@ public sealed class SecretInput(string name, bool isSet)
 
             // All header values follow the same rules, so validate this value as if it were the Authorization header.
             var change = SettingsRules.Trim(SettingsChange.None with { Authorization = value });
-            return SettingsRules.CheckSecrets(change)?.Detail ?? SettingsWarnings.Of(
+            return SettingsRules.CheckSecrets(change)?.Detail ?? SettingsWarnings.For(
                 Name == ClientSecret
                     ? SettingsChange.None with { OAuth = OAuthChange.None with { ClientSecret = change.Authorization } }
                     : change,

@@ -27,7 +27,7 @@ internal static class StatementDownload
         }
 
         var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        if (reply is SubscriptionView view && (await rights.AuthorizeAsync(context.User, view, Policies.Own)).Succeeded)
+        if (reply is SubscriptionView view && (await rights.AuthorizeAsync(context.User, view, Policies.ViewOwn)).Succeeded)
         {
             var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
             reply = await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted);
@@ -35,8 +35,8 @@ internal static class StatementDownload
 
         return reply switch
         {
-            IAsyncEnumerable<StatementLine> lines => StatementCsv.Of(id, lines),
-            CommandRejected { Reason: CommandFault.Unavailable } rejected =>
+            IAsyncEnumerable<StatementLine> lines => StatementCsv.ToFile(id, lines),
+            CommandRejected { Reason: CommandError.Unavailable } rejected =>
                 Results.Text(rejected.Detail, statusCode: StatusCodes.Status503ServiceUnavailable),
             _ => Results.NotFound(),
         };

@@ -18,7 +18,7 @@ internal sealed class SubscriptionPageService(
     LinkIssuer links, ContactVerification verification, DeliveryOptions delivery, OperatorActions session)
 {
     private static readonly CommandRejected AccessDenied = new(
-        CommandFault.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
+        CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
 
     /// <summary>Loads the subscription and its latest attempts as <see cref="SubscriptionPageData"/>.</summary>
     public async Task<object> ReadAsync(string id, CancellationToken cancellation)
@@ -64,7 +64,7 @@ internal sealed class SubscriptionPageService(
     public Task<object> CreateAsync(string id, SettingsChange change, bool? discard) =>
         session.ChangeAsync("create", id, async () =>
             Ids.CheckAnySubscriptionId(id) is { } wrong
-                ? new CommandRejected(CommandFault.Invalid, "id", wrong)
+                ? new CommandRejected(CommandError.Invalid, "id", wrong)
                 : await PutAsync(id, change, discard, onlyNew: true));
 
     public Task<object> CancelAsync(SubscriptionView view) =>
@@ -184,7 +184,7 @@ internal sealed class SubscriptionPageService(
             now =>
                 now.Phase == Phase.Cancelled
                     ? Task.FromResult<object>(
-                        new CommandRejected(CommandFault.Conflict, null, "The subscription is cancelled."))
+                        new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled."))
                     : change(),
             default);
 
@@ -204,7 +204,7 @@ internal sealed class SubscriptionPageService(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return new CommandRejected(CommandFault.Unavailable, null, "The database is unavailable. Try again.");
+            return new CommandRejected(CommandError.Unavailable, null, "The database is unavailable. Try again.");
         }
     }
 }

@@ -38,7 +38,7 @@ public sealed partial class BulkDialog
     {
         Filter.Phase is null ? "in any phase" : $"in phase {Filter.Phase}",
         string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in the ID or host",
-        Filter.HeldFrom > 0 ? $"with at least {DisplayText.Format(Filter.HeldFrom)} queued or parked events" : null,
+        Filter.MinEvents > 0 ? $"with at least {DisplayText.Format(Filter.MinEvents)} queued or parked events" : null,
         Filter.Failing ? "with a failing endpoint" : null,
         Filter.WithParked ? "with parked events" : null,
     }.OfType<string>());
@@ -52,7 +52,7 @@ public sealed partial class BulkDialog
             (true, false) => "Finished. ",
         } + $"{DisplayText.Format(_run!.Done)} of {DisplayText.Format(_total ?? 0)} updated.";
 
-    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Refused) / total) : 100;
+    private double Percent => _total is > 0 and var total ? Math.Min(100, 100.0 * (_run!.Done + _run.Rejected) / total) : 100;
 
     /// <inheritdoc />
     public void Dispose()

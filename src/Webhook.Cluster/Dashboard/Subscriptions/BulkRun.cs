@@ -25,10 +25,10 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
     public int Done => Volatile.Read(ref _done);
 
     /// <summary>The number of subscriptions that rejected the change.</summary>
-    public int Refused => Volatile.Read(ref _rejected);
+    public int Rejected => Volatile.Read(ref _rejected);
 
     /// <summary>The most frequent rejection messages, with their counts.</summary>
-    public IEnumerable<(string Error, int Times)> Faults =>
+    public IEnumerable<(string Error, int Times)> Errors =>
         _errors.OrderByDescending(f => f.Value).Select(f => (f.Key, f.Value)).Take(MaxErrors);
 
     /// <summary>Runs until all matches are processed or the token is cancelled. Completed changes are not rolled back.</summary>

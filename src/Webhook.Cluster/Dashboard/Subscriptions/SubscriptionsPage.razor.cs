@@ -66,9 +66,9 @@ public sealed partial class SubscriptionsPage
     private bool Parked => IsTrue(ParkedText);
 
     /// <summary>The phase filter in its canonical spelling. An unknown phase matches nothing.</summary>
-    private string? Chosen => Phase is null ? null : SubscriptionListFilter.PhaseNamed(Phase) ?? Phase;
+    private string? Chosen => Phase is null ? null : SubscriptionListFilter.ParsePhase(Phase) ?? Phase;
 
-    private SubscriptionListFilter Filter => new(Chosen, Search, WithParked: Parked, HeldFrom: Held ?? 0, Failing: Failing);
+    private SubscriptionListFilter Filter => new(Chosen, Search, WithParked: Parked, MinEvents: Held ?? 0, Failing: Failing);
 
     private static bool IsTrue(string? text) => text is "1" || (bool.TryParse(text, out var isTrue) && isTrue);
 

@@ -16,7 +16,7 @@ public static class OptionsReader
     /// Reads the options from <paramref name="configuration"/> and collects all errors. Each error starts with the setting's name
     /// and a space, then states the problem and the fix. Errors never include an API key or a connection string.
     /// </summary>
-    public static OptionsReading Read(IConfiguration configuration)
+    public static OptionsResult Read(IConfiguration configuration)
     {
         var errors = new List<string>();
         var warnings = new List<string>();
@@ -62,8 +62,8 @@ public static class OptionsReader
 
         // Append the setting's warning to its error: how a value was parsed explains why it is out of range.
         return errors.Count == 0
-            ? new OptionsReading(options, [], warnings)
-            : new OptionsReading(null, [.. errors.Select(WithWarning)], []);
+            ? new OptionsResult(options, [], warnings)
+            : new OptionsResult(null, [.. errors.Select(WithWarning)], []);
 
         string WithWarning(string error) =>
             warnings.Find(w => SettingName(w) == SettingName(error)) is { } warning ? $"{error} {warning}" : error;
@@ -74,6 +74,6 @@ public static class OptionsReader
 
 /// <summary>The result of reading the configuration.</summary>
 /// <param name="Options">The options; null if there are errors.</param>
-/// <param name="Faults">One message for each invalid setting.</param>
-/// <param name="Notes">Warnings about ambiguous or risky settings.</param>
-public sealed record OptionsReading(WebhookOptions? Options, IReadOnlyList<string> Faults, IReadOnlyList<string> Notes);
+/// <param name="Errors">One message for each invalid setting.</param>
+/// <param name="Warnings">Warnings about ambiguous or risky settings.</param>
+public sealed record OptionsResult(WebhookOptions? Options, IReadOnlyList<string> Errors, IReadOnlyList<string> Warnings);

@@ -23,8 +23,8 @@ internal static class OptionsValidator
             .Concat(Persistence(options.Persistence))
             .Concat(SingleMachineSqlite(options))
             .Concat(Delivery(options.Delivery))
-            .Concat(Brand.FaultsOf(options.Dashboard))
-            .Concat(MailRules.FaultsOf(options.Mail, options.Http.PublicUrl))
+            .Concat(Brand.Validate(options.Dashboard))
+            .Concat(MailRules.Validate(options.Mail, options.Http.PublicUrl))
             .Concat(SignInRules.Validate(options.SignIn, options.ApiKeys))
             .Concat(ApiKeyRules.Validate(options.ApiKeys));
 

@@ -31,7 +31,7 @@ internal sealed partial class HttpsCertificate
     }
 
     /// <summary>When the certificate expires; null if there is no certificate.</summary>
-    public DateTimeOffset? EndsAt => _renewed?.TargetCertificate.NotAfter;
+    public DateTimeOffset? ExpiresAt => _renewed?.TargetCertificate.NotAfter;
 
     /// <summary>Makes a new connection use the latest certificate.</summary>
     public void Apply(SslServerAuthenticationOptions connection) =>
@@ -54,7 +54,7 @@ internal sealed partial class HttpsCertificate
             {
                 _renewed = Load(contents, _password);
                 _contents = contents;
-                LogLoaded(EndsAt!.Value);
+                LogLoaded(ExpiresAt!.Value);
             }
 
             _failures = 0;

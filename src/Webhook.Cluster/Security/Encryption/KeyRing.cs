@@ -37,7 +37,7 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
     public IDataProtectionProvider Load(ILoggerFactory logs) => Services(logs).GetRequiredService<IDataProtectionProvider>();
 
     /// <summary>Restores keys that the database has lost.</summary>
-    internal void StoreAgain()
+    internal void RestoreLostKeys()
     {
         if (Folder is null)
         {

@@ -21,7 +21,7 @@ internal sealed class KeyRingStart(KeyRing keys, SecretVault vault, ILoggerFacto
 
         try
         {
-            vault.Seal(new Secret("first use"));
+            vault.Encrypt(new Secret("first use"));
             if (keys.IsProtected && keys.HasUnencryptedKeys(logs))
             {
                 log.LogWarning(

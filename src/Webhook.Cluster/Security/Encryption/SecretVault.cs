@@ -28,8 +28,8 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
 
     /// <summary>Encrypts <paramref name="secret"/>. An already encrypted secret is returned unchanged.</summary>
     /// <exception cref="CryptographicException">The key ring cannot be read.</exception>
-    public Secret Seal(Secret secret) =>
-        secret.IsSealed ? secret : new Secret(Protector().Protect(secret.Value)) { IsSealed = true };
+    public Secret Encrypt(Secret secret) =>
+        secret.IsEncrypted ? secret : new Secret(Protector().Protect(secret.Value)) { IsEncrypted = true };
 
     /// <summary>Decrypts <paramref name="secret"/>. A plaintext secret is returned unchanged.</summary>
     /// <exception cref="CryptographicException">
@@ -37,7 +37,7 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     /// </exception>
     public Secret Decrypt(Secret secret)
     {
-        if (!secret.IsSealed)
+        if (!secret.IsEncrypted)
         {
             return secret;
         }
@@ -58,11 +58,11 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     /// Re-encrypts <paramref name="secret"/> with the newest key, which changes its ciphertext. Returns the secret unchanged if
     /// it cannot be decrypted or the key ring cannot be read.
     /// </summary>
-    public Secret Reseal(Secret secret)
+    public Secret Reencrypt(Secret secret)
     {
         try
         {
-            return Seal(Decrypt(secret));
+            return Encrypt(Decrypt(secret));
         }
         catch (CryptographicException)
         {

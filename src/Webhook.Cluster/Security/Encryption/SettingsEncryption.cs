@@ -11,19 +11,19 @@ public static class SettingsEncryption
 {
     /// <summary>Validates and encrypts the secrets in <paramref name="change"/>. Blank secrets become null.</summary>
     /// <returns>The encrypted change, or the validation error.</returns>
-    public static (SettingsChange Change, CommandRejected? Error) Seal(this SecretVault vault, SettingsChange change)
+    public static (SettingsChange Change, CommandRejected? Error) Encrypt(this SecretVault vault, SettingsChange change)
     {
         try
         {
             return SettingsRules.CheckSecrets(change) is { } error
                 ? (change, error)
-                : (change.SelectSecrets((value, _) => IsBlank(value) ? null : vault.Seal(value)), null);
+                : (change.SelectSecrets((value, _) => IsBlank(value) ? null : vault.Encrypt(value)), null);
         }
         catch (CryptographicException)
         {
             return (
                 change,
-                new CommandRejected(CommandFault.Unavailable, null, "Secret encryption is unavailable. Retry shortly.")
+                new CommandRejected(CommandError.Unavailable, null, "Secret encryption is unavailable. Retry shortly.")
                 {
                     ErrorKind = ErrorKind.UnreadableKeyRing,
                 });
@@ -36,7 +36,7 @@ public static class SettingsEncryption
     /// Keeps the existing ciphertext of each secret whose value is unchanged. Encryption is randomized and the domain rules
     /// compare ciphertexts, so repeating a <c>PUT</c> would otherwise count as a change.
     /// </summary>
-    public static SettingsChange Unify(this SecretVault vault, SettingsChange change, SubscriptionSettings? current) =>
+    public static SettingsChange ReuseCiphertexts(this SecretVault vault, SettingsChange change, SubscriptionSettings? current) =>
         change.SelectSecrets(
             (given, replaced) => replaced is not null && vault.HaveSameValue(given, replaced) ? replaced : given, current);
 }

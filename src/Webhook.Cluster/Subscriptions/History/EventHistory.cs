@@ -232,7 +232,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                         .Reverse())
                 {
                     var acceptance = accepted.GetValueOrDefault((attempt.PayloadRecord, attempt.EventId));
-                    if (filter.Finds(attempt.EventId, attempt.Number, acceptance?.Learner, attempt.EndedAt))
+                    if (filter.Matches(attempt.EventId, attempt.Number, acceptance?.Learner, attempt.EndedAt))
                     {
                         events.Add(
                             new EventView(
@@ -335,6 +335,6 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, Learner? Learner)
     {
         public static Acceptance From(EventAccepted accepted) =>
-            new(accepted.At == default ? null : accepted.At, accepted.Payload.Length, Learner.In(accepted.Payload));
+            new(accepted.At == default ? null : accepted.At, accepted.Payload.Length, Learner.FromPayload(accepted.Payload));
     }
 }

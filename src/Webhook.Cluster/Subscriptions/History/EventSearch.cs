@@ -74,7 +74,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
 
         if (await history.DetailAsync(id, eventId, found, cancellation) is not { } detail)
         {
-            return new CommandRejected(CommandFault.NotFound, "event", EventHistory.NotFoundDetail);
+            return new CommandRejected(CommandError.NotFound, "event", EventHistory.NotFoundDetail);
         }
 
         var (curl, powerShell) = BuildCommands(id, found, eventId, detail.Number, detail.Payload.GetRawText());

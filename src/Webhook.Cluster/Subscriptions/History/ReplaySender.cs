@@ -73,7 +73,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
             for (var i = 0;
                 isBackground
                     && i < MaxRetries
-                    && reply is CommandRejected { Reason: CommandFault.Unavailable }
+                    && reply is CommandRejected { Reason: CommandError.Unavailable }
                     && !shutdown.Begun.IsCancellationRequested;
                 i++)
             {

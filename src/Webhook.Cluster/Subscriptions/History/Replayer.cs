@@ -101,7 +101,7 @@ public sealed class Replayer(
         if (_running.GetOrAdd(id, progress) is var other && !ReferenceEquals(other, progress))
         {
             return new CommandRejected(
-                CommandFault.Conflict, null,
+                CommandError.Conflict, null,
                 $"A time range replay is already running ({other.Queued} events queued so far). Wait for it to finish.");
         }
 
@@ -118,7 +118,7 @@ public sealed class Replayer(
 
             if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not GenerationStart start)
             {
-                return new CommandRejected(CommandFault.Unavailable, null, "The subscription did not respond. Retry shortly.");
+                return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
             var delivered = Task.Run(
@@ -247,7 +247,7 @@ public sealed class Replayer(
         }
         catch (Exception e)
         {
-            error = shutdown.Begun.IsCancellationRequested ? "the node is shutting down" : DatabaseFault.TextOf(e);
+            error = shutdown.Begun.IsCancellationRequested ? "the node is shutting down" : DatabaseFault.Describe(e);
         }
         finally
         {

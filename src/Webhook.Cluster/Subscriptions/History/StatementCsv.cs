@@ -9,7 +9,7 @@ internal static class StatementCsv
     public const string ContentType = "text/csv; charset=utf-8";
 
     /// <summary>Creates a streaming file download.</summary>
-    public static IResult Of(string subscriptionId, IAsyncEnumerable<StatementLine> lines) =>
+    public static IResult ToFile(string subscriptionId, IAsyncEnumerable<StatementLine> lines) =>
         Results.Stream(stream => WriteAsync(lines, stream), ContentType, $"statement-{subscriptionId}.csv");
 
     public static async Task WriteAsync(IAsyncEnumerable<StatementLine> lines, Stream stream)

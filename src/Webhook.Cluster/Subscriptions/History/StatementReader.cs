@@ -26,7 +26,7 @@ public sealed class StatementReader(
         var start = since ?? end - DefaultRange;
         if (start >= end)
         {
-            return new CommandRejected(CommandFault.Invalid, "until", "The end of the time range must be after its start.");
+            return new CommandRejected(CommandError.Invalid, "until", "The end of the time range must be after its start.");
         }
 
         if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
@@ -66,7 +66,7 @@ public sealed class StatementReader(
         var count = await scan.EstimateCountAsync(first, cancellation);
         return count > MaxEvents
             ? new CommandRejected(
-                CommandFault.Invalid, "since",
+                CommandError.Invalid, "since",
                 $"The time range has about {count} events; the limit is {MaxEvents}. Choose a shorter range.")
             : scan.ReadAsync(first, cancellation);
     }

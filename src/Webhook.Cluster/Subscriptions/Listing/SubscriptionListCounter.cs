@@ -14,7 +14,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 
     public async Task<SubscriptionTotals> CountAsync(CancellationToken cancellationToken = default)
     {
-        var nearlyFullFrom = NearlyFullRules.EventThreshold(delivery.OutboxLimit);
+        var nearlyFullAt = NearlyFullRules.EventThreshold(delivery.OutboxLimit);
         var now = clock.GetUtcNow();
         var dueBefore = now - OverdueAfter;
         var failingBefore = now - (delivery.Interval * delivery.Retries);
@@ -26,7 +26,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                     Subscriptions = g.Count(),
                     Undelivered = g.Sum(r => (long)r.Undelivered),
                     Parked = g.Sum(r => (long)r.Parked),
-                    NearlyFull = g.Count(r => r.Undelivered + r.Parked >= nearlyFullFrom),
+                    NearlyFull = g.Count(r => r.Undelivered + r.Parked >= nearlyFullAt),
                     Overdue = g.Count(r => r.DueAt < dueBefore),
                     Failing = g.Count(r => r.FailingSince != null),
                     FailingLong = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
@@ -38,7 +38,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                 c => c.Phase,
                 c => new PhaseCount(c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull, c.Overdue, c.Failing, c.FailingLong),
                 StringComparer.Ordinal),
-            nearlyFullFrom);
+            nearlyFullAt);
     }
 }
 
@@ -55,8 +55,8 @@ public sealed record PhaseCount(
 
 /// <summary>Totals for all subscriptions.</summary>
 /// <param name="Phases">Totals by phase name. Phases without subscriptions are omitted.</param>
-/// <param name="NearlyFullFrom">The number of events at which a subscription is nearly full.</param>
-public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullFrom)
+/// <param name="NearlyFullAt">The number of events at which a subscription is nearly full.</param>
+public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt)
 {
     /// <summary>The subscriptions with the longest outages, longest first. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FailingLongest { get; init; } = [];
@@ -73,7 +73,7 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     public long NearlyFull => SumExcluding(p => p.NearlyFull, Phase.Cancelled);
 
     /// <summary>Subscriptions whose retry is overdue.</summary>
-    public int Overdue => Of(Phase.Waiting).Overdue;
+    public int Overdue => For(Phase.Waiting).Overdue;
 
     /// <summary>Subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.</summary>
     public long Failing => SumExcluding(p => p.Failing, Phase.Paused, Phase.Cancelled);
@@ -81,7 +81,7 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>Subscriptions that have been failing for longer than the retry schedule.</summary>
     public long FailingLong => SumExcluding(p => p.FailingLong, Phase.Paused, Phase.Cancelled);
 
-    public PhaseCount Of(Phase phase) => Phases.GetValueOrDefault(phase.ToString()) ?? new PhaseCount(0, 0, 0);
+    public PhaseCount For(Phase phase) => Phases.GetValueOrDefault(phase.ToString()) ?? new PhaseCount(0, 0, 0);
 
     private long SumExcluding(Func<PhaseCount, long> count, params Phase[] phases) =>
         Phases.Where(p => !phases.Any(phase => p.Key == phase.ToString())).Sum(p => count(p.Value));

@@ -74,7 +74,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
         Fresh() is { } totals
             ? Enum.GetValues<Phase>().Where(phase => phase != Phase.Delivering)
                 .Select(phase => new Measurement<long>(
-                    totals.Of(phase).Subscriptions,
+                    totals.For(phase).Subscriptions,
                     new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant())))
             : [];
 

@@ -61,15 +61,15 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table)
 }
 
 /// <summary>Filters the subscription list.</summary>
-/// <param name="Phase">A phase as returned by <see cref="PhaseNamed"/>, or null for all phases.</param>
+/// <param name="Phase">A phase as returned by <see cref="ParsePhase"/>, or null for all phases.</param>
 /// <param name="Text">A case-insensitive substring of the id or host, or null or blank for no text filter.</param>
 /// <param name="WithParked">Only subscriptions with parked events.</param>
-/// <param name="HeldFrom">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
+/// <param name="MinEvents">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
 /// <param name="Failing">
 /// Only subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.
 /// </param>
 public sealed record SubscriptionListFilter(
-    string? Phase = null, string? Text = null, bool WithParked = false, int HeldFrom = 0, bool Failing = false)
+    string? Phase = null, string? Text = null, bool WithParked = false, int MinEvents = 0, bool Failing = false)
 {
     private static readonly string[] ActivePhases =
     [
@@ -82,7 +82,7 @@ public sealed record SubscriptionListFilter(
     /// Parses a phase name case-insensitively, or returns null. Delivering maps to Idle, because the list is not updated for
     /// each event. <c>Enum.TryParse</c> would also accept numbers and comma-separated names.
     /// </summary>
-    public static string? PhaseNamed(string name) =>
+    public static string? ParsePhase(string name) =>
         Array.Find(Enum.GetNames<Phase>(), phase => phase.Equals(name, StringComparison.OrdinalIgnoreCase)) is not { } found
             ? null
         : found == nameof(Domain.Phase.Delivering) ? nameof(Domain.Phase.Idle)
@@ -100,9 +100,9 @@ public sealed record SubscriptionListFilter(
             rows = rows.Where(r => r.Parked > 0);
         }
 
-        if (HeldFrom > 0)
+        if (MinEvents > 0)
         {
-            rows = rows.Where(r => r.Undelivered + r.Parked >= HeldFrom && r.Phase != nameof(Domain.Phase.Cancelled));
+            rows = rows.Where(r => r.Undelivered + r.Parked >= MinEvents && r.Phase != nameof(Domain.Phase.Cancelled));
         }
 
         if (Failing)

@@ -55,7 +55,7 @@ public sealed class SubscriptionListWriter(
                 pause = pause * 2 < MaxPause ? pause * 2 : MaxPause;
                 log.LogWarning(
                     "Failed to write {Rows} rows to the subscription list; will retry: {Fault}", _pending.Count,
-                    DatabaseFault.TextOf(e));
+                    DatabaseFault.Describe(e));
             }
         }
     }
@@ -86,6 +86,6 @@ public sealed class SubscriptionListWriter(
 
         log.LogWarning(
             "Failed to write {Subscription} to the subscription list; its deliveries are unaffected: {Fault}", rows[0].Id,
-            DatabaseFault.TextOf(failure));
+            DatabaseFault.Describe(failure));
     }
 }

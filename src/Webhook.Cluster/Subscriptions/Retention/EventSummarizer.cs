@@ -71,7 +71,7 @@ internal sealed class EventSummarizer(
         {
             var merged = EventSummary.Merge(earlier.Events.Concat(entries));
             if (previous.SequenceNumber == position
-                || (merged.Count <= MaxMergedEvents && times.Max() - earlier.At < DeliveryPolicy.LongestSummary))
+                || (merged.Count <= MaxMergedEvents && times.Max() - earlier.At < DeliveryPolicy.MaxSummarySpan))
             {
                 return new StoredSummary(previous.SequenceNumber, earlier with { Events = merged });
             }

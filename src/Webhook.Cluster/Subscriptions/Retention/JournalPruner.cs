@@ -75,7 +75,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
 
     private async Task DeleteExpiredAsync(PayloadDeletion deletion, DateTimeOffset writtenBefore)
     {
-        var held = deletion.Held.Outbox.Values.Concat(deletion.Held.Parked.Values).ToLookup(e => e.PayloadRecord);
+        var held = deletion.Held.Queued.Values.Concat(deletion.Held.Parked.Values).ToLookup(e => e.PayloadRecord);
         var summariesBefore = policy.SummariesBefore(writtenBefore);
         var last = 0L;
         EventSummarizer? summarizer = null;
@@ -116,7 +116,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
             if (run is [var first, ..]
                 && (header.IsRetainedSummary
                     || (first.SequenceNumber < creationRecord && header.SequenceNumber >= creationRecord)
-                    || header.Created - first.Created >= DeliveryPolicy.LongestSummary.Ticks))
+                    || header.Created - first.Created >= DeliveryPolicy.MaxSummarySpan.Ticks))
             {
                 yield return run;
                 run = [];

@@ -95,7 +95,7 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
         string id, long after, LearnerKey learner, HashSet<string> unanswered, long startedAt, CancellationToken cancellation)
     {
         var found = new Dictionary<string, ErasedEvent>(StringComparer.Ordinal);
-        var mark = LearnerMark.Of(learner);
+        var mark = LearnerHash.From(learner);
         await foreach (var row in journal.ReadAsync(
                 id, after + 1, manifests: JournalRecords.WithPersonalData, cancellationToken: cancellation))
         {
@@ -108,7 +108,7 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
 
                 // Summaries have no payloads but still contain event ids. They are matched by a 32-bit hash, so a rare
                 // collision also blanks the id of another learner's old event.
-                foreach (var e in ((part as EventsSummarized)?.Events ?? []).Where(e => e.Learner.Fits(mark)))
+                foreach (var e in ((part as EventsSummarized)?.Events ?? []).Where(e => e.Learner.Matches(mark)))
                 {
                     found.TryAdd(e.EventId, new ErasedEvent(id, e.EventId, EventFilter.Delivered, e.AcceptedAt ?? part.At));
                 }

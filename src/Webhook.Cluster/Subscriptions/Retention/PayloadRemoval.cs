@@ -41,9 +41,10 @@ internal static class PayloadRemoval
     public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<string, bool> isErased) =>
         Apply(record, id => !isErased(id), keepsDeliveries: true) switch
         {
-            EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
-            TransformationFailed e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
-            AttemptFailed e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutAnswer() },
+            EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutResponse() },
+            TransformationFailed e when HasErasedResponse(e.Attempt, isErased) =>
+                e with { Attempt = e.Attempt.WithoutResponse() },
+            AttemptFailed e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutResponse() },
             EventsDelivered e when HasErasedResponse(e, isErased) => WithoutResponses(e, isErased),
             EventsAccepted { Delivered: { } delivered } e when HasErasedResponse(delivered, isErased) => e with
             {
@@ -65,7 +66,7 @@ internal static class PayloadRemoval
     };
 
     private static bool HasErasedResponse(AttemptRecord attempt, Func<string, bool> isErased) =>
-        !ReferenceEquals(attempt.WithoutAnswer(), attempt) && isErased(attempt.EventId);
+        !ReferenceEquals(attempt.WithoutResponse(), attempt) && isErased(attempt.EventId);
 
     private static bool HasErasedResponse(EventsDelivered delivered, Func<string, bool> isErased) =>
         delivered.Deliveries.Any(d => HasErasedResponse(d.Attempt, isErased));
@@ -76,7 +77,7 @@ internal static class PayloadRemoval
             Deliveries =
             [
                 .. delivered.Deliveries.Select(d =>
-                    HasErasedResponse(d.Attempt, isErased) ? d with { Attempt = d.Attempt.WithoutAnswer() } : d),
+                    HasErasedResponse(d.Attempt, isErased) ? d with { Attempt = d.Attempt.WithoutResponse() } : d),
             ],
         };
 

@@ -25,7 +25,7 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     /// of <see cref="SweepTable"/>, so call this before creating that table.
     /// </summary>
     /// <exception cref="System.Data.Common.DbException">The file cannot be written.</exception>
-    public static async Task RewriteFileOfVersion030Async(Database database, CancellationToken cancellationToken)
+    public static async Task VacuumLegacyFileAsync(Database database, CancellationToken cancellationToken)
     {
         if (database.Provider != DatabaseProvider.Sqlite)
         {

@@ -55,7 +55,7 @@ public sealed partial class RetentionSweep(
                 DoneUpTo = next ?? "",
                 DueAt = next is null ? Clock.GetUtcNow() + Interval : progress.DueAt,
             };
-            if (!await sweeps.MoveAsync(Sweep.Retention, progress, moved, cancellationToken))
+            if (!await sweeps.TrySaveAsync(Sweep.Retention, progress, moved, cancellationToken))
             {
                 return;
             }

@@ -98,7 +98,7 @@ public sealed class EventComparisonTests
                 User(e)["email"] = "";
             }),
             Some(20));
-        Assert.Equal(EventComparison.DifferencesAtMost, said.Count);
+        Assert.Equal(EventComparison.MaxDifferences, said.Count);
         Assert.All(said, sentence => Assert.StartsWith("All 5 refused events have no ", sentence, StringComparison.Ordinal));
     }
 
@@ -126,7 +126,7 @@ public sealed class EventComparisonTests
         (refused, accepted) =>
         {
             var found = EventComparison.Find(Of(refused), Of(accepted));
-            Assert.True(found.Count <= EventComparison.DifferencesAtMost);
+            Assert.True(found.Count <= EventComparison.MaxDifferences);
             foreach (var (kind, name, events, text) in found.Select(d => (d.Kind, d.Field, d.Events, d.Text)))
             {
                 var field = name[0] - 'a';

@@ -37,7 +37,7 @@ public class OperatorsSubscriptionTests
     public void The_operators_subscription_causes_no_notifications()
     {
         var held = After(_operators, OperatorsNotified(Created));
-        var attempt = Attempt.Of(held, held.Held.Outbox.Values.Single());
+        var attempt = Attempt.Create(held, held.Held.Queued.Values.Single());
         var suspended = After(held, new RecordOutcome(Ids.Operations, attempt, End.Broken.Result(Created, TimeSpan.Zero)));
         Assert.True(suspended.IsSuspended);
         Assert.Empty(suspended.Notifications.Waiting);
@@ -58,7 +58,7 @@ public class OperatorsSubscriptionTests
     }
 
     private static AcceptEvent OperatorsNotified(DateTimeOffset at, string subscription = "customer-1") =>
-        NotificationBody.EventOf(subscription, new OperatorNotification(17, NotificationTypes.Suspended, at, "example.com", 1, 0));
+        NotificationBody.CreateEvent(subscription, new OperatorNotification(17, NotificationTypes.Suspended, at, "example.com", 1, 0));
 
     private static PutSubscription Put() => new(Ids.Operations, SettingsChange.None with { CallbackUrl = "https://operators.example/hook" }, Discard: null);
 

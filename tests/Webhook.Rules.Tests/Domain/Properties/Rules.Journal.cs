@@ -124,7 +124,7 @@ internal sealed partial class Rules
         {
             if (happened is AttemptFailed { Consequence: FailureConsequence.Suspend, Attempt: { Status: 422 or 500 } failed })
             {
-                var others = state.Held.Outbox.Values.Where(e => e.EventId != failed.EventId && e.Deferral is null);
+                var others = state.Held.Queued.Values.Where(e => e.EventId != failed.EventId && e.Deferral is null);
                 Assert.True(
                     WasWide || !others.Any() || subscription.Posts.Any(p => p.Attempt.IsProbe && p.StartedAt >= failed.StartedAt),
                     "A subscription is suspended without a probe.");

@@ -41,11 +41,11 @@ internal sealed partial class Rules(TestSubscription subscription)
         Assert.True(subscription.Open.All(p => p.EventId != post.EventId || p.Attempt.CreationRecord != post.Attempt.CreationRecord), "An event is POSTed beside itself.");
         Assert.DoesNotContain((Lives, post.Attempt.CreationRecord, post.Attempt.Position), Delivered);
         Assert.True(subscription.Open.Count() < state.Settings!.MaxInFlight, "More are in flight than allowed.");
-        Assert.True(subscription.Durable is { IsActive: true, IsPaused: false, IsSuspended: false } && !state.IsHeldBack, "A POST starts while nothing may be sent.");
+        Assert.True(subscription.Durable is { IsActive: true, IsPaused: false, IsSuspended: false } && !state.IsStopped, "A POST starts while nothing may be sent.");
         Assert.True(subscription.Unconfirmed.All(e => e is EventAccepted or EventsDelivered or EventsAccepted or OperatorsNotified), "A POST starts before a record that it rests on.");
         Assert.True(subscription.Waiting + subscription.Unconfirmed.SelectMany(e => e.Parts).OfType<EventsDelivered>().Sum(e => e.Deliveries.Count) < 64, "Too many successes are unrecorded.");
-        Assert.True(subscription.Durable.Held.Outbox.ContainsKey(post.Attempt.Position), "An event is POSTed that is not durable.");
-        var aside = state.Held.Outbox[post.Attempt.Position].Deferral;
+        Assert.True(subscription.Durable.Held.Queued.ContainsKey(post.Attempt.Position), "An event is POSTed that is not durable.");
+        var aside = state.Held.Queued[post.Attempt.Position].Deferral;
         Assert.True(ClockJumped || aside is null || subscription.Now >= aside.Until, "A refused event comes back early.");
         if (state.Retry is { } retry)
         {
@@ -58,7 +58,7 @@ internal sealed partial class Rules(TestSubscription subscription)
             // A deferred event was POSTed before, possibly at another position if it was dropped and replayed during that
             // attempt.
             Assert.True(
-                state.Held.Outbox.Values.TakeWhile(e => e.Position < post.Attempt.Position).All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
+                state.Held.Queued.Values.TakeWhile(e => e.Position < post.Attempt.Position).All(e => _startedPlaces.Contains(e.Position) || e.Deferral is not null),
                 "A first POST overtakes an older event's.");
         }
     }
@@ -78,7 +78,7 @@ internal sealed partial class Rules(TestSubscription subscription)
         Assert.True(subscription.Waiting == 0 || subscription.CoalescesUntil is not null || subscription.Unconfirmed.Any(), "A success is never recorded.");
         CheckReplay();
         Assert.True(subscription.Durable.Held.Count <= subscription.Policy.EventLimit, "More is held than allowed.");
-        Assert.Equal(subscription.Durable.Held.Count, subscription.Durable.Held.Outbox.Count + subscription.Durable.Held.Parked.Count);
+        Assert.Equal(subscription.Durable.Held.Count, subscription.Durable.Held.Queued.Count + subscription.Durable.Held.Parked.Count);
     }
 
     /// <summary>
@@ -112,7 +112,7 @@ internal sealed partial class Rules(TestSubscription subscription)
             Assert.Equal(plan.Wake is { } wake ? wake.Until - TestSubscription.Epoch : null, subscription.FiresAt);
         }
 
-        if (!subscription.Durable.IsHeldBack && !subscription.Durable.Held.Outbox.IsEmpty)
+        if (!subscription.Durable.IsStopped && !subscription.Durable.Held.Queued.IsEmpty)
         {
             Assert.True(subscription.Open.Any() || subscription.FiresAt is not null || subscription.CoalescesUntil is not null, "Events are stuck.");
         }
@@ -123,7 +123,7 @@ internal sealed partial class Rules(TestSubscription subscription)
     {
         Assert.True(subscription.FiresAt is null || subscription.FiresAt - subscription.Elapsed <= LongestWait, "A timer is set for longer than any wait.");
         var held = subscription.Durable.Held;
-        var waits = subscription.Durable is { IsHeldBack: false, Retry: not null } && held.Outbox.Count > held.Deferred.Count
+        var waits = subscription.Durable is { IsStopped: false, Retry: not null } && held.Queued.Count > held.Deferred.Count
             && !subscription.Unconfirmed.Any() && !subscription.Open.Any();
         var wait = (subscription.Durable.RetryEpoch, Lives);
         if (!waits)

@@ -45,7 +45,7 @@ public class AcceptanceTests
 
     [Fact]
     public void The_payload_hash_is_stable_across_versions() =>
-        Assert.Equal(new PayloadHash(0xf3d6e72eb800dea9, 0x9613f8bbf13ce4e5), PayloadHash.Of("payload"u8));
+        Assert.Equal(new PayloadHash(0xf3d6e72eb800dea9, 0x9613f8bbf13ce4e5), PayloadHash.Compute("payload"u8));
 
     [Fact]
     public void Event_ids_are_case_sensitive()
@@ -131,7 +131,7 @@ public class AcceptanceTests
             Assert.IsType<Accepted>(subscription.Accept($"e{i}", new byte[64 * 1024]));
         }
 
-        Assert.Equal(DeliveryPolicy.HeldBytes, subscription.Durable.Held.Bytes);
+        Assert.Equal(DeliveryPolicy.MaxBytes, subscription.Durable.Held.Bytes);
         AssertRejected(RejectReason.OutboxFull, subscription.Accept("one-more", new byte[1]));
         subscription.Drop("e0");
         Assert.IsType<Accepted>(subscription.Accept("one-more", new byte[64 * 1024]));

@@ -60,7 +60,7 @@ public class DeduplicationWindowTests
             subscription.Accept($"e{i}");
         }
 
-        Assert.Null(subscription.Durable.Remembered.Find("held"));
+        Assert.Null(subscription.Durable.Deduplication.Find("held"));
         Assert.IsType<Duplicate>(subscription.Accept("held"));
         Assert.Equal(RejectReason.Conflict, Assert.IsType<Rejected>(subscription.Accept("held", "another payload")).Reason);
     }
@@ -91,7 +91,7 @@ public class DeduplicationWindowTests
             {
                 // Ids recur long after they have expired, including in branches.
                 var id = $"e{(known.Count * 7) % 2_500}";
-                ids = ids.Add(new RememberedId(id, default, TestSubscription.Epoch.AddHours(known.Count), known.Count));
+                ids = ids.Add(new DeduplicationEntry(id, default, TestSubscription.Epoch.AddHours(known.Count), known.Count));
                 known.Add(id);
             }
 
@@ -111,7 +111,7 @@ public class DeduplicationWindowTests
     {
         for (var i = from; i < from + count; i++)
         {
-            ids = ids.Add(new RememberedId($"e{i}", default, at, i));
+            ids = ids.Add(new DeduplicationEntry($"e{i}", default, at, i));
         }
 
         return ids;

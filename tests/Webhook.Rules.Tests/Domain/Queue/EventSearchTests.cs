@@ -48,7 +48,7 @@ public sealed class EventSearchTests
     [InlineData("{\"type\":\"subscription.suspended\",\"data\":{\"user\":{\"name\":\"x\"}}}")]
     [InlineData("{\"user\":{\"name\":\"\\ud800\"}}")]
     [InlineData("{\"user\":7}")]
-    public void A_payload_without_a_learner_can_still_be_listed(string payload) => Assert.Null(Learner.In(Encoding.UTF8.GetBytes(payload)));
+    public void A_payload_without_a_learner_can_still_be_listed(string payload) => Assert.Null(Learner.FromPayload(Encoding.UTF8.GetBytes(payload)));
 
     private static EventList Find(GetHeldEvents query, SubscriptionState? state = null) => (EventList)SubscriptionViews.Query(
         query, TestSubscription.Standard, state ?? Holding([("Ann Ander", "ann@example.com"), ("Mesut Özil", ""), ("Hannah", "h@example.com")]), "node:4053", 0, At);
@@ -60,7 +60,7 @@ public sealed class EventSearchTests
         foreach (var (i, (name, email)) in learners.Index())
         {
             var payload = Encoding.UTF8.GetBytes($$$$"""{"user":{"id":"7","name":"{{{{name}}}}","email":"{{{{email}}}}","custom_fields":{"a":{"name":"lesson"}}},"lesson":{"title":"lesson"}}""");
-            held = held.Queue(new QueuedEvent(i + 1, i + 1, $"event-{i + 1}", default, At.AddSeconds(i + 1), payload, 0, null));
+            held = held.Enqueue(new QueuedEvent(i + 1, i + 1, $"event-{i + 1}", default, At.AddSeconds(i + 1), payload, 0, null));
         }
 
         return TestSubscription.Active().Durable with { Held = held.Refuse("event-2", new Backoff(At, At.AddMinutes(5)), 0) };

@@ -22,7 +22,7 @@ public sealed class MemoryBudgetTests
         large.Accept("a", Payload);
         Fill(large, upTo: 0.5);
         Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(large.Accept("b", Payload)).Reason);
-        Assert.Equal(CommandFault.Unavailable, Assert.IsType<CommandRejected>(large.ReplayDelivered("earlier")).Reason);
+        Assert.Equal(CommandError.Unavailable, Assert.IsType<CommandRejected>(large.ReplayDelivered("earlier")).Reason);
         Assert.IsType<Duplicate>(large.Accept("a", Payload));
 
         large.Drop("a");

@@ -41,7 +41,7 @@ public class ReplayTests
         subscription.TakeSnapshot();
         subscription.Restart();
         var late = new ReplayDeliveredEvent(TestSubscription.Id, "a", "a"u8.ToArray());
-        Assert.Equal(CommandFault.Conflict, Assert.IsType<CommandRejected>(subscription.Do(late with { ReadAt = readAt })).Reason);
+        Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(subscription.Do(late with { ReadAt = readAt })).Reason);
         Assert.Single(subscription.Posts);
         Assert.IsType<Replayed>(subscription.Do(late with { ReadAt = subscription.Durable.Sequence }));
     }
@@ -166,7 +166,7 @@ public class ReplayTests
         subscription.Finish("a", End.Ok);
         Assert.Equal(1, Assert.IsType<Replayed>(subscription.ReplayDelivered("a")).Queued);
         Assert.Equal(["a"], subscription.OpenIds);
-        Assert.Equal(CommandFault.Full, Assert.IsType<CommandRejected>(subscription.ReplayDelivered("b")).Reason);
+        Assert.Equal(CommandError.Full, Assert.IsType<CommandRejected>(subscription.ReplayDelivered("b")).Reason);
     }
 
     [Fact]
@@ -218,7 +218,7 @@ public class ReplayTests
         Assert.Equal("undelivered", Assert.IsType<EventView>(subscription.Drop("b")).State);
         Assert.Equal(0, subscription.Durable.Held.Count);
         Assert.Equal(0, subscription.Durable.Held.Bytes);
-        Assert.Equal(CommandFault.NotFound, Assert.IsType<CommandRejected>(subscription.Drop("a")).Reason);
+        Assert.Equal(CommandError.NotFound, Assert.IsType<CommandRejected>(subscription.Drop("a")).Reason);
     }
 
     [Theory]

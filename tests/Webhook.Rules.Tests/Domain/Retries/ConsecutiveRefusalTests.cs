@@ -72,6 +72,6 @@ public class ConsecutiveRefusalTests
         subscription.AcceptAll("a", "b", "c", "d", "e");
         subscription.Resume();
         Assert.Equal(10, subscription.Posts.Count);
-        Assert.All(subscription.Durable.Held.Outbox.Values, queued => Assert.Equal(1, queued.Refusals));
+        Assert.All(subscription.Durable.Held.Queued.Values, queued => Assert.Equal(1, queued.Refusals));
     }
 }

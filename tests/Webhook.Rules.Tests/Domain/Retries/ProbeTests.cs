@@ -58,7 +58,7 @@ public class ProbeTests
         var subscription = Failed();
         subscription.Finish("c", End.Refused);
         Assert.Equal(["b"], subscription.OpenIds);
-        Assert.Equal([1, 0, 1], subscription.Durable.Held.Outbox.Values.Select(e => e.Refusals));
+        Assert.Equal([1, 0, 1], subscription.Durable.Held.Queued.Values.Select(e => e.Refusals));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public class ProbeTests
         var subscription = Failed();
         subscription.Finish("c", End.Timeout);
         Assert.Equal((Phase.Waiting, 1), (subscription.Phase, subscription.View.Retry!.Number));
-        Assert.All(subscription.Durable.Held.Outbox.Values, queued => Assert.Equal(0, queued.Refusals));
+        Assert.All(subscription.Durable.Held.Queued.Values, queued => Assert.Equal(0, queued.Refusals));
         subscription.Minutes(5);
         Assert.Equal(["a"], subscription.OpenIds);
     }
@@ -78,7 +78,7 @@ public class ProbeTests
         var subscription = Wide();
         subscription.Finish("z", End.Ok);
         Assert.Equal(["x", "y"], subscription.OpenIds);
-        Assert.Equal([1, 1, 1, 0, 0], subscription.Durable.Held.Outbox.Values.Select(e => e.Refusals));
+        Assert.Equal([1, 1, 1, 0, 0], subscription.Durable.Held.Queued.Values.Select(e => e.Refusals));
         Assert.Equal(3, subscription.Durable.Held.Deferred.Count);
     }
 
@@ -89,7 +89,7 @@ public class ProbeTests
         subscription.Finish("z", End.Broken);
         Assert.Empty(subscription.Open);
         Assert.Equal((Phase.Waiting, 1), (subscription.Phase, subscription.View.Retry!.Number));
-        Assert.All(subscription.Durable.Held.Outbox.Values, queued => Assert.Equal(0, queued.Refusals));
+        Assert.All(subscription.Durable.Held.Queued.Values, queued => Assert.Equal(0, queued.Refusals));
         Assert.Equal(4, subscription.Durable.Attempts.Length);
     }
 
@@ -102,7 +102,7 @@ public class ProbeTests
         subscription.Finish("b", End.Unreached);
         subscription.Finish("c", End.Ok);
         Assert.Equal(["b"], subscription.OpenIds);
-        Assert.Equal([1, 0], subscription.Durable.Held.Outbox.Values.Select(e => e.Refusals));
+        Assert.Equal([1, 0], subscription.Durable.Held.Queued.Values.Select(e => e.Refusals));
     }
 
     [Fact]

@@ -106,7 +106,7 @@ public class SuspensionTests
     public void A_replay_into_a_full_queue_ends_a_suspension()
     {
         var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
-        Assert.Equal(CommandFault.Full, Assert.IsType<CommandRejected>(subscription.ReplayDelivered("x")).Reason);
+        Assert.Equal(CommandError.Full, Assert.IsType<CommandRejected>(subscription.ReplayDelivered("x")).Reason);
         Assert.Equal(["a"], subscription.OpenIds);
     }
 

@@ -87,7 +87,7 @@ public class ThrottlingTests
         subscription.Endpoint = _ => End.Refused;
         subscription.AcceptAll("b", "c", "d");
         subscription.Seconds(2);
-        Assert.Equal([1, 1, 1], subscription.Durable.Held.Outbox.Values.Select(e => e.Refusals));
+        Assert.Equal([1, 1, 1], subscription.Durable.Held.Queued.Values.Select(e => e.Refusals));
     }
 
     [Fact]

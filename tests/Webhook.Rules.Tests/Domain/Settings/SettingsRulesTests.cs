@@ -109,7 +109,7 @@ public class SettingsRulesTests
     internal static CommandRejected AssertFault(string field, object? answer)
     {
         var fault = Assert.IsType<CommandRejected>(answer);
-        Assert.Equal((CommandFault.Invalid, field), (fault.Reason, fault.Field));
+        Assert.Equal((CommandError.Invalid, field), (fault.Reason, fault.Field));
         return fault;
     }
 }

@@ -48,7 +48,7 @@ public sealed class SettingsWarningsTests
     [InlineData("https://www123.your-server.de/hook")]
     [InlineData("https://example.com/über?q=100%25")]
     [InlineData("https://example.com/hook(1)?view=3D&q=null-island")]
-    public void A_plausible_URL_causes_no_warning(string url) => Assert.Null(SettingsWarnings.OfUrl(url));
+    public void A_plausible_URL_causes_no_warning(string url) => Assert.Null(SettingsWarnings.ForUrl(url));
 
     [Theory]
     [InlineData("Basic webhook:database", "base64 of name:password")]
@@ -71,7 +71,7 @@ public sealed class SettingsWarningsTests
     {
         AssertWarns(SettingsChange.None with { Authorization = new Secret(value) }, warning);
         AssertWarns(SettingsChange.None with { Headers = HeaderCollection.None.With("X-Key", new Secret(value)) }, "The value of X-Key ");
-        Assert.DoesNotContain("abc", SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret(value) }, Now), StringComparison.Ordinal);
+        Assert.DoesNotContain("abc", SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret(value) }, Now), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -80,7 +80,7 @@ public sealed class SettingsWarningsTests
     [InlineData("AWS4-HMAC-SHA256 Credential=a/b, SignedHeaders=host, Signature=c")]
     [InlineData("SharedAccessSignature sr=a%2Fb&sig=c%3D&se=1")]
     [InlineData("")]
-    public void A_plausible_header_value_causes_no_warning(string value) => Assert.Null(SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret(value) }, Now));
+    public void A_plausible_header_value_causes_no_warning(string value) => Assert.Null(SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret(value) }, Now));
 
     [Theory]
     [InlineData(-1, "expired on 30 January 2026")]
@@ -89,10 +89,10 @@ public sealed class SettingsWarningsTests
     public void A_token_that_expires_soon_causes_a_warning(int days, string? warning)
     {
         var claims = Base64Url.EncodeToString(Encoding.UTF8.GetBytes($$"""{"sub":"7","exp":{{Now.AddDays(days).ToUnixTimeSeconds()}}}"""));
-        var said = SettingsWarnings.Of(SettingsChange.None with { Authorization = new Secret($"Bearer eyJhbGciOiJIUzI1NiJ9.{claims}.c2lnbmF0dXJl") }, Now);
+        var said = SettingsWarnings.For(SettingsChange.None with { Authorization = new Secret($"Bearer eyJhbGciOiJIUzI1NiJ9.{claims}.c2lnbmF0dXJl") }, Now);
         Assert.Equal(warning is null, said is null);
         Assert.Contains(warning ?? "", said ?? "", StringComparison.Ordinal);
     }
 
-    private static void AssertWarns(SettingsChange change, string warning) => Assert.Contains(warning, SettingsWarnings.Of(change, Now), StringComparison.Ordinal);
+    private static void AssertWarns(SettingsChange change, string warning) => Assert.Contains(warning, SettingsWarnings.For(change, Now), StringComparison.Ordinal);
 }

@@ -64,7 +64,7 @@ public sealed class FailoverTests
         subscription.AcceptAll("a", "b");
         subscription.Pause();
         var known = new SubscriptionSnapshot(subscription.Durable, []);
-        var numbers = subscription.Durable.Held.Outbox.Values.ToDictionary(e => e.EventId, e => e.PayloadRecord);
+        var numbers = subscription.Durable.Held.Queued.Values.ToDictionary(e => e.EventId, e => e.PayloadRecord);
 
         var again = known.RecordsAfter(numbers["a"], subscription.Now).ToDictionary();
         Assert.Equal([numbers["b"], known.State.Sequence], again.Keys.Order());

@@ -22,7 +22,7 @@ public class SharedRecordTests
         Assert.Equal(["b", "c"], Assert.IsType<EventsAccepted>(subscription.Journal[^1]).Accepted.Select(e => e.EventId));
         Assert.Equal([typeof(Accepted), typeof(Accepted), typeof(Duplicate), typeof(Accepted)], subscription.Answers.TakeLast(4).Select(a => a.GetType()));
         Assert.Equal(["a", "b", "c"], subscription.OpenIds);
-        Assert.Equal([(2, 2), (3, 3), (4, 3)], subscription.Durable.Held.Outbox.Values.Select(e => (e.Position, e.PayloadRecord)));
+        Assert.Equal([(2, 2), (3, 3), (4, 3)], subscription.Durable.Held.Queued.Values.Select(e => (e.Position, e.PayloadRecord)));
     }
 
     [Fact]

@@ -30,8 +30,8 @@ public class SnapshotRulesTests
     [InlineData(300, 200, true)]
     public void A_large_deduplication_window_delays_the_next_snapshot(int remembered, int since, bool due)
     {
-        var ids = Enumerable.Range(0, remembered).Select(i => new RememberedId($"e{i}", default, TestSubscription.Epoch, i)).ToList();
-        var state = TestSubscription.Active().Durable with { Sequence = 1_000 + since, Remembered = DeduplicationWindow.Restore(ids) };
+        var ids = Enumerable.Range(0, remembered).Select(i => new DeduplicationEntry($"e{i}", default, TestSubscription.Epoch, i)).ToList();
+        var state = TestSubscription.Active().Durable with { Sequence = 1_000 + since, Deduplication = DeduplicationWindow.Restore(ids) };
         Assert.Equal(due, SnapshotRules.IsDue(state, sequence: 1_000, state.LastPosition));
     }
 

@@ -16,14 +16,14 @@ public sealed class EmailAddressTests
     [InlineData("Ann <ann@example.com>", false)]
     [InlineData("ann@example.com, bob@example.com", false)]
     [InlineData("ann@example.com\nBcc: bob@example.com", false)]
-    public void Only_a_single_bare_address_is_valid(string text, bool isOne) => Assert.Equal(isOne, EmailAddress.Is(text));
+    public void Only_a_single_bare_address_is_valid(string text, bool isOne) => Assert.Equal(isOne, EmailAddress.IsValid(text));
 
     [Theory]
     [InlineData("Example Webhooks <webhooks@example.com>", "Example Webhooks", "webhooks@example.com")]
     [InlineData("webhooks@example.com", "", "webhooks@example.com")]
     public void A_sender_address_may_have_a_display_name(string text, string name, string address)
     {
-        var read = EmailAddress.Read(text)!;
+        var read = EmailAddress.Parse(text)!;
         Assert.Equal((name, address), (read.DisplayName, read.Address));
     }
 }

@@ -55,7 +55,7 @@ public sealed class JournalRecordTests
         new EventsNumbered(At),
         new EventsSummarized(
             [
-                new EventSummary(7, "event-1") { AcceptedAt = At, DeliveredAt = At.AddSeconds(2), Learner = new LearnerMark(1, 2) },
+                new EventSummary(7, "event-1") { AcceptedAt = At, DeliveredAt = At.AddSeconds(2), Learner = new LearnerHash(1, 2) },
                 new EventSummary(8, "") { AcceptedAt = At.AddSeconds(-1) },
                 new EventSummary(10, "event-4") { DeliveredAt = At.AddDays(1) },
             ],
@@ -135,7 +135,7 @@ public sealed class JournalRecordTests
         new EventRefused(Attempt, new Backoff(At, At.AddMinutes(5)), true, At) { Hold = new Backoff(At, At.AddSeconds(30)) },
         new AttemptFailed(Attempt, FailureConsequence.Wait, new Retry(0, new Backoff(At, At.AddSeconds(2))) { RateLimitedSince = At, ShortWaits = 2 }, At),
         new SubscriptionResumed("new data", At) { IsNewData = true },
-        new SubscriptionSnapshot(Full() with { Held = Full().Held.EndDeferrals().Refuse(Full().Held.Outbox.Values.First().EventId, new Backoff(At, At.AddMinutes(5)), delivered: 7) }, []),
+        new SubscriptionSnapshot(Full() with { Held = Full().Held.EndDeferrals().Refuse(Full().Held.Queued.Values.First().EventId, new Backoff(At, At.AddMinutes(5)), delivered: 7) }, []),
     ];
 
     [Theory]
@@ -245,7 +245,7 @@ public sealed class JournalRecordTests
         var several = new EventsAccepted(null, [new EventAccepted("a", At, Payload), new EventAccepted("b", At, Payload), new EventAccepted("c", At, Payload)]);
         var state = new SubscriptionEvent[] { several, new ParkedEventReplayed("event-1", At, Payload) }.Aggregate(Full(), SubscriptionRules.Apply);
         var read = ((SubscriptionSnapshot)JournalRecords.Table.Read(JournalRecords.Table.Write(new SubscriptionSnapshot(state, [])), JournalRecords.Snapshot)).State;
-        Assert.Equal(state.Held.Outbox.Values.Select(Facts), read.Held.Outbox.Values.Select(Facts));
+        Assert.Equal(state.Held.Queued.Values.Select(Facts), read.Held.Queued.Values.Select(Facts));
         Assert.Equal((9, 11), (read.Sequence, read.LastPosition));
 
         static (string, long, long, bool) Facts(QueuedEvent e) => (e.EventId, e.Position, e.PayloadRecord, e.IsReplayed);
@@ -270,9 +270,9 @@ public sealed class JournalRecordTests
         var state = Enumerable.Range(0, 1_500).Aggregate(Full(), (state, i) => SubscriptionRules.Apply(state, new EventAccepted($"é{i}", At.AddTicks(i * 1_234_567), Encoding.UTF8.GetBytes($"{i}"))));
         var bytes = JournalRecords.Table.Write(new SubscriptionSnapshot(state, []));
         var read = (SubscriptionSnapshot)JournalRecords.Table.Read(bytes, JournalRecords.Snapshot);
-        Assert.Equal(state.Remembered.ByAge, read.State.Remembered.ByAge);
-        Assert.Equal(state.Held.Outbox.Values.Select(e => e.Payload.ToArray()), read.State.Held.Outbox.Values.Select(e => e.Payload.ToArray()));
-        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new SubscriptionSnapshot(Full() with { Remembered = DeduplicationWindow.None, Held = EventQueue.None }, [])));
+        Assert.Equal(state.Deduplication.ByAge, read.State.Deduplication.ByAge);
+        Assert.Equal(state.Held.Queued.Values.Select(e => e.Payload.ToArray()), read.State.Held.Queued.Values.Select(e => e.Payload.ToArray()));
+        var text = Encoding.UTF8.GetString(JournalRecords.Table.Write(new SubscriptionSnapshot(Full() with { Deduplication = DeduplicationWindow.None, Held = EventQueue.None }, [])));
         Assert.NotNull(JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text), JournalRecords.Snapshot));
         // Without any list it would forget them all, and take each event a second time.
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read(Encoding.UTF8.GetBytes(text.Replace(",\"remembered_ids\":[]", "", StringComparison.Ordinal)), JournalRecords.Snapshot));
@@ -315,7 +315,7 @@ public sealed class JournalRecordTests
     public void An_unknown_manifest_is_refused() =>
         Assert.Throws<SerializationException>(() => JournalRecords.Table.Read([], "zz9"));
 
-    private static Secret Sealed(string form) => new(form) { IsSealed = true };
+    private static Secret Sealed(string form) => new(form) { IsEncrypted = true };
 
     private static SubscriptionState Full()
     {
@@ -337,10 +337,10 @@ public sealed class JournalRecordTests
     {
         Held = state.Held with
         {
-            Outbox = state.Held.Outbox.ToImmutableSortedDictionary(e => e.Key, e => e.Value with { Hash = HashOfTheFile(e.Value.Payload) }),
+            Queued = state.Held.Queued.ToImmutableSortedDictionary(e => e.Key, e => e.Value with { Hash = HashOfTheFile(e.Value.Payload) }),
             Parked = state.Held.Parked.ToImmutableSortedDictionary(e => e.Key, e => e.Value with { Hash = HashOfTheFile(e.Value.Payload) }),
         },
-        Remembered = DeduplicationWindow.Restore([.. state.Remembered.ByAge.Select(id => id with { Hash = HashOfTheFile(state.Held.Find(id.EventId)!.Payload) })]),
+        Deduplication = DeduplicationWindow.Restore([.. state.Deduplication.ByAge.Select(id => id with { Hash = HashOfTheFile(state.Held.Find(id.EventId)!.Payload) })]),
     };
 
     private static PayloadHash HashOfTheFile(ReadOnlyMemory<byte> payload)

@@ -52,7 +52,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
 
     /// <summary>The payload as it is sent, or null when it is refused.</summary>
     private static string? Canonical(string payload) =>
-        EventCheck.Check(new RenderedEvent("payload-1", "event-1", Encoding.UTF8.GetBytes(payload))).Canonical is { } found ? Encoding.UTF8.GetString(PostBody.Of(found.Payload).Span) : null;
+        EventCheck.Check(new RenderedEvent("payload-1", "event-1", Encoding.UTF8.GetBytes(payload))).Canonical is { } found ? Encoding.UTF8.GetString(PostBody.Encode(found.Payload).Span) : null;
 
     private static string Without(string payload, string path)
     {

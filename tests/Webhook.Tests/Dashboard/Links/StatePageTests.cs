@@ -97,7 +97,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await window.AssertAccessibleAsync();
         await window.ShootAsync("declined");
         var view = await ViewAsync("mistyped-1");
-        Assert.Equal(ContactAnswer.Declined, await keyed.Node.Services.GetRequiredService<ContactTable>().AnswerAsync(view, CancellationToken.None));
+        Assert.Equal(ContactStatus.Declined, await keyed.Node.Services.GetRequiredService<ContactTable>().GetStatusAsync(view, CancellationToken.None));
     }
 
     private static async Task<string> PortalLinkAsync(ApiNode node, string id) =>

@@ -20,7 +20,7 @@ public sealed class LearningRecordTests
 
         Assert.Contains("\"score\":{\"raw\":0,", zeroScore, StringComparison.Ordinal);
         Assert.Equal("", await ValidateAsync(full, zeroScore, Transform(Expression, SampleLesson.Shortest), Transform(Expression, SampleLesson.Payload, isTest: true)));
-        Assert.Contains("statement.id", await ValidateAsync(full.Replace($"{EventUuid.Of("customer-1", "event-1")}", "event-1", StringComparison.Ordinal)), StringComparison.Ordinal);
+        Assert.Contains("statement.id", await ValidateAsync(full.Replace($"{EventUuid.Create("customer-1", "event-1")}", "event-1", StringComparison.Ordinal)), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -53,7 +53,7 @@ public class PayloadTransformerTests
     {
         // By Python: uuid.uuid5(uuid.UUID("e1686c14-e60e-41ee-bc11-9567f314c9c4"), "customer-1/event-7")
         Assert.Equal("\"c5c5c7df-fe15-5de8-b3a6-cbb8909fa29b\"", TextOf(PayloadTransformer.Transform("event_uuid()", SampleLesson.Payload, "event-7", subscriptionId: "customer-1")));
-        Assert.NotEqual(EventUuid.Of("customer-1", "event-7"), EventUuid.Of("customer-2", "event-7"));
+        Assert.NotEqual(EventUuid.Create("customer-1", "event-7"), EventUuid.Create("customer-2", "event-7"));
     }
 
     [Fact]
@@ -101,7 +101,7 @@ public class PayloadTransformerTests
     [MemberData(nameof(Greedy))]
     public void Too_much_work_is_refused_at_once(string expression)
     {
-        Assert.InRange(expression.Length, 0, SettingsRules.TransformationLength);
+        Assert.InRange(expression.Length, 0, SettingsRules.MaxTransformationLength);
         var watch = Stopwatch.StartNew();
         var before = GC.GetAllocatedBytesForCurrentThread();
         Assert.NotNull(PayloadTransformer.Transform(expression, SampleLesson.Payload).Error);

@@ -20,7 +20,7 @@ public sealed class KeyRingTests : IDisposable
     [Fact]
     public void Keys_of_a_single_node_persist_next_to_its_database_with_owner_only_permissions()
     {
-        var secret = Vault(Options()).Seal(Clear);
+        var secret = Vault(Options()).Encrypt(Clear);
         Assert.Equal(Clear, Vault(Options()).Decrypt(secret));
         var keys = Path.Combine(_folder.Path, KeyRing.FolderName);
         Assert.Single(Directory.GetFiles(keys));
@@ -35,14 +35,14 @@ public sealed class KeyRingTests : IDisposable
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
         var (first, second) = (authority.Issue("first"), authority.Issue("second"));
-        var clear = Vault(Options()).Seal(Clear);
+        var clear = Vault(Options()).Encrypt(Clear);
         var key = File.ReadAllText(Assert.Single(KeyFiles()));
         Assert.Contains("<masterKey", key, StringComparison.Ordinal);
         Assert.Contains("Set Webhook:Secrets:CertificatePath", Assert.Single(WarningsOfAStart(Options())), StringComparison.Ordinal);
         Assert.Contains("still unencrypted in", Assert.Single(WarningsOfAStart(Options(first))), StringComparison.Ordinal);
 
         Directory.Delete(Path.Combine(_folder.Path, KeyRing.FolderName), recursive: true);
-        var secret = Vault(Options(first)).Seal(Clear);
+        var secret = Vault(Options(first)).Encrypt(Clear);
         key = File.ReadAllText(Assert.Single(KeyFiles()));
         Assert.DoesNotContain("<masterKey", key, StringComparison.Ordinal);
         Assert.Contains("encryptedSecret", key, StringComparison.Ordinal);
@@ -64,7 +64,7 @@ public sealed class KeyRingTests : IDisposable
             File.WriteAllBytes(path, ended.Export(X509ContentType.Pkcs12, "trial"));
         }
 
-        Assert.Equal(Clear, Vault(Options(path)).Decrypt(Vault(Options(path)).Seal(Clear)));
+        Assert.Equal(Clear, Vault(Options(path)).Decrypt(Vault(Options(path)).Encrypt(Clear)));
         Assert.Contains("encryptedSecret", File.ReadAllText(Assert.Single(KeyFiles())), StringComparison.Ordinal);
     }
 
@@ -72,7 +72,7 @@ public sealed class KeyRingTests : IDisposable
     public void After_rotation_the_new_key_encrypts_the_old_key_decrypts_and_reencryption_uses_the_new_key()
     {
         var options = Options();
-        var old = Vault(options).Seal(Clear);
+        var old = Vault(options).Encrypt(Clear);
         using (var services = Ring(options).Services(NullLoggerFactory.Instance))
         {
             // The most recently activated key is used for encryption.
@@ -82,7 +82,7 @@ public sealed class KeyRingTests : IDisposable
 
         Assert.Equal(2, KeyFiles().Length);
         var vault = Vault(options);
-        var moved = vault.Reseal(old);
+        var moved = vault.Reencrypt(old);
         Assert.Equal(Clear, vault.Decrypt(old));
         Assert.Equal(Clear, vault.Decrypt(moved));
         Assert.NotEqual(KeyIdOf(old), KeyIdOf(moved));
@@ -94,7 +94,7 @@ public sealed class KeyRingTests : IDisposable
         var vaults = await Task.WhenAll(Enumerable.Range(0, 4).Select(_ => Task.Run(() =>
         {
             var vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
-            return (Vault: vault, Secret: vault.Seal(Clear));
+            return (Vault: vault, Secret: vault.Encrypt(Clear));
         })));
         Assert.All(vaults, mine => Assert.All(vaults, other => Assert.Equal(Clear, mine.Vault.Decrypt(other.Secret))));
         Assert.Equal(1, CountKeys());
@@ -104,7 +104,7 @@ public sealed class KeyRingTests : IDisposable
     public void Cluster_that_starts_after_its_last_key_expired_shares_one_new_key()
     {
         var vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
-        var secret = vault.Seal(Clear);
+        var secret = vault.Encrypt(Clear);
         using (var connection = _folder.OpenDatabase().Connect())
         {
             var year = DateTimeOffset.UtcNow.Year;
@@ -113,7 +113,7 @@ public sealed class KeyRingTests : IDisposable
 
         vault = new SecretVault(() => InDatabase().Load(NullLoggerFactory.Instance), TimeProvider.System);
         Assert.Equal(Clear, vault.Decrypt(secret));
-        Assert.NotEqual(KeyIdOf(secret), KeyIdOf(vault.Seal(Clear)));
+        Assert.NotEqual(KeyIdOf(secret), KeyIdOf(vault.Encrypt(Clear)));
         Assert.Equal(2, CountKeys());
     }
 

@@ -14,27 +14,27 @@ public sealed class SecretVaultTests
     public void Encryption_round_trips_and_is_randomized()
     {
         var vault = Vaults.InMemory();
-        var (one, two) = (vault.Seal(Clear), vault.Seal(Clear));
-        Assert.True(one.IsSealed);
+        var (one, two) = (vault.Encrypt(Clear), vault.Encrypt(Clear));
+        Assert.True(one.IsEncrypted);
         Assert.DoesNotContain("Bearer", one.Value, StringComparison.Ordinal);
         Assert.NotEqual(one, two);
         Assert.Equal(Clear, vault.Decrypt(one));
         Assert.True(vault.HaveSameValue(one, two));
-        Assert.False(vault.HaveSameValue(one, vault.Seal(new Secret("Bearer other"))));
+        Assert.False(vault.HaveSameValue(one, vault.Encrypt(new Secret("Bearer other"))));
     }
 
     [Fact]
     public void Foreign_or_tampered_secret_cannot_be_decrypted_and_equals_nothing()
     {
         var vault = Vaults.InMemory();
-        var strange = Vaults.InMemory().Seal(Clear);
+        var strange = Vaults.InMemory().Encrypt(Clear);
         Assert.Throws<CryptographicException>(() => vault.Decrypt(strange));
-        var mine = vault.Seal(Clear);
+        var mine = vault.Encrypt(Clear);
         var changed = mine with { Value = mine.Value[..^2] + (mine.Value[^2] == 'A' ? "BA" : "AA") };
         Assert.Throws<CryptographicException>(() => vault.Decrypt(changed));
         Assert.Throws<CryptographicException>(() => vault.Decrypt(mine with { Value = "no base64 at all!" }));
         Assert.False(vault.HaveSameValue(strange, strange));
-        Assert.Equal(strange, vault.Reseal(strange));
+        Assert.Equal(strange, vault.Reencrypt(strange));
     }
 
     [Fact]
@@ -51,7 +51,7 @@ public sealed class SecretVaultTests
                 return ring;
             },
             clock);
-        var secret = new SecretVault(() => lost, clock).Seal(Clear);
+        var secret = new SecretVault(() => lost, clock).Encrypt(Clear);
         for (var i = 0; i < 100; i++)
         {
             Assert.Throws<CryptographicException>(() => vault.Decrypt(secret));
@@ -68,10 +68,10 @@ public sealed class SecretVaultTests
     public void Secrets_are_validated_before_encryption_and_a_blank_removes_the_secret()
     {
         var vault = Vaults.InMemory();
-        var (_, fault) = vault.Seal(SettingsChange.None with { Authorization = new Secret("a\r\nb") });
+        var (_, fault) = vault.Encrypt(SettingsChange.None with { Authorization = new Secret("a\r\nb") });
         Assert.Equal("authorization", fault!.Field);
-        Assert.Equal("secret", vault.Seal(SettingsChange.None with { SigningSecret = new Secret("whsec_short") }).Error!.Field);
-        var (change, none) = vault.Seal(SettingsChange.None with { Authorization = new Secret(" ") });
+        Assert.Equal("secret", vault.Encrypt(SettingsChange.None with { SigningSecret = new Secret("whsec_short") }).Error!.Field);
+        var (change, none) = vault.Encrypt(SettingsChange.None with { Authorization = new Secret(" ") });
         Assert.Null(none);
         Assert.Equal((true, null), (change.Authorization.IsGiven, change.Authorization.Value));
         Assert.False(change.SigningSecret.IsGiven);
@@ -81,8 +81,8 @@ public sealed class SecretVaultTests
     public void Unreadable_key_ring_rejects_the_change_temporarily()
     {
         var vault = new SecretVault(() => new BrokenRing(), TimeProvider.System);
-        var (_, fault) = vault.Seal(SettingsChange.None with { Authorization = Clear });
-        Assert.Equal(CommandFault.Unavailable, fault!.Reason);
+        var (_, fault) = vault.Encrypt(SettingsChange.None with { Authorization = Clear });
+        Assert.Equal(CommandError.Unavailable, fault!.Reason);
     }
 
     private sealed class SteppedClock : TimeProvider

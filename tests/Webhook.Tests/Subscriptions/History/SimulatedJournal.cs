@@ -35,7 +35,7 @@ internal sealed class SimulatedJournal : IDisposable
 
     public DateTimeOffset Now { get; set; } = Start;
 
-    public IReadOnlyList<QueuedEvent> Held => [.. State.Held.Outbox.Values, .. State.Held.Parked.Values];
+    public IReadOnlyList<QueuedEvent> Held => [.. State.Held.Queued.Values, .. State.Held.Parked.Values];
 
     private string PersistenceId => $"subscription-{_id}";
 
@@ -149,7 +149,7 @@ internal sealed class SimulatedJournal : IDisposable
     }
 
     private EventsDelivered DeliveriesOf(IReadOnlyList<QueuedEvent> events) => new(
-        [.. events.Select(e => new EventDelivered(AttemptOf(e, Outcome.Delivered), false) { Late = RetentionRules.CopyFor(State, Attempt.Of(State, e), Now) })], Now);
+        [.. events.Select(e => new EventDelivered(AttemptOf(e, Outcome.Delivered), false) { Late = RetentionRules.CopyFor(State, Attempt.Create(State, e), Now) })], Now);
 
     private AttemptRecord AttemptOf(QueuedEvent e, Outcome outcome) =>
         new(e.EventId, e.PayloadRecord, Now, 0, outcome, outcome == Outcome.Delivered ? 200 : 422, null, null, false) { Number = e.Number };

@@ -71,7 +71,7 @@ public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaD
                 return;
             }
 
-            var queued = journal.State.Held.Outbox.Values.OrderBy(_ => _random.Next()).Take(_random.Next(1, 4)).ToList();
+            var queued = journal.State.Held.Queued.Values.OrderBy(_ => _random.Next()).Take(_random.Next(1, 4)).ToList();
             var replayable = _model.Values.Where(e => e is { IsErased: false } && journal.Now - e.LastDeliveredAt < TimeSpan.FromDays(3))
                 .Select(e => e.Event).Where(e => journal.State.Held.Find(e.EventId) is null).Concat(journal.State.Held.Parked.Values).ToList();
             switch (_random.Next(100))
@@ -109,7 +109,7 @@ public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaD
 
         private async Task RemoveAsync(QueuedEvent e, Func<string, SubscriptionEvent> record)
         {
-            var inFlight = _random.Next(4) == 0 ? journal.State.Held.Outbox.Values.Where(queued => queued.Number == e.Number).ToList() : [];
+            var inFlight = _random.Next(4) == 0 ? journal.State.Held.Queued.Values.Where(queued => queued.Number == e.Number).ToList() : [];
             journal.Write(record(e.EventId));
             _model[e.Number].IsErased = true;
             if (inFlight.Count > 0)

@@ -84,14 +84,14 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         await _table.UpsertAsync([Row("a", "Suspended", 5, 0), Row("b", "Suspended", 5, 1), Row("c", "Idle", 9, 1), Row("d", "Suspended", 0, 1)]);
         Assert.Equal(2, await _search.CountAsync(new SubscriptionListFilter("Suspended", WithParked: true)));
-        Assert.Equal(["b"], (await _search.PageAsync(new SubscriptionListFilter("Suspended", HeldFrom: 6), null, null, 10)).Select(r => r.Id));
+        Assert.Equal(["b"], (await _search.PageAsync(new SubscriptionListFilter("Suspended", MinEvents: 6), null, null, 10)).Select(r => r.Id));
     }
 
     [Fact]
     public async Task Cancelled_subscription_counts_as_neither_nearly_full_nor_backlog()
     {
         await _table.UpsertAsync([Row("a", "Cancelled", 9_999, 1), Row("b", "Idle", 9_000, 2)]);
-        Assert.Equal(["b"], (await _search.PageAsync(new SubscriptionListFilter(HeldFrom: 9_000), null, null, 10)).Select(r => r.Id));
+        Assert.Equal(["b"], (await _search.PageAsync(new SubscriptionListFilter(MinEvents: 9_000), null, null, 10)).Select(r => r.Id));
         var totals = await CountAsync(new DeliveryOptions());
         Assert.Equal((1, 9_000, 2), (totals.NearlyFull, totals.Undelivered, totals.Parked));
     }
@@ -119,11 +119,11 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         var run = new BulkRun(_search, (id, _) =>
         {
             reached.Add(id);
-            return Task.FromResult<object>(id.EndsWith('4') ? new CommandRejected(CommandFault.Conflict, null, "Not this one.") : new object());
+            return Task.FromResult<object>(id.EndsWith('4') ? new CommandRejected(CommandError.Conflict, null, "Not this one.") : new object());
         });
         await run.RunAsync(new SubscriptionListFilter("Idle"), CancellationToken.None);
         Assert.Equal((600, 600), (reached.Count, reached.Distinct().Count()));
-        Assert.Equal((540, 60, ("Not this one.", 60)), (run.Done, run.Refused, Assert.Single(run.Faults)));
+        Assert.Equal((540, 60, ("Not this one.", 60)), (run.Done, run.Rejected, Assert.Single(run.Errors)));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public sealed class SenderPackageTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("Webhook.Messages", "Akka.Cluster.Tools", "Microsoft.Extensions.Logging.Abstractions")]
+    [InlineData("Webhook.Messages", "Akka.Cluster.Tools", "Microsoft.Extensions.Logging.Abstractions", "Newtonsoft.Json")]
     [InlineData("Webhook.Outbox", "Microsoft.Extensions.Hosting.Abstractions", "Webhook.Messages")]
     public async Task A_library_for_senders_packs_with_its_documentation_and_depends_on_little(string name, params string[] needed)
     {

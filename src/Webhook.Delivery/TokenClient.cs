@@ -12,7 +12,7 @@ namespace Webhook.Delivery;
 /// <param name="Authorization">The <c>Authorization</c> header value; null on failure.</param>
 /// <param name="Error">The error message, worded to follow a colon.</param>
 /// <param name="ErrorKind">The category of the error.</param>
-internal sealed record TokenAnswer(Secret? Authorization, string? Error = null, ErrorKind ErrorKind = ErrorKind.Other)
+internal sealed record TokenResult(Secret? Authorization, string? Error = null, ErrorKind ErrorKind = ErrorKind.Other)
 {
     /// <summary>How long the token is cached.</summary>
     public TimeSpan Lifetime { get; init; }
@@ -28,7 +28,7 @@ internal sealed record TokenAnswer(Secret? Authorization, string? Error = null, 
 /// Fetches tokens with the OAuth 2 client credentials grant (RFC 6749, section 4.4). Token requests use the same egress policy,
 /// proxy, TLS settings and timeout as deliveries.
 /// </summary>
-internal sealed class TokenServer : IDisposable
+internal sealed class TokenClient : IDisposable
 {
     private const int MaxResponseBytes = 64 * 1024;
     private const int MaxErrorCodeLength = 64;
@@ -49,7 +49,7 @@ internal sealed class TokenServer : IDisposable
     /// <param name="connector">The connector that deliveries use.</param>
     /// <param name="secrets">Decrypts client secrets.</param>
     /// <param name="clock">Provides timestamps.</param>
-    public TokenServer(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
+    public TokenClient(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
     {
         (_timeout, _secrets, _clock) = (options.Timeout, secrets, clock);
         _http = new HttpClient(new SocketsHttpHandler
@@ -70,7 +70,7 @@ internal sealed class TokenServer : IDisposable
     }
 
     /// <summary>Requests a token for <paramref name="client"/>, whose secret is still encrypted. Never throws.</summary>
-    public async Task<TokenAnswer> FetchAsync(OAuthClient client)
+    public async Task<TokenResult> FetchAsync(OAuthClient client)
     {
         using var deadline = new CancellationTokenSource(_timeout);
         var exchange = new HttpExchange(deadline, _timeout, _clock);
@@ -89,7 +89,7 @@ internal sealed class TokenServer : IDisposable
         }
         catch (CryptographicException)
         {
-            return new TokenAnswer(
+            return new TokenResult(
                 null, "the client secret cannot be decrypted. Set it again.", ErrorKind.UndecryptableSecret);
         }
         catch (Exception e)
@@ -101,7 +101,7 @@ internal sealed class TokenServer : IDisposable
     /// <inheritdoc />
     public void Dispose() => _http.Dispose();
 
-    private async Task<(TokenAnswer Token, string? Code, bool RetryInBody)> FetchAsync(
+    private async Task<(TokenResult Token, string? Code, bool RetryInBody)> FetchAsync(
         OAuthClient client, string secret, bool isInBody, HttpExchange exchange, CancellationToken deadline)
     {
         var fields = new List<KeyValuePair<string, string>> { new("grant_type", "client_credentials") };
@@ -110,7 +110,7 @@ internal sealed class TokenServer : IDisposable
             fields.Add(new("scope", scope));
         }
 
-        using var message = new PostMessage(RequestTarget.Of(new Uri(client.TokenUrl)), exchange);
+        using var message = new PostMessage(RequestTarget.From(new Uri(client.TokenUrl)), exchange);
         message.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
         message.Headers.TryAddWithoutValidation("User-Agent", WebhookHttpClient.UserAgent);
         // RFC 6749, section 2.3.1: URL-encode the id and the secret before joining them.
@@ -147,19 +147,19 @@ internal sealed class TokenServer : IDisposable
             ErrorResponse(
                 (int)response.StatusCode,
                 code is null ? null : redactor.Redact(WholeCharacters.Shorten(code, MaxErrorCodeLength)),
-                AnswerBody.Read(excerpt, redactor).Excerpt),
+                ResponseBody.Read(excerpt, redactor).Excerpt),
             code,
             // These three error codes mean that the server did authenticate the client.
             response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized
                 && code is not ("invalid_scope" or "unauthorized_client" or "unsupported_grant_type"));
     }
 
-    private TokenAnswer ReadToken(JsonElement json, int status)
+    private TokenResult ReadToken(JsonElement json, int status)
     {
         if (GetText(json, "access_token") is not { } token || InvisibleCharacters.Find(token) is not null)
         {
             // Do not show the body, which may contain a token under another name.
-            return new TokenAnswer(
+            return new TokenResult(
                 null, $"the token server returned HTTP {status} without an access_token. Check the token URL.",
                 ErrorKind.WrongAuthorization);
         }
@@ -167,7 +167,7 @@ internal sealed class TokenServer : IDisposable
         var seconds = double.TryParse(GetText(json, "expires_in"), CultureInfo.InvariantCulture, out var given) && given > 0
             ? Math.Min(given, MaxLifetime.TotalSeconds)
             : DefaultLifetime.TotalSeconds;
-        return new TokenAnswer(new Secret($"Bearer {token}"))
+        return new TokenResult(new Secret($"Bearer {token}"))
         {
             // Refresh early, so that the token does not expire in transit.
             Lifetime = TimeSpan.FromSeconds(0.9 * seconds),
@@ -175,7 +175,7 @@ internal sealed class TokenServer : IDisposable
         };
     }
 
-    private static TokenAnswer ErrorResponse(int status, string? code, string excerpt)
+    private static TokenResult ErrorResponse(int status, string? code, string excerpt)
     {
         // Like 5xx, 408 and 429 are transient errors.
         var isTransient = status is 408 or 429 or >= 500;
@@ -188,12 +188,12 @@ internal sealed class TokenServer : IDisposable
             null when !isTransient => " Check the token URL.",
             _ => "",
         };
-        return new TokenAnswer(
+        return new TokenResult(
             null, $"the token server returned HTTP {status}{detail}.{advice}",
             isTransient ? ErrorKind.EndpointSetup : ErrorKind.WrongAuthorization);
     }
 
-    private TokenAnswer FailureOf(Exception failure, HttpExchange exchange, bool timedOut)
+    private TokenResult FailureOf(Exception failure, HttpExchange exchange, bool timedOut)
     {
         var kind = timedOut && exchange.IsResolving ? ErrorKind.NoNameServer : FailureText.KindOf(failure);
         var reason =
@@ -201,7 +201,7 @@ internal sealed class TokenServer : IDisposable
             : failure.GetBaseException() is BlockedAddressException blocked
                 ? $"the token URL is blocked: {blocked.Message}."
             : $"the token server is unreachable. {FailureText.Describe(failure, isSent: false, _timeout, timedOut: false)}";
-        return new TokenAnswer(null, reason, kind is ErrorKind.UnknownHost ? ErrorKind.WrongAuthorization : kind)
+        return new TokenResult(null, reason, kind is ErrorKind.UnknownHost ? ErrorKind.WrongAuthorization : kind)
         {
             TimedOut = timedOut,
         };

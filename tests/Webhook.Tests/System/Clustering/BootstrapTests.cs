@@ -5,7 +5,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Clustering;
 
-public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
+public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
     /// <summary>Nothing listens at this address.</summary>
     private const string Silent = "127.0.0.1:1";
@@ -51,7 +51,7 @@ public sealed class FoundingTests(SharedPostgres postgres) : IClassFixture<Share
         var members = new MemberTable(Open(await postgres.NewDatabaseAsync()));
         await members.ReadAsync(TimeSpan.Zero, CancellationToken.None);
         var claims = await Task.WhenAll(Enumerable.Range(1, 20).Select(
-            port => members.ClaimAsync($"akka.tcp://webhook@127.0.0.1:{port}", $"{port}", [], founds: true, CancellationToken.None)));
+            port => members.ClaimAsync($"akka.tcp://webhook@127.0.0.1:{port}", $"{port}", [], bootstraps: true, CancellationToken.None)));
         Assert.Single(claims, claimed => claimed);
         Assert.Single(await members.ReadAsync(TimeSpan.Zero, CancellationToken.None));
     }

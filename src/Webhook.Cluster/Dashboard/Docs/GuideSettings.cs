@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Dashboard.Docs;
 /// Replaces the default settings in the receiver guide with this node's. The Markdown states defaults instead of placeholders,
 /// because people also read it in the repository.
 /// </summary>
-internal static class OwnSettings
+internal static class GuideSettings
 {
     private static readonly (TimeSpan Length, string Name)[] Units =
     [
@@ -21,7 +21,7 @@ internal static class OwnSettings
     ];
 
     /// <summary>Maps each phrase that states a default to its replacement on this node.</summary>
-    public static IReadOnlyDictionary<string, string> PhrasesOf(
+    public static IReadOnlyDictionary<string, string> GetReplacements(
         DeliveryPolicy policy, DeliveryOptions delivery, MailOptions mail)
     {
         var phrases = new Dictionary<string, string>

@@ -5,7 +5,7 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-public sealed class AnswerBodyTests
+public sealed class ResponseBodyTests
 {
     private const string Authorization = "Bearer token-of-this-test";
 
@@ -153,7 +153,7 @@ public sealed class AnswerBodyTests
     private static string Redacted(string? authorization, HeaderCollection headers, string text)
     {
         var request = Posting.Request(new Uri("https://example.com/hook"), authorization);
-        return SecretRedactor.Of(request with { Settings = request.Settings with { Headers = headers } }).Redact(text);
+        return SecretRedactor.For(request with { Settings = request.Settings with { Headers = headers } }).Redact(text);
     }
 
     private static async Task<string> ExcerptOfAsync(string latin1Body, string header = "")

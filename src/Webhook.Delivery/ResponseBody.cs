@@ -12,9 +12,9 @@ namespace Webhook.Delivery;
 /// <param name="Text">The text with its line breaks. For an HTML page, the title and the visible text.</param>
 /// <param name="Excerpt">A one-line excerpt of at most 256 bytes: the start of the body, or its error messages.</param>
 /// <param name="IsPage">Whether the body is an HTML page.</param>
-internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
+internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
 {
-    public static readonly AnswerBody None = new("", "", false);
+    public static readonly ResponseBody None = new("", "", false);
 
     private const int MaxExcerptBytes = 256;
     private const int MaxDecompressedBytes = 16 * 1024;
@@ -48,7 +48,7 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
     /// <param name="body">The raw bytes, possibly truncated.</param>
     /// <param name="redactor">Redacts the request's secrets.</param>
     /// <param name="headers">The content encoding and charset; null for uncompressed UTF-8.</param>
-    public static AnswerBody Read(ReadOnlySpan<byte> body, SecretRedactor redactor, HttpContentHeaders? headers = null)
+    public static ResponseBody Read(ReadOnlySpan<byte> body, SecretRedactor redactor, HttpContentHeaders? headers = null)
     {
         if (body.IsEmpty)
         {
@@ -62,10 +62,10 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
         {
             // Redact again: removing tags and decoding entities can reassemble a secret.
             text = redactor.Redact(PlainTextOf(text));
-            return new AnswerBody(text, ToExcerpt(text), IsPage: true);
+            return new ResponseBody(text, ToExcerpt(text), IsPage: true);
         }
 
-        return new AnswerBody(
+        return new ResponseBody(
             text, ToExcerpt(IsLong(raw) && ExtractMessages(raw) is { } texts ? redactor.Redact(texts) : text), IsPage: false);
     }
 
@@ -80,7 +80,7 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
     /// </summary>
     private static string? ExtractMessages(string body) => body.AsSpan().TrimStart() switch
     {
-        ['{' or '[', ..] => JsonTexts.Extract(body),
+        ['{' or '[', ..] => JsonErrorText.Extract(body),
         ['<', ..] => StripTags(body) is { Length: > 0 } text ? text : null,
         _ => null,
     };
@@ -206,10 +206,10 @@ internal sealed record AnswerBody(string Text, string Excerpt, bool IsPage)
 
     private static string ToExcerpt(string text)
     {
-        text = WholeCharacters.Begin(text, Math.Min(text.Length, MaxExcerptBytes));
+        text = WholeCharacters.Truncate(text, Math.Min(text.Length, MaxExcerptBytes));
         while (IsLong(text))
         {
-            text = WholeCharacters.Begin(text, text.Length - 1);
+            text = WholeCharacters.Truncate(text, text.Length - 1);
         }
 
         return new string([.. text.Select(c => char.IsControl(c) ? ' ' : c)]);

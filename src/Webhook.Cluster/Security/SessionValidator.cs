@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Security;
 /// Checks on every request that sessions are still valid. Sign-outs are tracked per node: a cookie copied before the sign-out is
 /// rejected by this node, but other nodes accept it until it expires or its API key is rotated.
 /// </summary>
-internal sealed class LiveSessions(
+internal sealed class SessionValidator(
     ApiKeyRing keys, SignInOptions signIn, LinkRevocations revocations, TimeProvider clock)
 {
     private readonly ConcurrentDictionary<string, DateTimeOffset> _signedOut = new(StringComparer.Ordinal);
@@ -24,9 +24,9 @@ internal sealed class LiveSessions(
 
         foreach (var session in user.Identities)
         {
-            if (Session.IdOf(session) is { } id)
+            if (Session.GetId(session) is { } id)
             {
-                _signedOut[id] = Session.EndOf(session);
+                _signedOut[id] = Session.GetExpiry(session);
             }
         }
     }
@@ -51,17 +51,17 @@ internal sealed class LiveSessions(
 
     private async Task<ClaimsIdentity?> RevalidateAsync(ClaimsIdentity session)
     {
-        if (Session.IdOf(session) is not { } id)
+        if (Session.GetId(session) is not { } id)
         {
             return session;
         }
 
-        if (_signedOut.ContainsKey(id) || Session.EndOf(session) <= clock.GetUtcNow())
+        if (_signedOut.ContainsKey(id) || Session.GetExpiry(session) <= clock.GetUtcNow())
         {
             return null;
         }
 
-        return CustomerSession.LinkOf(session) is not { } link ? Session.Renew(session, keys, signIn)
+        return CustomerSession.GetLink(session) is not { } link ? Session.Renew(session, keys, signIn)
             : await IsValidAsync(link) ? session
             : null;
     }
@@ -83,7 +83,7 @@ internal sealed class LiveSessions(
 /// <summary>
 /// Revalidates the sessions of an open Blazor page, which makes no HTTP requests that would detect an expired session.
 /// </summary>
-internal sealed class SessionWatch(LiveSessions sessions, ILoggerFactory logs)
+internal sealed class SessionRevalidator(SessionValidator sessions, ILoggerFactory logs)
     : RevalidatingServerAuthenticationStateProvider(logs)
 {
     protected override TimeSpan RevalidationInterval => TimeSpan.FromSeconds(2);

@@ -5,7 +5,7 @@ using System.Text.Json;
 namespace Webhook.Delivery;
 
 /// <summary>Extracts error messages from a JSON response, which may start with a stack trace or an echo of the request.</summary>
-internal static class JsonTexts
+internal static class JsonErrorText
 {
     /// <summary>Longer strings are usually stack traces, so they are listed last.</summary>
     private const int LongTextLength = 200;

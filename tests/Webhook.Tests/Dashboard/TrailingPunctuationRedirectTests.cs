@@ -3,7 +3,7 @@ using System.Net;
 namespace Webhook.Tests.Dashboard;
 
 /// <summary>Chat and email clients often include trailing punctuation in a link.</summary>
-public sealed class CopiedAddressesTests(SharedNode shared) : IClassFixture<SharedNode>
+public sealed class TrailingPunctuationRedirectTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]
     [InlineData("/cluster.", "/cluster")]

@@ -11,11 +11,11 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 /// Backfills the last error of suspended subscriptions, which version 0.3 did not store in the list. It wakes each such
 /// subscription once, because a subscription with events rewrites its row on recovery.
 /// </summary>
-internal sealed class SubscriptionListCompletion(
+internal sealed class SubscriptionListBackfill(
     SubscriptionListTable table,
     SubscriptionClient client,
     TimeProvider clock,
-    ILogger<SubscriptionListCompletion> log
+    ILogger<SubscriptionListBackfill> log
 ) : BackgroundService
 {
     private const int PageSize = 100;
@@ -48,7 +48,7 @@ internal sealed class SubscriptionListCompletion(
         {
             log.LogWarning(
                 "Failed to backfill the last error of suspended subscriptions; each is updated when it next wakes: {Fault}",
-                DatabaseFault.TextOf(e));
+                DatabaseFault.Describe(e));
         }
     }
 

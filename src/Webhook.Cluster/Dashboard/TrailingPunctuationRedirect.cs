@@ -10,7 +10,7 @@ namespace Webhook.Cluster.Dashboard;
 /// Redirects page URLs that end in punctuation to the intended page. Chat and email clients often include a trailing full stop or
 /// bracket in a link.
 /// </summary>
-internal static partial class CopiedAddresses
+internal static partial class TrailingPunctuationRedirect
 {
     /// <summary>Matches trailing punctuation, literal or percent-encoded.</summary>
     [GeneratedRegex(
@@ -20,7 +20,7 @@ internal static partial class CopiedAddresses
     private static partial Regex Punctuation { get; }
 
     /// <summary>Adds the redirect for dashboard pages and for URLs that match no route.</summary>
-    public static void UseCopiedAddresses(this IApplicationBuilder app) => app.Use(async (context, next) =>
+    public static void UseTrailingPunctuationRedirect(this IApplicationBuilder app) => app.Use(async (context, next) =>
     {
         var address = PageForms.UrlFor(context, context.Request.Path.ToUriComponent() + context.Request.QueryString);
         var trimmed = Punctuation.Replace(address, "");
@@ -54,10 +54,10 @@ internal static partial class CopiedAddresses
             return false;
         }
 
-        return Policies.SeesAll(context.User)
+        return Policies.CanViewAll(context.User)
             ? await context.RequestServices.GetRequiredService<SubscriptionClient>()
                 .AskAsync(new GetSubscription(id), context.RequestAborted)
-                is not CommandRejected { Reason: CommandFault.NotFound }
-            : CustomerSession.Of(context.User, id.TrimEnd('.')) is null || CustomerSession.Of(context.User, id) is not null;
+                is not CommandRejected { Reason: CommandError.NotFound }
+            : CustomerSession.Find(context.User, id.TrimEnd('.')) is null || CustomerSession.Find(context.User, id) is not null;
     }
 }

@@ -7,7 +7,7 @@ using Webhook.Harness.Nodes;
 namespace Webhook.Tests.Delivery;
 
 /// <summary>Deliveries that authenticate with an OAuth token.</summary>
-public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassFixture<TokenServerTests.Provider>
+public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassFixture<TokenClientTests.Provider>
 {
     private const string Token = """{"access_token":"t0ken-1","token_type":"bearer","expires_in":3600}""";
 
@@ -128,7 +128,7 @@ public sealed class TokenServerTests(TokenServerTests.Provider shared) : IClassF
     private static PostRequest Request(string url, string tokenUrl, string clientId = "a", string secret = OpenIdProvider.ClientSecret, string? scope = null)
     {
         var request = Posting.Request(new Uri(url));
-        return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, Vaults.Shared.Seal(new Secret(secret)), scope) } };
+        return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, Vaults.Shared.Encrypt(new Secret(secret)), scope) } };
     }
 
     /// <summary>An OAuth provider shared by all tests in the class.</summary>

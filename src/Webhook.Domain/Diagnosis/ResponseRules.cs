@@ -11,7 +11,7 @@ namespace Webhook.Domain;
 /// The scheme of the request's <c>Authorization</c> value, such as <c>Bearer</c>. Empty if the value has no scheme; null if no
 /// value was sent.
 /// </param>
-public sealed record EndpointAnswer(int Status, string Body, bool IsPage, Func<string, string> Header, string? Scheme)
+public sealed record EndpointResponse(int Status, string Body, bool IsPage, Func<string, string> Header, string? Scheme)
 {
     private readonly string _challenge = Header("WWW-Authenticate");
 
@@ -41,9 +41,9 @@ public sealed record EndpointAnswer(int Status, string Body, bool IsPage, Func<s
 /// Recognizes responses from gateways, automation services and frameworks whose status code alone is misleading, and says what to
 /// change. The first matching rule wins.
 /// </summary>
-public static partial class AnswerRules
+public static partial class ResponseRules
 {
-    private static readonly (Func<EndpointAnswer, bool> Matches, ErrorKind Kind, string Advice)[] Failures =
+    private static readonly (Func<EndpointResponse, bool> Matches, ErrorKind Kind, string Advice)[] Failures =
     [
         // n8n has two URLs for each workflow.
         (a => a.Contains("In test mode, the webhook only works"), ErrorKind.WrongUrl,
@@ -132,7 +132,7 @@ public static partial class AnswerRules
     ];
 
     /// <summary>Signs that the endpoint did not process a test although it returned 2xx.</summary>
-    private static readonly (Func<EndpointAnswer, bool> Matches, string Warning)[] Warnings =
+    private static readonly (Func<EndpointResponse, bool> Matches, string Warning)[] Warnings =
     [
         (IsFirewall,
             "The response came from a firewall or bot check, not from the application. Allow POST requests to this URL."),
@@ -158,7 +158,7 @@ public static partial class AnswerRules
     private static partial Regex Failure { get; }
 
     /// <summary>Diagnoses an error response other than a redirect. Returns null if no rule matches.</summary>
-    public static (ErrorKind Kind, string Advice)? Explain(EndpointAnswer response)
+    public static (ErrorKind Kind, string Advice)? Explain(EndpointResponse response)
     {
         foreach (var (matches, kind, advice) in Failures)
         {
@@ -172,13 +172,13 @@ public static partial class AnswerRules
     }
 
     /// <summary>Returns a warning if a test's 2xx response suggests that the event was not processed; otherwise null.</summary>
-    public static string? Doubt(EndpointAnswer response) =>
+    public static string? WarningFor(EndpointResponse response) =>
         Warnings.FirstOrDefault(rule => rule.Matches(response)).Warning;
 
     /// <summary>
     /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs.
     /// </summary>
-    private static bool IsFirewall(EndpointAnswer response) =>
+    private static bool IsFirewall(EndpointResponse response) =>
         response.Header("cf-mitigated").Length > 0
         || response.Contains(
             "Attention Required! | Cloudflare", "you have been blocked", "error code: 1020", "Request blocked",

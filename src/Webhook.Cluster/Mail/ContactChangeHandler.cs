@@ -6,10 +6,10 @@ namespace Webhook.Cluster.Mail;
 /// <summary>
 /// Resets the outage notifications when the contact address changes, so that a corrected address is also notified.
 /// </summary>
-internal sealed class ContactChange(MailOptions options, ContactTable contacts, CustomerOutageTable outages)
+internal sealed class ContactChangeHandler(MailOptions options, ContactTable contacts, CustomerOutageTable outages)
 {
     /// <summary>Call after a settings change that may have replaced the contact address.</summary>
-    public async Task LookAsync(SubscriptionView view, CancellationToken cancellationToken)
+    public async Task HandleAsync(SubscriptionView view, CancellationToken cancellationToken)
     {
         try
         {

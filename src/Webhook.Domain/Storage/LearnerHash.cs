@@ -9,20 +9,20 @@ namespace Webhook.Domain;
 /// </summary>
 /// <param name="Email">The hash of the email address; 0 if there is none.</param>
 /// <param name="Id">The hash of the id; 0 if there is none.</param>
-public readonly record struct LearnerMark(uint Email, uint Id)
+public readonly record struct LearnerHash(uint Email, uint Id)
 {
-    public static LearnerMark Of(LearnerKey learner)
+    public static LearnerHash From(LearnerKey learner)
     {
         ArgumentNullException.ThrowIfNull(learner);
-        return new LearnerMark(Hash(learner.Email?.ToUpperInvariant()), Hash(learner.Id));
+        return new LearnerHash(Hash(learner.Email?.ToUpperInvariant()), Hash(learner.Id));
     }
 
     /// <summary>Hashes the learner in a payload. Returns the default value if there is no learner.</summary>
-    public static LearnerMark In(ReadOnlyMemory<byte> payload) =>
-        Learner.ReadFields(payload) is var (_, email, id) ? Of(new LearnerKey(email, id)) : default;
+    public static LearnerHash FromPayload(ReadOnlyMemory<byte> payload) =>
+        Learner.ReadFields(payload) is var (_, email, id) ? From(new LearnerKey(email, id)) : default;
 
     /// <summary>Whether the email hashes or the id hashes match.</summary>
-    public bool Fits(LearnerMark other) => (Email != 0 && Email == other.Email) || (Id != 0 && Id == other.Id);
+    public bool Matches(LearnerHash other) => (Email != 0 && Email == other.Email) || (Id != 0 && Id == other.Id);
 
     private static uint Hash(string? text) =>
         string.IsNullOrEmpty(text) ? 0 : XxHash32.HashToUInt32(Encoding.UTF8.GetBytes(text));

@@ -3,7 +3,7 @@ using Webhook.Domain;
 namespace Webhook.Delivery;
 
 /// <summary>Interprets an endpoint's response beyond its status code.</summary>
-internal static class AnswerReader
+internal static class ResponseReader
 {
     private const int MaxRedirectTargetLength = 256;
     private const string StatusPrefix = "HTTP ";
@@ -44,7 +44,7 @@ internal static class AnswerReader
     /// Diagnoses a non-2xx response. The message starts with the status, and is null if there is nothing to add to it.
     /// </summary>
     public static (ErrorKind Kind, string? Problem) Explain(
-        HttpResponseMessage response, AnswerBody body, PostRequest request, DateTimeOffset now)
+        HttpResponseMessage response, ResponseBody body, PostRequest request, DateTimeOffset now)
     {
         var summary = Summarize(response, body, request);
         var status = HttpStatusText.Describe(summary.Status);
@@ -69,24 +69,24 @@ internal static class AnswerReader
                 + "its clock.");
         }
 
-        return AnswerRules.Explain(summary) is var (kind, advice) ? (kind, $"{status}. {advice}") : (ErrorKind.Other, null);
+        return ResponseRules.Explain(summary) is var (kind, advice) ? (kind, $"{status}. {advice}") : (ErrorKind.Other, null);
     }
 
     /// <summary>
     /// A warning if a test's 2xx response suggests that the endpoint did not process the event; otherwise null.
     /// </summary>
-    public static string? WarningFor(HttpResponseMessage response, AnswerBody body, PostRequest request) =>
-        AnswerRules.Doubt(Summarize(response, body, request));
+    public static string? WarningFor(HttpResponseMessage response, ResponseBody body, PostRequest request) =>
+        ResponseRules.WarningFor(Summarize(response, body, request));
 
     /// <summary>Reduces an error to its HTTP status. The rest may quote the response, which may echo the payload.</summary>
-    public static string? WithoutAnswer(string? problem) =>
+    public static string? StripDetails(string? problem) =>
         problem is null ? null
         : problem.StartsWith(LegacyStatusPrefix, StringComparison.Ordinal)
             ? $"{problem[..(LegacyStatusPrefix.Length + StatusLength)]}."
         : problem.StartsWith(StatusPrefix, StringComparison.Ordinal) ? $"{problem.Split('.', 2)[0]}."
         : problem;
 
-    private static EndpointAnswer Summarize(HttpResponseMessage response, AnswerBody body, PostRequest request)
+    private static EndpointResponse Summarize(HttpResponseMessage response, ResponseBody body, PostRequest request)
     {
         var value = request.Settings.Authorization?.Value.TrimStart();
         var scheme = value?.Split(' ') switch
@@ -95,15 +95,15 @@ internal static class AnswerReader
             [var first, _, ..] => first,
             _ => "",
         };
-        return new EndpointAnswer(
-            (int)response.StatusCode, WholeCharacters.Begin(body.Text, MaxDiagnosedLength), body.IsPage, HeaderOf, scheme);
+        return new EndpointResponse(
+            (int)response.StatusCode, WholeCharacters.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, HeaderOf, scheme);
 
         string HeaderOf(string name) =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? string.Join(", ", values) : "";
     }
 
     private static (ErrorKind Kind, string Problem) ExplainRedirect(
-        string status, string location, EndpointAnswer summary, PostRequest request)
+        string status, string location, EndpointResponse summary, PostRequest request)
     {
         var to = Uri.TryCreate(request.CallbackUrl, location, out var absolute) ? absolute : null;
         var (kind, advice) = to is null
@@ -112,7 +112,7 @@ internal static class AnswerReader
                 new EndpointRedirect(summary.Status, request.CallbackUrl, to, summary.Header("Set-Cookie").Length > 0));
         // Redact before truncating, or the start of a truncated secret would remain.
         var target = WholeCharacters.Shorten(
-            SecretRedactor.Of(request).Redact(to?.AbsoluteUri ?? location), MaxRedirectTargetLength);
+            SecretRedactor.For(request).Redact(to?.AbsoluteUri ?? location), MaxRedirectTargetLength);
         return (kind, $"{status}. The endpoint redirects to {target}. Redirects are not followed{advice}");
     }
 

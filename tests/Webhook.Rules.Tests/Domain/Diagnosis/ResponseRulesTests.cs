@@ -3,7 +3,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Domain;
 
 /// <summary>Diagnosing responses from gateways, automation services and frameworks.</summary>
-public sealed class AnswerRulesTests
+public sealed class ResponseRulesTests
 {
     [Theory]
     [InlineData(404, """{"code":404,"message":"The requested webhook \"a\" is not registered.","hint":"Click the 'Execute workflow' button on the canvas, then try again. (In test mode, the webhook only works for one call after you click this button)"}""", ErrorKind.WrongUrl, "production URL")]
@@ -30,7 +30,7 @@ public sealed class AnswerRulesTests
     [InlineData(400, "no_text", ErrorKind.EndpointSetup, "transformation")]
     [InlineData(400, """{"message": "Cannot send an empty message", "code": 50006}""", ErrorKind.EndpointSetup, "transformation")]
     public void A_misleading_response_is_explained(int status, string body, ErrorKind kind, string advice) =>
-        AssertExplains(new EndpointAnswer(status, body, false, _ => "", null), kind, advice);
+        AssertExplains(new EndpointResponse(status, body, false, _ => "", null), kind, advice);
 
     [Theory]
     [InlineData(401, "Bearer", "", """{"error":{"message":"The request must be authenticated only by Shared Access scheme."}}""", ErrorKind.WrongAuthorization, "Remove the Authorization value")]
@@ -46,7 +46,7 @@ public sealed class AnswerRulesTests
     [InlineData(401, "Bearer", "Server: Apache/2.4.62 (Debian)", "No token", ErrorKind.Other, "CGIPassAuth On")]
     [InlineData(403, "Bearer", "Server: Apache", "Authentication credentials were not provided.", ErrorKind.Other, "WSGIPassAuthorization On")]
     public void The_diagnosis_considers_the_auth_scheme_and_response_headers(int status, string? scheme, string header, string body, ErrorKind kind, string advice) =>
-        AssertExplains(new EndpointAnswer(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme), kind, advice);
+        AssertExplains(new EndpointResponse(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme), kind, advice);
 
     [Theory]
     [InlineData(401, "Bearer", "Server: nginx", "invalid signature")]
@@ -57,7 +57,7 @@ public sealed class AnswerRulesTests
     [InlineData(500, null, "", "MIDDLEWARE ['django.middleware.csrf.CsrfViewMiddleware']")]
     [InlineData(422, null, "", "ext_uid is unknown")]
     public void An_ordinary_error_response_gets_no_advice(int status, string? scheme, string header, string body) =>
-        Assert.Null(AnswerRules.Explain(new EndpointAnswer(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme)));
+        Assert.Null(ResponseRules.Explain(new EndpointResponse(status, body, false, name => header.StartsWith($"{name}: ", StringComparison.Ordinal) ? header[(name.Length + 2)..] : "", scheme)));
 
     [Theory]
     [InlineData(true, "Sign in", "web page")]
@@ -71,14 +71,14 @@ public sealed class AnswerRulesTests
     [InlineData(false, "", null)]
     public void A_suspicious_2xx_response_to_a_test_causes_a_warning(bool isPage, string body, string? warning)
     {
-        var doubt = AnswerRules.Doubt(new EndpointAnswer(200, body, isPage, _ => "", null));
+        var doubt = ResponseRules.WarningFor(new EndpointResponse(200, body, isPage, _ => "", null));
         Assert.Equal(warning is null, doubt is null);
         Assert.Contains(warning ?? "", doubt ?? "", StringComparison.Ordinal);
     }
 
-    private static void AssertExplains(EndpointAnswer answer, ErrorKind kind, string advice)
+    private static void AssertExplains(EndpointResponse answer, ErrorKind kind, string advice)
     {
-        var explained = AnswerRules.Explain(answer);
+        var explained = ResponseRules.Explain(answer);
         Assert.Equal(kind, explained?.Kind);
         Assert.Contains(advice, explained?.Advice, StringComparison.Ordinal);
     }

@@ -17,11 +17,14 @@ internal sealed record NotificationEnded(Receipt? Receipt) : INoSerializationVer
 
 internal sealed record PayloadsDeleted(Exception? Failure) : INoSerializationVerificationNeeded;
 
-/// <summary>Unless the check failed, the database now has all records up to <paramref name="State"/>.</summary>
+/// <summary>
+/// The result of checking the database for lost records. Unless the check failed, the database now has all records up to
+/// <paramref name="State"/>.
+/// </summary>
 internal sealed record DatabaseChecked(SubscriptionState State, long RestoredRecords, Exception? Failure)
     : INoSerializationVerificationNeeded;
 
-/// <summary>The memory budget needs this subscription's memory.</summary>
+/// <summary>Asks the actor to release its state, because the node is short of memory.</summary>
 internal sealed record EvictionRequested : INoSerializationVerificationNeeded
 {
     public static readonly EvictionRequested Instance = new();

@@ -73,7 +73,7 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
                 break;
         }
 
-        // Any other message was meant for the evicted state.
+        // Drop all other messages: they concern state that the eviction discarded.
         return true;
     }
 

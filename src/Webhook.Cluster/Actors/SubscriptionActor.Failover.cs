@@ -11,7 +11,7 @@ namespace Webhook.Cluster.Actors;
 // confirmed. The actor still has their state in memory, and restores it: after a failed write, or before it stops.
 public sealed partial class SubscriptionActor
 {
-    /// <summary>Set from a recovery after a failed write until the next successful one.</summary>
+    /// <summary>Whether this incarnation started after a failed write, and no write has succeeded since.</summary>
     private bool _hasWriteFailure;
 
     private AfterCheck _afterCheck;
@@ -26,7 +26,9 @@ public sealed partial class SubscriptionActor
         Stop,
     }
 
-    /// <summary>Stops the actor: later decisions assumed this record, so only a recovery restores a valid state.</summary>
+    /// <summary>
+    /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
+    /// </summary>
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
         base.OnPersistRejected(cause, @event, sequenceNr);
@@ -204,7 +206,9 @@ public sealed partial class SubscriptionActor
         success: restored => new DatabaseChecked(known.State, restored, null),
         failure: e => new DatabaseChecked(known.State, 0, e));
 
-    /// <summary>The shard would not start it if the failover also lost the shard's record of this entity.</summary>
+    /// <summary>
+    /// Starts the next incarnation explicitly, because the failover may also have lost the shard's remember-entities record.
+    /// </summary>
     private void WakeNextIncarnation() => _services.Region().Tell(new GetSubscription(_id), ActorRefs.Nobody);
 
     private void LogResult(DatabaseChecked result)

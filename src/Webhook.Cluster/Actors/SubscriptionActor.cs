@@ -155,7 +155,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     private void Accept(AcceptEvent accept)
     {
         var traced = TracedSender.Begin(Sender, ref accept);
-        // Reply releases the permit.
+        // Take an admission permit, which limits the events waiting for the journal. Reply() releases it with the receipt.
         if (_services.Admission.Wait(0))
         {
             _machine.Receive(accept, (object?)traced ?? Sender, Now);
@@ -232,7 +232,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     {
         if (_posts?.Remove(ended.Attempt) != true)
         {
-            // Started before a restart.
+            // Ignore the outcome of a POST that was started before the actor restarted.
             return;
         }
 
@@ -317,7 +317,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
             _machine.Passivating(Now);
         }
 
-        // Repeated at each receive timeout, because a shard that ignores the request does not reply.
+        // Passivate is sent again on each receive timeout, because a shard can ignore it without replying.
         _isPassivating = true;
         Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         FailPoint.Reach(FailPoint.BeforePassivationStop);

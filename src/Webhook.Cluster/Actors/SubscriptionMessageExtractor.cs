@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Actors;
 /// <summary>Routes a message to its entity and shard by subscription id.</summary>
 public sealed class SubscriptionMessageExtractor : IMessageExtractor
 {
-    /// <summary>Stored in the journal, so it must not change.</summary>
+    /// <summary>The sharding type name. It is stored in the journal, so it must not change.</summary>
     public const string TypeName = "subscription";
 
     /// <summary>About ten shards for each node of a large cluster. Persisted data depends on it, so it must not change.</summary>

@@ -47,9 +47,11 @@ public sealed class WriteFailures(TimeSpan maxBackoff)
         }
     }
 
-    /// <summary>The subscription's failure; null if its last write succeeded.</summary>
+    /// <summary>Returns the subscription's write failure, or null if its last write succeeded.</summary>
     /// <param name="id">The subscription.</param>
-    /// <param name="recovered">The journal's highest sequence number. A saved state that is no newer is released.</param>
+    /// <param name="recovered">
+    /// The journal's highest sequence number. If the journal has caught up with the saved state, that state is discarded.
+    /// </param>
     public WriteFailure? Find(string id, long recovered)
     {
         if (!_bySubscription.TryGetValue(id, out var failure)

@@ -59,7 +59,7 @@ internal sealed partial class ClusterJoinService(
     }
 
     /// <summary>
-    /// Runs until the node has joined. Returns whether it may have written its row, which a bootstrap claim does.
+    /// Runs until the node has joined. Returns whether a bootstrap claim may have written the node's row to the member table.
     /// </summary>
     private async Task<bool> JoinAsync(Akka.Cluster.Cluster cluster, ProcessIdentity process, CancellationToken stopping)
     {
@@ -70,11 +70,11 @@ internal sealed partial class ClusterJoinService(
         var written = false;
         long? stuckSince = null;
         long? unprovenSince = null;
-        // The first lookup of the seed nodes can take seconds, and the health check should have a reason by then.
+        // Report a status now: the first seed node lookup can take seconds, and the health check needs a reason meanwhile.
         status.Report(SeedNodePolicy.ObstacleFor(self, _seeds, [], [], unprovenFor: null), $"{self}", options.SeedNodes, []);
         while (IsOutside(cluster) && !stopping.IsCancellationRequested)
         {
-            // Members cannot write heartbeats to a read-only database either, so that time must not count against them.
+            // Treat a read-only database as unavailable: members cannot write heartbeats either, and must not be presumed dead.
             var rows = await CanWriteAsync(cluster.System, stopping) ? await ReadAsync(stopping) : null;
             var others = rows?.Where(row => row.Process != process.Text).ToList();
             var live = heartbeats.Observe(others);
@@ -233,8 +233,8 @@ internal sealed partial class ClusterJoinService(
     }
 
     /// <summary>
-    /// Tests write access with the health check's table, <c>webhook_probe</c>. Members would mistake a row in the member table
-    /// for a second cluster.
+    /// Tests write access by writing to the health check's table, <c>webhook_probe</c>. The member table is not used for this,
+    /// because members would mistake the row for a second cluster.
     /// </summary>
     private async Task<bool> CanWriteAsync(ActorSystem system, CancellationToken stopping)
     {

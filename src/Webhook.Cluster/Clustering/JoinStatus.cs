@@ -28,7 +28,9 @@ public enum JoinObstacle
 /// <summary>Explains in the health check and the log why this node has not joined a cluster.</summary>
 public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> log)
 {
-    /// <summary>A normal start passes through several obstacles too quickly to be worth a warning.</summary>
+    /// <summary>
+    /// How long an obstacle must last before it is logged. Every normal startup hits several obstacles briefly.
+    /// </summary>
     private static readonly TimeSpan WarningDelay = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);

@@ -8,17 +8,17 @@ namespace Webhook.Cluster.Clustering;
 /// </remarks>
 internal sealed class LiveHeartbeats(TimeProvider clock)
 {
-    /// <summary>How long an observed advance counts as proof: three heartbeat intervals.</summary>
+    /// <summary>How long a new heartbeat proves that its node shares this database: three heartbeat intervals.</summary>
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(6);
 
     private Dictionary<string, (MemberHeartbeat Row, long? AdvancedAt)> _previous = [];
 
-    /// <summary>Returns the rows that have advanced within <see cref="Validity"/>.</summary>
+    /// <summary>Returns the rows whose heartbeat has advanced within <see cref="Validity"/>.</summary>
     /// <param name="rows">The other nodes' rows. Null if this node cannot read and write the database, which voids every proof:
     /// heartbeats also advance on a read-only replica.</param>
     public IReadOnlyList<MemberHeartbeat> Observe(IEnumerable<MemberHeartbeat>? rows)
     {
-        // Old rows also change when a newer dump is restored over them.
+        // Ignore old heartbeats, because restoring a newer dump of the database also makes them advance.
         _previous = (rows ?? []).Where(row => row.Recent).ToDictionary(row => row.Address, row => (row, AdvancedAt(row)));
         return [.. _previous.Values.Where(p => p.AdvancedAt is { } at && clock.GetElapsedTime(at) < Validity).Select(p => p.Row)];
     }

@@ -36,7 +36,9 @@ public static class SeedNodePolicy
     /// <param name="seeds">The configured seed nodes.</param>
     /// <param name="listed">Other nodes that are not yet considered dead; null if the database is unusable.</param>
     /// <param name="live">The nodes whose heartbeats are advancing.</param>
-    /// <param name="unprovenFor">How long a seed node has been a member without advancing heartbeats; null if none is.</param>
+    /// <param name="unprovenFor">
+    /// How long a seed node has been in a cluster without its heartbeat advancing in this database; null if no seed node has.
+    /// </param>
     public static JoinObstacle ObstacleFor(
         Address self, IReadOnlyList<Address> seeds, IReadOnlyList<MemberHeartbeat>? listed, IReadOnlyList<MemberHeartbeat> live,
         TimeSpan? unprovenFor) =>
@@ -51,9 +53,9 @@ public static class SeedNodePolicy
 
     // compat: 0.3
     /// <summary>
-    /// How long a node must see no other member before it claims the bootstrap, and how long it must then hold the claim. Null
-    /// for a node that is not a seed node, which never bootstraps. Version 0.3 makes no claim: its first seed node bootstraps
-    /// within seconds of finding the table empty, so the other seed nodes hold their claim long enough to notice that.
+    /// How long a node must see no other member before it claims the right to bootstrap, and how long it must then hold the
+    /// claim. Null for a node that is not a seed node, which never bootstraps. Version 0.3 does not use claims: its first seed
+    /// node bootstraps within seconds of finding the table empty, so the other seed nodes hold their claim long enough to notice.
     /// </summary>
     public static (TimeSpan Alone, TimeSpan Claimed)? BootstrapDelays(Address self, IReadOnlyList<Address> seeds) =>
         seeds is [] || seeds[0].Equals(self) ? (TimeSpan.Zero, TimeSpan.Zero)

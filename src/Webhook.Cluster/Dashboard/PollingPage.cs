@@ -14,7 +14,6 @@ public abstract class PollingPage : ComponentBase, IDisposable
     /// <summary>Cancelled when the user leaves the page.</summary>
     protected CancellationToken Disposed => _disposal.Token;
 
-    /// <summary>The polling interval.</summary>
     protected virtual TimeSpan Period => TimeSpan.FromSeconds(1);
 
     [Inject]

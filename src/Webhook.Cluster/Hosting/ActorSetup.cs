@@ -19,7 +19,10 @@ namespace Webhook.Cluster.Hosting;
 /// <summary>Starts a node's actors: the subscription shard region, the event gateway and the node reporter.</summary>
 internal static class ActorSetup
 {
-    /// <summary>Matches the default retry interval. A database outage that lasts longer will have been noticed by then.</summary>
+    /// <summary>
+    /// The longest delay of POSTs after failed writes. Matches the default retry interval; by then, operators will have noticed
+    /// the database outage.
+    /// </summary>
     private static readonly TimeSpan MaxWriteBackoff = TimeSpan.FromMinutes(5);
 
     /// <summary>

@@ -188,7 +188,8 @@ public static partial class Node
         string[] args, ConfigurationManager configuration, bool argumentsOnly)
     {
         // compat: 0.3
-        // Version 0.3.0 resolved the SQLite path differently. Fail below rather than silently start with another database.
+        // Find the SQLite file that 0.3.0 would have used. If this version resolves the path differently, startup fails instead
+        // of silently using another database.
         var before = ConnectionStrings.FindVersion030File(configuration);
         IEnumerable<KeyValuePair<string, string?>> variables = [];
         if (argumentsOnly)

@@ -35,7 +35,8 @@ internal static class StatusPages
         }
 
         PageSecurity.Protect(context.Response);
-        // Only pages authenticate the session cookie. The error page needs the user to offer the right navigation links.
+        // Authenticate explicitly: the cookie is normally read only for pages, but the error page needs the user to choose its
+        // links.
         context.User = (await context.AuthenticateAsync(Session.SchemeName)).Principal
             ?? new ClaimsPrincipal(new ClaimsIdentity());
         var parameters = new Dictionary<string, object?> { [nameof(StatusPage.Status)] = context.Response.StatusCode };

@@ -16,7 +16,7 @@ namespace Webhook.Cluster.Ingestion;
 /// </summary>
 public sealed class LessonGateway : UntypedActor, IWithTimers
 {
-    /// <summary>Part of the path that senders use, so it must not change.</summary>
+    /// <summary>The gateway's actor name. It is part of the path that senders use, so it must not change.</summary>
     public const string Name = EventSenderActor.GatewayName;
 
     /// <summary>The limit on events that are waiting for a subscription lookup.</summary>
@@ -59,7 +59,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     protected override void OnReceive(object message)
     {
         Handle(message);
-        // All subscriptions of one batch share a lookup.
+        // Start lookups only now, so that all subscriptions in a batch are looked up in one query.
         StartLookups();
     }
 
@@ -114,7 +114,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         using var activity = BeginSpan(ref rendered);
         if (EventCheck.CheckIds(rendered) is not null)
         {
-            // The receipt lists errors in the payload too.
+            // Run the full validation, so that the rejection also lists any errors in the payload.
             Reject(incoming, EventCheck.Check(rendered).Fault!);
             return;
         }
@@ -181,7 +181,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
         catch (Exception)
         {
-            // Senders will retry the events, and the journal logs the database error.
+            // The error can be swallowed: senders retry the rejected events, and the journal logs database errors itself.
             return new LookupResult(requested, null);
         }
     }
@@ -228,7 +228,9 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
     }
 
-    /// <summary>Runs only after the subscription is known to exist, since it is the most expensive step here.</summary>
+    /// <summary>
+    /// Validates the payload. This is the gateway's most expensive step, so it runs only once the subscription is known to exist.
+    /// </summary>
     private void ValidatePayload(IncomingEvent incoming)
     {
         var (canonical, rejection) = EventCheck.CheckPayload(incoming.Event);

@@ -12,11 +12,13 @@ namespace Webhook.Cluster.Ingestion;
 internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = ReceiptAggregator.MaxSenders)
 {
     /// <summary>
-    /// How often idle child actors are stopped. By then, their senders have retried every event without a receipt.
+    /// How often idle child actors are stopped. Within this time, a sender retries any event for which it has no receipt.
     /// </summary>
     public static readonly TimeSpan IdleTimeout = TimeSpan.FromMinutes(1);
 
-    /// <summary>Enough for all direct senders, plus the senders whose events other nodes forward.</summary>
+    /// <summary>
+    /// The default limit on child actors. Enough for all direct senders, plus those whose events other nodes forward.
+    /// </summary>
     private const int MaxSenders = 10_000;
 
     private readonly Dictionary<IActorRef, Entry> _bySender = [];
@@ -65,7 +67,9 @@ internal sealed class ReceiptAggregator(IActorContext context, int maxSenders = 
     {
         private const int MaxReceipts = 128;
 
-        /// <summary>Below the frame limit of 256,000 bytes, above which remoting drops a message.</summary>
+        /// <summary>
+        /// The maximum size of a batch of receipts. Remoting drops messages above its frame limit of 256,000 bytes.
+        /// </summary>
         private const int MaxBytes = 240_000;
 
         /// <summary>The size of a receipt's JSON without its strings.</summary>

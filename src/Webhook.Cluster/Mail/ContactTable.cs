@@ -16,7 +16,6 @@ namespace Webhook.Cluster.Mail;
 /// <param name="database">The journal's database.</param>
 public sealed class ContactTable(Database database)
 {
-    /// <summary>The table's name.</summary>
     public const string Name = "webhook_contacts";
 
     /// <summary>The table's schema. Rows are created on demand, so many subscriptions have none.</summary>
@@ -27,7 +26,7 @@ public sealed class ContactTable(Database database)
             + $"verification_sent_at {NumberType}, verification_count {NumberType}",
         AddColumnsAsync);
 
-    /// <summary>The hash of an address, or empty.</summary>
+    /// <summary>The column type for a hashed email address; empty if there is none.</summary>
     private const string AddressType = "varchar(32) DEFAULT '' NOT NULL";
 
     private const string NumberType = "bigint DEFAULT 0 NOT NULL";
@@ -58,7 +57,9 @@ public sealed class ContactTable(Database database)
             cancellationToken);
     }
 
-    /// <summary>Records that the current contact was notified, and the time if the subscription has parked events.</summary>
+    /// <summary>
+    /// Records that the current contact was notified. If the subscription has parked events, also records when.
+    /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task SaveNotifiedAsync(SubscriptionView view, DateTimeOffset at, CancellationToken cancellationToken)
     {
@@ -98,7 +99,9 @@ public sealed class ContactTable(Database database)
                 row.VerificationSentTo, new DateTimeOffset(row.VerificationSentAt, TimeSpan.Zero), (int)row.VerificationCount)
             : VerificationLimit.Unused;
 
-    /// <summary>Compare-and-swap, so that the limit holds for concurrent requests on any node.</summary>
+    /// <summary>
+    /// Updates the rate limit's state with compare-and-swap, so that the limit holds for concurrent requests on any node.
+    /// </summary>
     /// <returns>False if the stored state is no longer <paramref name="expected"/>.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<bool> TryUpdateLimitAsync(

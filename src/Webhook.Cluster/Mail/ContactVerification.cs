@@ -11,10 +11,12 @@ internal sealed partial class ContactVerification(
     ContactTable contacts, LinkIssuer links, MailWriter writer, MailOptions options, Func<MailServer> connect,
     TimeProvider clock, ILogger<ContactVerification> log)
 {
-    /// <summary>Short, because a user is waiting for the result.</summary>
+    /// <summary>The timeout is short, because a user is waiting for the result.</summary>
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>Whether the contact address could be sent a verification email and is not verified yet.</summary>
+    /// <summary>
+    /// Whether a verification email is needed: emails are enabled, and the contact address is set but unverified.
+    /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<bool> IsNeededAsync(SubscriptionView view) =>
         options.IsOn && view.ContactEmail is not null && await contacts.GetStatusAsync(view, default) != ContactStatus.Confirmed;

@@ -13,10 +13,8 @@ namespace Webhook.Cluster.Mail;
 /// <param name="list">The subscription list, which shows which subscriptions are failing.</param>
 public sealed class CustomerOutageTable(Database database, SubscriptionListTable list)
 {
-    /// <summary>The table's name.</summary>
     public const string Name = "webhook_outages";
 
-    /// <summary>The table's schema.</summary>
     public static readonly TableDefinition Definition = new(Name, provider =>
         $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, told_at bigint NOT NULL, messages int NOT NULL, "
             + "flows_since bigint NOT NULL, ended_at bigint NOT NULL, recoveries int NOT NULL");

@@ -103,7 +103,8 @@ internal sealed partial class MailSweep(
                 }
                 catch (MailRefusedException e)
                 {
-                    // End this sweep and continue with the next customer, which limits rejected emails to one a minute.
+                    // End this sweep, so that at most one email a minute is rejected. The next sweep starts with the next
+                    // customer.
                     LogSenderRefused(found.Subscription.Id, e.Response);
                     scan.DoneUpTo = found.Subscription.Id;
                     return;

@@ -18,7 +18,7 @@ internal static partial class SmtpResponse
         return (NumberOf(code.Groups[1]), NumberOf(code.Groups[2])) switch
         {
             (1, 7 or 8) => false,
-            // An "undefined" code is no more informative than a missing code.
+            // The enhanced status code is missing or generic, so fall back to keywords.
             (0, _) or (1, 0) => isRcptResponse && !SenderWords().IsMatch(response),
             // Bad address, mailbox problem, routing failure, or non-ASCII address not permitted.
             (1 or 2 or 4, _) or (6, 7) => true,

@@ -29,7 +29,7 @@ internal static class ApiLimits
     private const int MaxHeaderBytes = 32 * 1024;
     private const int MaxConnections = 4_096;
 
-    /// <summary>Enough even for a reverse proxy that carries all traffic.</summary>
+    /// <summary>The connection limit per client network. High enough for a reverse proxy that carries all traffic.</summary>
     private const int MaxConnectionsPerNetwork = MaxConnections / 2;
 
     /// <summary>Sets Kestrel's size, time and connection limits.</summary>

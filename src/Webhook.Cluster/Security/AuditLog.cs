@@ -18,7 +18,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
 
     private readonly ILogger _log = logs.CreateLogger(Category);
 
-    /// <summary>Adds a detail that the request path doesn't show to the request's audit entry.</summary>
+    /// <summary>Adds a detail to the request's audit entry. Use it for facts that are not in the request path.</summary>
     public static void Describe(HttpContext context, string detail) => context.Items[typeof(AuditLog)] = detail;
 
     /// <summary>Returns the audit detail for a reply, or null if the reply has none.</summary>
@@ -65,7 +65,7 @@ internal sealed class AuditLog(ILoggerFactory logs, AuditWriter audit) : IEndpoi
     /// </summary>
     private void Write(HttpContext http, string path, int? status)
     {
-        // Only creating a subscription returns 201.
+        // A 201 means that the request created a subscription; no other request returns it.
         var change = status == StatusCodes.Status201Created
             ? "create"
             : http.GetEndpoint()?.Metadata.GetMetadata<AuditedChange>()?.Name ?? $"{http.Request.Method} {path}";

@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Security;
 /// </summary>
 internal static class CustomerSession
 {
-    /// <summary>Measured from when the link is opened. A session never outlives its link.</summary>
+    /// <summary>How long a session lasts after the link is opened. A session never outlives its link.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(1);
 
     private const string SubscriptionClaim = "subscription";

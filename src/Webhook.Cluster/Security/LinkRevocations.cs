@@ -24,7 +24,9 @@ public sealed class LinkRevocations(Database database, TimeProvider clock) : IDi
     /// <summary>The longest time until a revocation takes effect on every node.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>How long a cached count, and so an open portal page, survives a database outage.</summary>
+    /// <summary>
+    /// How long a cached count is used while the database is unavailable. Open portal pages keep working for this long.
+    /// </summary>
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromMinutes(10);
 
     private readonly MemoryCache _cache = new(new MemoryCacheOptions());

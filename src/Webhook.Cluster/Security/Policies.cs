@@ -6,27 +6,27 @@ namespace Webhook.Cluster.Security;
 /// <summary>The authorization policies of the API and the dashboard.</summary>
 internal static class Policies
 {
-    /// <summary>Sending events: the <c>sender</c> and <c>operator</c> roles.</summary>
+    /// <summary>The policy for sending events. Requires the sender or operator role.</summary>
     public const string SendEvents = nameof(SendEvents);
 
     /// <summary>
-    /// Other API requests: GET requires any role except <c>sender</c>, and all other methods require <c>operator</c>.
+    /// The policy for the rest of the API. GET requires any role except sender; all other methods require operator.
     /// </summary>
     public const string CallApi = nameof(CallApi);
 
-    /// <summary>Viewing learners' data and all dashboard pages: the <c>support</c> and <c>operator</c> roles.</summary>
+    /// <summary>The policy for viewing learners' data and all dashboard pages. Requires the support or operator role.</summary>
     public const string ViewAll = nameof(ViewAll);
 
     /// <summary>The <c>operator</c> role only.</summary>
     public const string Operate = nameof(Operate);
 
     /// <summary>
-    /// Viewing one subscription: <c>support</c>, <c>operator</c> or the subscription's customer. The resource is a page or a
-    /// <see cref="Webhook.Domain.Commands.SubscriptionView"/>.
+    /// The policy for viewing one subscription. Allows support, operators and the subscription's customer. The resource is a page
+    /// or a <see cref="Webhook.Domain.Commands.SubscriptionView"/>.
     /// </summary>
     public const string ViewOwn = nameof(ViewOwn);
 
-    /// <summary>Changing one subscription: <c>operator</c> or the subscription's customer.</summary>
+    /// <summary>The policy for changing one subscription. Allows operators and the subscription's customer.</summary>
     public const string ChangeOwn = nameof(ChangeOwn);
 
     private static readonly string[] ViewerRoles = [nameof(ApiRole.Support), nameof(ApiRole.Operator)];

@@ -18,10 +18,10 @@ internal static class Session
     public const string SignInPath = "/sign-in";
     public const string ReturnParameter = "from";
 
-    /// <summary>Measured from sign-in; activity does not extend it.</summary>
+    /// <summary>How long a staff session lasts after sign-in. Activity does not extend it.</summary>
     public static readonly TimeSpan Lifetime = TimeSpan.FromHours(12);
 
-    /// <summary>How long before a session expires its pages show a warning and allow extending it.</summary>
+    /// <summary>How long before session expiry pages warn the user and offer to extend the session.</summary>
     public static readonly TimeSpan ExpiryWarning = TimeSpan.FromMinutes(5);
 
     /// <summary>Limits the size of the cookie, which is sent with every request. The oldest link session is evicted.</summary>
@@ -31,8 +31,8 @@ internal static class Session
     private const string ExpiryClaimType = "end";
 
     /// <summary>
-    /// Creates a staff session. For single sign-on, <paramref name="key"/> holds the user's name and role and the settings'
-    /// fingerprint.
+    /// Creates a staff session. With single sign-on, <paramref name="key"/> stands in for an API key: it has the user's name and
+    /// role, and a fingerprint of the sign-on settings.
     /// </summary>
     public static ClaimsIdentity Create(KnownKey key, DateTimeOffset now) => CreateIdentity(key, NewId(), now + Lifetime);
 

@@ -41,7 +41,7 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
     private string Query(int limit)
     {
         var persistenceId = $"CONCAT('{SubscriptionActor.PersistenceIdOf("")}', id)";
-        // Otherwise the list's "C" collation applies, and the index of a journal with the default collation cannot be used.
+        // Override the list's "C" collation, which would prevent the use of the journal's index (default collation).
         var collation = database.Provider == DatabaseProvider.PostgreSql ? " COLLATE \"default\"" : "";
         return $"""
             SELECT s.id, s.phase, s.undelivered, s.due_at, s.updated_at,

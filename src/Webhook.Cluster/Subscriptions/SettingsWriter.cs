@@ -132,7 +132,7 @@ public sealed class SettingsWriter(
     {
         if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckTransformation(expression) is not null)
         {
-            // Settings validation rejects an expression that is too long.
+            // An expression that is too long is rejected later, by settings validation.
             return null;
         }
 

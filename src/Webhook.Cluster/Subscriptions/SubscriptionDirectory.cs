@@ -20,7 +20,10 @@ public sealed class SubscriptionDirectory : IDisposable
     /// <summary>The maximum number of ids per query.</summary>
     private const int QuerySize = 1_000;
 
-    /// <summary>A query of at least this size delays the next query, because a query's fixed cost equals dozens of ids.</summary>
+    /// <summary>
+    /// After a query with at least this many ids, the next query waits briefly to collect a larger batch. The overhead of one
+    /// query equals the cost of dozens of ids.
+    /// </summary>
     private const int BusyQuerySize = 50;
 
     private static readonly TimeSpan BusyDelay = TimeSpan.FromMilliseconds(4);
@@ -48,6 +51,7 @@ public sealed class SubscriptionDirectory : IDisposable
     {
     }
 
+    /// <summary>Creates a directory with a custom journal query.</summary>
     /// <param name="findRecorded">Returns the given persistence ids that have journal records.</param>
     /// <param name="maxWaiting">The maximum number of pending ids.</param>
     /// <param name="maxRemembered">The maximum number of cached ids.</param>
@@ -142,7 +146,9 @@ public sealed class SubscriptionDirectory : IDisposable
 
     private readonly record struct PendingId(string Id, string PersistenceId, Lookup Lookup);
 
-    /// <summary>Collects the result of one call, whose ids may be spread over several queries.</summary>
+    /// <summary>
+    /// Collects the result of one <see cref="FindAsync"/> call, whose ids may be spread over several database queries.
+    /// </summary>
     private sealed class Lookup(int ids, CancellationToken cancellation)
         : TaskCompletionSource<HashSet<string>>(TaskCreationOptions.RunContinuationsAsynchronously)
     {

@@ -77,9 +77,9 @@ internal sealed partial class WakeSweep(
     }
 
     /// <summary>
-    /// Starts the subscription if it has no actor; slow and evicted subscriptions still have one. Only sharding handles these
-    /// two messages. A query would delay passivation, and would load an evicted subscription ahead of others that are waiting
-    /// for memory.
+    /// Starts the subscription's actor unless it is running, as slow and evicted actors are. Uses sharding's own messages, which
+    /// never reach the actor: a query would delay passivation, and would load an evicted subscription ahead of others that are
+    /// waiting for memory.
     /// </summary>
     private async Task<bool> TryWakeAsync(string id, CancellationToken cancellationToken)
     {

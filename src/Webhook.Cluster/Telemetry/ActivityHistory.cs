@@ -44,7 +44,9 @@ public sealed class ActivityHistory : BackgroundService
         _listener.Start();
     }
 
-    /// <summary>Total of the last 60 to 70 seconds of <paramref name="slots"/>: the latest slot is still growing.</summary>
+    /// <summary>
+    /// Sums the last minute of <paramref name="slots"/>. Covers 60 to 70 seconds, because the latest slot is incomplete.
+    /// </summary>
     public static long LastMinute(IReadOnlyList<long> slots) => slots.TakeLast((60 / SlotSeconds) + 1).Sum();
 
     /// <summary>Returns the current slot's number, and the counts per slot from the oldest to the current one.</summary>

@@ -108,7 +108,7 @@ public sealed class WebhookMeter
     /// </summary>
     /// <param name="successes">The successful attempts.</param>
     /// <param name="creationRecord">
-    /// Identifies the subscription's current creation. Attempts from an earlier one are ignored.
+    /// The record that created the subscription's current generation. Attempts from earlier generations are ignored.
     /// </param>
     public void RecordLatency(IReadOnlyList<RecordOutcome> successes, long creationRecord)
     {
@@ -147,7 +147,8 @@ public sealed class WebhookMeter
                 RecordAttempt(failed.Attempt);
                 if (failed.Consequence == FailureConsequence.Suspend)
                 {
-                    // Each new event retries and suspends a dead endpoint again. Only the first suspension is a new outage.
+                    // A dead endpoint is retried and suspended again after each new event. Only the first suspension is a new
+                    // outage.
                     _suspended.Add(1, after.Notifications.Outage is { Suspensions: 1 } ? First : Repeated);
                 }
 

@@ -3,7 +3,7 @@
 (() => {
   const dialogs = document.getElementsByClassName('mud-dialog');
   const nameOf = state => `${state?._index} ${location.href}`;
-  // The dialog's history entry survives a reload.
+  // After a reload, the current history entry may still be a dialog's.
   let copied = history.state?.dialog ? nameOf(history.state) : null;
   // Push an entry only after user input. Otherwise browsers skip all of the page's entries, and Back leaves the dashboard.
   let hasInteracted = false;
@@ -21,7 +21,7 @@
     copied = event.state?.dialog ? nameOf(event.state) : null;
     hasInteracted = false;
     if (!isBack) return;
-    // The URL is unchanged, so hide the event from Blazor.
+    // Hide the popstate event from Blazor, because the URL has not changed.
     event.stopImmediatePropagation();
     if (dialogs.length > 0) dialogs[dialogs.length - 1].dispatchEvent(new KeyboardEvent('keydown', { key: 'Escape', code: 'Escape', bubbles: true }));
     // The dialog was already closed, so skip its leftover history entry.

@@ -56,6 +56,8 @@ internal static class EventsAcceptedFormat
         return headers;
     }
 
-    /// <summary>The sequence number that is implied if omitted. Events from before 0.5.0 have number 0.</summary>
+    /// <summary>
+    /// The sequence number of an event whose header omits it: the previous number plus one, or 0 for events from before 0.5.0.
+    /// </summary>
     private static long NextNumber(long number) => number == 0 ? 0 : number + 1;
 }

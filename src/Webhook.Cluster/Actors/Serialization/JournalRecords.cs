@@ -13,10 +13,12 @@ public static class JournalRecords
     /// <summary>An accepted event with its payload.</summary>
     public const string EventAccepted = "ea1";
 
-    /// <summary>An accepted event with a sequence number, which 0.4.0 would drop.</summary>
+    /// <summary>An accepted event with a sequence number. It has its own manifest because 0.4.0 would drop the number.</summary>
     public const string NumberedEventAccepted = "ea4";
 
-    /// <summary><see cref="EventsAccepted"/> with one event after deliveries, as versions up to 0.4.0 wrote it.</summary>
+    /// <summary>
+    /// A batch of deliveries followed by one accepted event: the <see cref="EventsAccepted"/> format of versions up to 0.4.0.
+    /// </summary>
     public const string EventAcceptedAfterDeliveries = "ea2";
 
     /// <summary>A batch of accepted events with their payloads.</summary>
@@ -25,7 +27,7 @@ public static class JournalRecords
     /// <summary>A delivered event that was replayed, with its payload.</summary>
     public const string DeliveredEventReplayed = "dr1";
 
-    /// <summary>A replayed event with a sequence number, which 0.4.0 would drop.</summary>
+    /// <summary>A replayed event with a sequence number. It has its own manifest because 0.4.0 would drop the number.</summary>
     public const string NumberedEventReplayed = "dr2";
 
     /// <summary>A parked event that was replayed, with its payload.</summary>
@@ -99,7 +101,7 @@ public static class JournalRecords
         EventsSummarized,
     ];
 
-    /// <summary>For each type, the last format whose condition holds is written.</summary>
+    /// <summary>All record formats. If a type has several, the last one whose condition holds is used for writing.</summary>
     public static readonly RecordTable Table = new(
         RecordFormat.Of("sc2", JournalJson.Default.SubscriptionCreated),
         RecordFormat.Of("ss2", JournalJson.Default.SettingsChanged),
@@ -109,7 +111,7 @@ public static class JournalRecords
             .OnlyIf<SettingsChanged>(e => HasSettingsAddedIn040(e.Settings)),
         RecordFormat.Of("sa1", JournalJson.Default.SubscriptionRecreated),
         // compat: 0.4
-        // 0.4.0 would drop the OAuth settings.
+        // OAuth settings need their own manifests, because 0.4.0 would silently drop them.
         RecordFormat.Of("sc4", JournalJson.Default.SubscriptionCreated)
             .OnlyIf<SubscriptionCreated>(e => e.Settings.OAuth is not null),
         RecordFormat.Of("ss4", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => e.Settings.OAuth is not null),

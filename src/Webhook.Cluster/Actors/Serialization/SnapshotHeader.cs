@@ -7,7 +7,9 @@ using Webhook.Domain.Notifications;
 
 namespace Webhook.Cluster.Actors.Serialization;
 
-/// <summary>A queued or parked event in a snapshot. Its payload of <paramref name="Bytes"/> follows the header.</summary>
+/// <summary>
+/// A queued or parked event in a snapshot. Its payload, <paramref name="Bytes"/> bytes long, follows the header.
+/// </summary>
 internal sealed record HeldHeader(
     long Place,
     [property: JsonPropertyName("payload_at")] long PayloadRecord,
@@ -143,7 +145,7 @@ internal sealed record SnapshotHeader(
     /// <summary>Finds corruption that would otherwise surface later, in a delivery or the next snapshot. Null if valid.</summary>
     private static string? Validate(SnapshotHeader header, int payloadBytes)
     {
-        // Far above any real journal, with room to keep counting without overflow.
+        // Far above any real sequence number, yet low enough that incrementing it cannot overflow.
         const long maxNumber = long.MaxValue / 2;
         var events = header.Outbox.Concat(header.Parked).ToList();
         return header.Settings is null ? "the settings are missing"

@@ -22,7 +22,7 @@ public static class SubscriptionMessages
         Put("cp3").OnlyIf<PutSubscription>(HasSettingsAddedIn040),
         Creation("cn2").OnlyIf<CreateSubscription>(HasSettingsAddedIn040),
         // compat: 0.4
-        // 0.4.0 would ignore the OAuth settings and report success.
+        // OAuth settings need their own manifest, because 0.4.0 would ignore them and report success.
         Put("cp4").OnlyIf<PutSubscription>(put => put.Change.OAuth.IsGiven),
         Creation("cn3").OnlyIf<CreateSubscription>(put => put.Change.OAuth.IsGiven),
         RecordFormat.Of("cc1", SubscriptionMessagesJson.Default.CancelSubscription),
@@ -91,7 +91,7 @@ public static class SubscriptionMessages
             ReroutedManifest, SubscriptionMessagesJson.Default.ReroutedHeader, Split, Join),
     ];
 
-    /// <summary>For the message inside a <see cref="Rerouted"/>.</summary>
+    /// <summary>The formats of the message that a <see cref="Rerouted"/> wraps.</summary>
     private static readonly RecordTable Table = new(Formats);
 
     // compat: 0.3
@@ -112,7 +112,7 @@ public static class SubscriptionMessages
     {
         if (header.Manifest == ReroutedManifest)
         {
-            // Nodes never nest these. A few thousand levels would overflow the stack and crash the process.
+            // Nodes never nest Rerouted messages. A few thousand levels would overflow the stack and crash the process.
             throw new SerializationException("Rerouted messages cannot be nested.");
         }
 

@@ -22,8 +22,8 @@ internal sealed record ReroutedHeader(string Manifest);
 
 // compat: 0.3
 /// <summary>
-/// The wire form of <see cref="PutSubscription"/>. 0.3.0 knows only <c>Discard</c>, so <c>Keep</c> distinguishes an explicit
-/// false from an omitted value.
+/// The wire form of <see cref="PutSubscription"/>. <c>Discard</c> cannot be null, because 0.3.0 reads it, so <c>Keep</c>
+/// distinguishes an explicit false from an omitted value.
 /// </summary>
 internal sealed record PutShape(SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null)
 {

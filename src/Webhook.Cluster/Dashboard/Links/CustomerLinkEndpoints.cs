@@ -18,7 +18,7 @@ internal static class CustomerLinkEndpoints
     /// <summary>The route that verifies a contact's email address.</summary>
     public const string ConfirmPath = CustomerLinks.Page + "/confirm";
 
-    /// <summary>The route by which a recipient opts out because the webhook is not theirs.</summary>
+    /// <summary>The route that lets the recipient of a misdirected email opt out.</summary>
     public const string DeclinePath = CustomerLinks.Page + "/decline";
 
     public static void Map(IEndpointRouteBuilder routes)
@@ -148,8 +148,8 @@ internal static class CustomerLinkEndpoints
     }
 
     /// <summary>
-    /// Whether this browser may already change the subscription. The emailed link proves access to the mailbox only, and a
-    /// mistyped address belongs to a stranger.
+    /// Whether this browser is already authorized to change the subscription. An emailed link is not enough: it only proves
+    /// access to the mailbox, which may be a stranger's if the address was mistyped.
     /// </summary>
     private static async Task<bool> HasPortalAccessAsync(HttpContext context, OpenedLink opened) =>
         (await context.RequestServices.GetRequiredService<IAuthorizationService>()

@@ -64,7 +64,6 @@ internal sealed class SettingsForm(SubscriptionView view)
             OAuth = OAuth.Change.IsGiven ? OAuth.Draft : null,
         };
 
-    /// <summary>Restores the input from a draft.</summary>
     public void Restore(SettingsDraft draft)
     {
         CallbackUrl = draft.CallbackUrl ?? CallbackUrl;
@@ -84,7 +83,6 @@ internal sealed class SettingsForm(SubscriptionView view)
 /// <summary>The model of the OAuth fields.</summary>
 internal sealed class OAuthForm(OAuthView? stored)
 {
-    /// <summary>Restores the input from a draft.</summary>
     public OAuthForm(OAuthView? stored, OAuthDraft draft)
         : this(stored) =>
         (IsUsed, TokenUrl, ClientId, ClientSecret, Scope) =
@@ -128,7 +126,6 @@ public sealed class SecretInput(string name, bool isSet)
     /// <summary>The <see cref="Name"/> of the OAuth client secret's input.</summary>
     internal const string ClientSecret = "Client secret";
 
-    /// <summary>The header's name.</summary>
     public string Name { get; set; } = name;
 
     /// <summary>Whether a value is stored.</summary>
@@ -169,7 +166,6 @@ public sealed class SecretInput(string name, bool isSet)
         }
     }
 
-    /// <summary>Restores the input from a draft.</summary>
     public static SecretInput From(HeaderDraft draft)
     {
         ArgumentNullException.ThrowIfNull(draft);

@@ -92,7 +92,7 @@ internal sealed class SubscriptionPageService(
         {
             var byCustomer = !await session.IsOperatorAsync();
             // compat: 0.5
-            // The actor may run on a node that ignores ByCustomer.
+            // Check for a pause here too, because the actor may run on an older node that ignores ByCustomer.
             if (byCustomer
                 && await client.AskAsync(new GetSubscription(view.Id), default) is SubscriptionView { Phase: Phase.Paused })
             {
@@ -135,6 +135,7 @@ internal sealed class SubscriptionPageService(
             ? session.ChangeAsync("change of settings", view.Id, () => SaveAsync(view, change), change.Given)
             : session.ChangeAsync("change of settings", view, () => SaveAsync(view, change), change.Given);
 
+    /// <summary>Sends a verification email to the contact address.</summary>
     /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
     public Task<object> SendVerificationEmailAsync(SubscriptionView view) =>
         session.ChangeAsync("send verification email", view, () => CurrentAsync(view, verification.SendEmailAsync, default));
@@ -162,7 +163,7 @@ internal sealed class SubscriptionPageService(
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            // The settings are saved, and the page offers to send the email.
+            // The settings were saved anyway. The user can send the verification email from the page later.
             return saved;
         }
     }

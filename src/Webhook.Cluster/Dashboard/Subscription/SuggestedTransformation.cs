@@ -12,8 +12,8 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 internal sealed record SuggestedTransformation(string Expression, string Field, string Fallback)
 {
     /// <summary>
-    /// Returns a suggestion that is piped into the <paramref name="present"/> transformation, or null if no field is missing or
-    /// that transformation already supplies it.
+    /// Suggests an expression that fills in the missing field and pipes the result into the existing transformation
+    /// (<paramref name="present"/>). Returns null if no field is missing, or if the existing transformation already supplies it.
     /// </summary>
     public static SuggestedTransformation? For(EventDifference difference, string? present)
     {

@@ -60,7 +60,7 @@ public static class OptionsReader
                     + $"{tlsOptions}.");
         }
 
-        // Append the setting's warning to its error: how a value was parsed explains why it is out of range.
+        // If a setting has both an error and a warning, combine them: the warning may explain why the value is out of range.
         return errors.Count == 0
             ? new OptionsResult(options, [], warnings)
             : new OptionsResult(null, [.. errors.Select(WithWarning)], []);

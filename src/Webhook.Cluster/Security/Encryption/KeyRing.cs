@@ -20,11 +20,14 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
     public const string FolderName = "keys";
 
     /// <summary>
-    /// Must never change, because decryption depends on it. Data Protection's default would be the installation path.
+    /// The Data Protection application name. It must never change, because decryption depends on it, and the default is the
+    /// installation path.
     /// </summary>
     private const string ApplicationName = "Webhook.Actors";
 
-    /// <summary>Shared by all providers, so that a lost key can be restored if any of them has seen it.</summary>
+    /// <summary>
+    /// One repository for all Data Protection providers, so that it can restore a lost key that any of them has read.
+    /// </summary>
     private DatabaseKeyRepository Repository => field ??= new DatabaseKeyRepository(database, NewKey);
 
     /// <summary>Whether a certificate protects the keys.</summary>

@@ -120,7 +120,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     internal async Task<EventDetail?> DetailAsync(
         string subscriptionId, string eventId, EventFound found, CancellationToken cancellation)
     {
-        // The oldest surviving record with the payload. A replay record outlives the original acceptance record.
+        // Taken from the oldest remaining record with the payload. That may be a replay, if the acceptance record has expired.
         EventAccepted? first = null;
         var attempts = new List<AttemptRecord>();
         DateTimeOffset? deliveredAt = null;
@@ -268,14 +268,15 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 return new EventList(events, page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
             }
 
-            // Skipped records tend to be consecutive, such as after a large replay, so switch to full pages.
+            // Records that do not match tend to come in runs (after a large replay, for example), so read full pages from here
+            // on.
             pageSize = PageSize;
         }
     }
 
     /// <summary>
-    /// Loads the list fields for a page's deliveries, keyed by payload record and event id. The payloads are not kept, because
-    /// they could exhaust memory.
+    /// Loads what the event list shows for a page of deliveries, keyed by payload record and event id. The payloads are not kept,
+    /// because they could exhaust memory.
     /// </summary>
     private async Task<Dictionary<(long PayloadRecord, string EventId), Acceptance>> AcceptancesAsync(
         string subscriptionId, IReadOnlyList<JournalRow> page, CancellationToken cancellation)
@@ -295,7 +296,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             }
         }
 
-        // Most acceptance records are on the same page.
+        // Check the current page first, because it contains most acceptance records.
         Take(page);
         foreach (var numbers in wanted.Select(w => w.PayloadRecord).Distinct().Except(page.Select(row => row.SequenceNumber))
                 .Chunk(PageSize)
@@ -331,7 +332,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         (await journal.PageAsync(subscriptionId, at, at, JournalRecords.WithPayloads, descending: false, limit: 1, cancellation))
             .Select(ReadParts).FirstOrDefault([]);
 
-    /// <summary>The list fields of an event. <c>At</c> is null if only the time of a replay is known.</summary>
+    /// <summary>What the event list shows about an event. <c>At</c> is null if only the time of a replay is known.</summary>
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, Learner? Learner)
     {
         public static Acceptance From(EventAccepted accepted) =>

@@ -34,7 +34,9 @@ internal static class HistoryRecords
             _ => [],
         };
 
-    /// <summary>Returns the payload copy that a late delivery record carries, or null.</summary>
+    /// <summary>
+    /// Returns the payload copy in a delivery record, or null. Only events delivered long after their acceptance have a copy.
+    /// </summary>
     public static EventAccepted? GetLateCopy(EventDelivered delivery) =>
         delivery.Late is { } late ? new EventAccepted(delivery.Attempt.EventId, late.AcceptedAt, late.Payload) : null;
 

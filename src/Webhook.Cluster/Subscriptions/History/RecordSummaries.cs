@@ -5,10 +5,11 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>What one journal record contributes to delivery statements.</summary>
-/// <param name="At">When the record was written; for a stored summary, when the first record that it replaces was.</param>
+/// <param name="At">When the record was written. A stored summary has the time of the first record that it replaces.</param>
 /// <param name="Events">One entry for each acceptance and each delivery, in order.</param>
 internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSummary> Events)
 {
+    /// <summary>Extracts the acceptances and deliveries from a journal record.</summary>
     /// <param name="row">The record.</param>
     /// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
     public static RecordSummaries From(JournalRow row, IReadOnlyDictionary<string, long>? erased = null)
@@ -28,7 +29,8 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
             [
                 Redact(new EventSummary(e.Number, e.EventId).Accepted(e.At, e.Payload), row.SequenceNumber),
             ],
-            // Redact by the payload's record number: an attempt that was in flight during an erasure is recorded after it.
+            // An attempt in flight during an erasure is recorded after the erasure, but must still be redacted. So decide by when
+            // the event's payload was recorded, not the attempt.
             EventsDelivered delivered => delivered.Deliveries.Where(d => d.Attempt.Number > 0)
                 .Select(d => Redact(SummaryOf(d), d.Attempt.PayloadRecord)),
             _ => [],

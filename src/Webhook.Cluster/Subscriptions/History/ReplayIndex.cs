@@ -20,7 +20,7 @@ internal sealed class ReplayIndex(JournalReader journal)
 
     private readonly Lock _lock = new();
 
-    /// <summary>One range per subscription, least recently used first.</summary>
+    /// <summary>One cached range of records per subscription, least recently used first.</summary>
     private readonly List<CachedRange> _cache = [];
 
     /// <summary>

@@ -12,7 +12,8 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
     private const int MaxInFlight = 32;
 
     /// <summary>
-    /// Long, because a subscription that is moving or waiting for the database may execute a command and reply late.
+    /// The reply timeout of background replays. It is long, because a subscription that is moving or waiting for the database may
+    /// still execute the command and reply late.
     /// </summary>
     private static readonly TimeSpan BackgroundTimeout = TimeSpan.FromMinutes(2);
 

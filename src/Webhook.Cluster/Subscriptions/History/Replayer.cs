@@ -13,7 +13,7 @@ public sealed class Replayer(
     SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, TimeProvider clock,
     ILogger<Replayer> log)
 {
-    /// <summary>Counting stops at the default queue limit.</summary>
+    /// <summary>The most events that a dry run counts. Equals the default queue limit.</summary>
     public const int MaxCount = 10_000;
 
     /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
@@ -92,8 +92,9 @@ public sealed class Replayer(
     }
 
     /// <summary>
-    /// Replays parked events accepted in a time range and events delivered in it. <paramref name="until"/> is exclusive. If the
-    /// replay takes long, this returns the count so far and continues in the background while this node is running.
+    /// Replays the parked events that were accepted in a time range, and the events that were delivered in that range.
+    /// <paramref name="until"/> is exclusive. A slow replay returns the count so far, and continues in the background for as long
+    /// as this node runs.
     /// </summary>
     public async Task<object> BetweenAsync(string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {

@@ -22,19 +22,19 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
     private long _firstAfter = long.MaxValue;
     private long _highest;
 
-    /// <summary>The lowest sequence number in the range after which no event can have expired.</summary>
+    /// <summary>The lowest sequence number in the range from which all later events are certain to be retained.</summary>
     private long _firstRetained = long.MaxValue;
 
     /// <summary>
-    /// The lowest retained sequence number that is neither queued nor parked. Queued and parked events outlive the events
-    /// around them.
+    /// The lowest retained sequence number that is neither queued nor parked. Queued and parked events are excluded because they
+    /// are kept after the events around them have expired.
     /// </summary>
     private long _firstSettled = long.MaxValue;
 
-    /// <summary>Whether an event accepted after the range has been seen.</summary>
+    /// <summary>Whether the builder has seen an event that was accepted after the end of the time range.</summary>
     public bool HasPassedRange => _firstAfter < long.MaxValue;
 
-    /// <summary>Returns the line that <paramref name="entry"/> completes, or null.</summary>
+    /// <summary>Adds an acceptance or a delivery. Returns the event's CSV line once both are known; otherwise null.</summary>
     public StatementLine? Add(EventSummary entry)
     {
         var number = entry.Number;
@@ -102,14 +102,14 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
     private StatementLine LineFor(long number) => _open.GetValueOrDefault(number) switch
     {
         { DeliveredAt: not null } delivered => new StatementLine(delivered, EventFilter.Delivered),
-        // Accepted or delivered while the statement was being read.
+        // The event was accepted or delivered while the delivery statement was being read, so report it as undelivered.
         { EventId.Length: > 0 } queued when number > scope.CompleteUntil => new StatementLine(queued, EventFilter.Undelivered),
         _ => new StatementLine(new EventSummary(number, ""), StatementLine.Removed),
     };
 
     /// <summary>
-    /// Sequence numbers without an acceptance, which a failover lost or version 0.5.0 dropped. Each appears in the same
-    /// delivery statement as the preceding event, or as the first event if none precedes it.
+    /// Returns the sequence numbers that have no acceptance record, because a failover lost it or version 0.5.0 dropped it. A gap
+    /// appears in the delivery statement of the event before it or, if there is none, of the first event.
     /// </summary>
     private IEnumerable<long> Gaps()
     {
@@ -149,8 +149,10 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
 /// <param name="Since">Events accepted at or after this time.</param>
 /// <param name="Until">Events accepted before this time.</param>
 /// <param name="RetainedSince">Events accepted before this time may have expired from statements.</param>
-/// <param name="CreationRecord">Earlier records belong to a previous owner.</param>
-/// <param name="CompleteUntil">The watermark, read before <paramref name="Held"/>.</param>
+/// <param name="CreationRecord">
+/// The record that created the subscription. Earlier records belong to a previous owner of the id.
+/// </param>
+/// <param name="CompleteUntil">The <c>webhook-complete-until</c> value, read before <paramref name="Held"/>.</param>
 /// <param name="Held">Queued and parked events by sequence number.</param>
 internal sealed record StatementScope(
     string SubscriptionId, DateTimeOffset Since, DateTimeOffset Until, DateTimeOffset RetainedSince, long CreationRecord,

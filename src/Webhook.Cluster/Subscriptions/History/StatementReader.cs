@@ -34,7 +34,7 @@ public sealed class StatementReader(
             return reply;
         }
 
-        // The reply has the watermark whether or not the event exists.
+        // Query an empty event id just to get CompleteUntil, which the reply contains even if the event does not exist.
         if (await client.AskAsync(new GetEvent(id, EventId: ""), cancellation) is var found && found is not EventFound)
         {
             return found;
@@ -42,7 +42,7 @@ public sealed class StatementReader(
 
         var held = new Dictionary<long, EventView>();
         var lastQueued = 0L;
-        // The end of the queue is read again, since a replay may have moved a parked event there in the meantime.
+        // Read queued events, then parked events, then the end of the queue again: a replay may have requeued a parked event.
         foreach (var isParked in new[] { false, true, false })
         {
             var query = new GetHeldEvents(id, isParked, After: isParked ? 0 : lastQueued, int.MaxValue);

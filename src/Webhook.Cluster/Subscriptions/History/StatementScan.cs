@@ -10,14 +10,15 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
 {
     // compat: 0.5
     /// <summary>
-    /// Version 0.5.0 could store a summary ahead of older summaries, so look back further than one. This many cover a quiet
-    /// subscription's 90 days.
+    /// How many summaries to read before the time range. One is not enough, because version 0.5.0 could store summaries out of
+    /// order. Sixteen cover 90 days of a quiet subscription.
     /// </summary>
     private const int SummariesBeforeRange = 16;
 
     // compat: 0.5
     /// <summary>
-    /// In version 0.5.0, a summary can be followed by the record of an older parked event, so read further than one.
+    /// How many consecutive records past the time range end the scan. One is not enough, because in version 0.5.0 a summary can
+    /// be followed by the record of an older parked event.
     /// </summary>
     private const int RecordsAfterRange = 2;
 
@@ -36,7 +37,8 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     public async Task<long> FindStartAsync(CancellationToken cancellation)
     {
         var first = await journal.FindFirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
-        // A summary also covers later records. Deliveries are stored in order, so an old delivery ends the search.
+        // An earlier summary can cover events in the range, so search backwards. Deliveries are stored in order, so the search
+        // ends at summaries whose deliveries all precede the range.
         var older = 0;
         while (older < SummariesBeforeRange
             && await journal.PageAsync(Id, scope.CreationRecord, first - 1, Summaries, descending: true, limit: 1, cancellation)
@@ -64,17 +66,19 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         return (highest ?? lowest).Number - lowest.Number;
     }
 
-    /// <summary>Delivered events in the order of their delivery, then removed events, then queued and parked events.</summary>
+    /// <summary>
+    /// Streams the lines: delivered events in delivery order, then removed events, then queued and parked events.
+    /// </summary>
     public async IAsyncEnumerable<StatementLine> ReadAsync(long first, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        // The summary that replaces the creation record is the first to expire.
+        // The history is complete unless the creation record's summary, which is always the first to expire, has been deleted.
         var oldest = await journal.PageAsync(
             Id, scope.CreationRecord, scope.CreationRecord, manifests: null, descending: false, limit: 1, cancellation);
         var builder = new StatementBuilder(scope, hasFullHistory: oldest is [{ Manifest: not JournalRecords.Deleted }]);
         if (await FindAsync(scope.CreationRecord, first - 1, descending: true, e => e.AcceptedAt < scope.Since, cancellation)
             is { } previous)
         {
-            // Lets the builder ignore deliveries of older events.
+            // Add the last event before the range, so that the builder can ignore deliveries of older events.
             builder.Add(previous);
         }
 
@@ -105,7 +109,8 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             }
         }
 
-        // Before calling an event removed: a concurrent sweep may have moved its records into a summary that was already read.
+        // Reread the summaries before reporting an event as removed: a concurrent retention sweep may have moved the event into a
+        // summary that this scan had already passed.
         if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
         {
             await foreach (var row in

@@ -21,7 +21,7 @@ internal sealed class SubscriptionListBackfill(
     private const int PageSize = 100;
     private const int MaxConcurrency = 4;
 
-    /// <summary>Keeps the backfill from competing with startup.</summary>
+    /// <summary>Delays the backfill, so that it does not compete with startup.</summary>
     private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
 
     public async Task RunAsync(CancellationToken cancellationToken)

@@ -12,7 +12,9 @@ internal sealed class SubscriptionListGauges : BackgroundService
 {
     private static readonly TimeSpan Period = TimeSpan.FromSeconds(5);
 
-    /// <summary>Older totals are not reported: during a database outage, a missing value is better than a frozen value.</summary>
+    /// <summary>
+    /// Totals older than this are not reported: during a database outage, a missing value is better than a stale one.
+    /// </summary>
     private static readonly TimeSpan MaxAge = TimeSpan.FromMinutes(1);
 
     private readonly SubscriptionListCounter _counter;

@@ -45,7 +45,7 @@ public sealed class SubscriptionListTable(Database database)
     public async Task UpsertAsync(IReadOnlyCollection<SubscriptionListRow> rows, CancellationToken cancellationToken = default)
     {
         await database.EnsureAsync(Definition, cancellationToken);
-        // All nodes use the same order, to avoid deadlocks.
+        // Sort by id, so that all nodes lock rows in the same order and cannot deadlock.
         var (text, values) = SqlRows.Build(
             rows.OrderBy(r => r.Id, StringComparer.Ordinal).Select(r => Array.ConvertAll(Columns, c => c.ValueOf(r))));
         var names = string.Join(", ", Columns.Select(c => c.Name));

@@ -68,7 +68,7 @@ public sealed class SubscriptionListWriter(
             await BatchBisector.RunAsync(rows, batch => write(batch, cancellationToken), Database.IsCausedByRow, SkipRow);
             foreach (var row in rows)
             {
-                // Keep a newer row that arrived during the write.
+                // Remove only the rows that were written. A newer row that arrived during the write stays pending.
                 _pending.TryRemove(KeyValuePair.Create(row.Id, row));
             }
         }

@@ -52,13 +52,14 @@ internal sealed class EventSummarizer(
 
         if (entries.Count == 0)
         {
-            // An empty summary in place of the creation record shows delivery statements that no event has expired yet.
+            // Replace the creation record with an empty summary. Delivery statements take it as proof that no event has expired.
             return records[0] == deletion.CreationRecord && firstWrittenAt >= summariesBefore
                 ? new StoredSummary(records[0], new EventsSummarized([], firstWrittenAt))
                 : null;
         }
 
-        // If all these records are kept, the summary needs an earlier position: a deleted record's, or the previous summary's.
+        // The summary takes the sequence number of the first record that will be deleted. If all records are kept, it takes an
+        // earlier number, which belongs to a deleted record or to the previous summary.
         var position = records.FirstOrDefault(number => !held.Contains(number), records[0]);
         while (held.Contains(position))
         {

@@ -29,6 +29,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
 
     private readonly JournalReader _journal = new(database);
 
+    /// <summary>Carries out <paramref name="deletion"/> in the journal.</summary>
     /// <exception cref="System.Data.Common.DbException">
     /// The database is unavailable. Some records may have been deleted.
     /// </exception>
@@ -105,8 +106,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     }
 
     /// <summary>
-    /// Groups records that can share a summary. A run ends at an existing summary, so that deliveries stay in order; where the
-    /// subscription got a new owner; and after a week, because a summary expires with its oldest record.
+    /// Groups records into runs that can share a summary. A new run starts at an existing summary (to keep deliveries in order),
+    /// when the subscription was recreated for a new owner, and after a week (a summary expires with its oldest record).
     /// </summary>
     private static IEnumerable<List<RecordHeader>> SplitIntoRuns(List<RecordHeader> expired, long creationRecord)
     {
@@ -195,7 +196,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     {
         var (created, message) = (summary.Record.At.UtcTicks, JournalRecords.Table.Write(summary.Record));
         var updated = await JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == summary.Position)
-            // Set the time too, because the row may be an old emptied record.
+            // Update the timestamp too, because the summary may reuse the row of an older, emptied record.
             .Set(r => r.Created, created)
             .Set(r => r.Manifest, JournalRecords.EventsSummarized)
             .Set(r => r.Message, message)
@@ -235,7 +236,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
                     return PayloadRemoval.Apply(stored, id => !ids.Contains(id), keepsDeliveries: true);
                 }
 
-                // Earlier records contain the payload too. This replay record is the only sign of that, so clear it last.
+                // Earlier records also contain a replayed event's payload. Only this replay record shows that, so clear it last.
                 everywhere.UnionWith(ids);
                 return stored;
             }));
@@ -263,8 +264,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
                     .WriteAsync(connection => RewriteAsync(connection, deletion.SubscriptionId, row.SequenceNumber, Redact));
             }
 
-            // Spare an event that has since been accepted again. Its record may also be the required predecessor of the next
-            // write.
+            // Keep the payload of an event that was accepted again after the erasure. The next journal write may also require
+            // that record as its predecessor.
             SubscriptionEvent? Redact(SubscriptionEvent record) => PayloadRemoval.Erase(
                 record, id => ids.Contains(id) && deletion.Held.Find(id)?.PayloadRecord != row.SequenceNumber);
         }

@@ -25,7 +25,7 @@ public sealed class LearnerErasure(JournalReader journal, SubscriptionListSearch
     /// <summary>After this time, a call returns a cursor from which the next call resumes.</summary>
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromSeconds(20);
 
-    /// <summary>Long, because the subscription scans all of its records.</summary>
+    /// <summary>The timeout is long, because the subscription scans all of its records.</summary>
     private static readonly TimeSpan DeletionTimeout = TimeSpan.FromMinutes(1);
 
     /// <summary>Finds and erases a learner's events.</summary>

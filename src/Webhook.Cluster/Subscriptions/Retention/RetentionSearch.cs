@@ -44,8 +44,8 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     }
 
     /// <summary>
-    /// Finds subscriptions with records older than <paramref name="writtenBefore"/>. A fully pruned subscription has a single
-    /// marker row, so one page skips up to 100 of those.
+    /// Finds subscriptions with records older than <paramref name="writtenBefore"/>. A fully pruned subscription has only a
+    /// marker row left, so one page can skip up to 100 such subscriptions.
     /// </summary>
     /// <param name="after">The persistence id to resume after.</param>
     /// <param name="writtenBefore">The expiry cutoff.</param>

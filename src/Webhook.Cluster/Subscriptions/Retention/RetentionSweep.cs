@@ -32,7 +32,8 @@ public sealed partial class RetentionSweep(
     private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>
-    /// Per subscription. A busy subscription may have millions of records to delete, and continues after this timeout.
+    /// How long to wait for each subscription. A busy subscription may have millions of records to delete, and keeps deleting
+    /// after this timeout.
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 

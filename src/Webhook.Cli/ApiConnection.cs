@@ -38,8 +38,8 @@ internal sealed class ApiConnection(Uri url, string? key) : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <summary>
-    /// Connects to the command's node. <c>--url</c> is easily mistaken for the customer's endpoint, which must not get the key,
-    /// so only the default URL and the one from the environment are trusted from the start.
+    /// Connects to the command's node. The default URL and the URL from the environment get the API key immediately. Any other
+    /// <c>--url</c> must first respond like a node, because users may pass the customer's endpoint by mistake.
     /// </summary>
     /// <exception cref="ApiException">The key is malformed.</exception>
     public static ApiConnection From(ParseResult parsed)

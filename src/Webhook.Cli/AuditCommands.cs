@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Webhook.Cli;
 
-/// <summary><c>audit list</c>.</summary>
+/// <summary>The <c>audit list</c> command.</summary>
 internal static class AuditCommands
 {
     public static Command Create()

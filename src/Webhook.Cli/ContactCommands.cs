@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Webhook.Cli;
 
-/// <summary><c>subscription contact | verify-contact</c>.</summary>
+/// <summary>The <c>subscription contact</c> and <c>subscription verify-contact</c> commands.</summary>
 internal static class ContactCommands
 {
     private static readonly Argument<string> Id = ApiPath.SubscriptionArgument();

@@ -3,7 +3,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>database migrate</c>.</summary>
+/// <summary>The <c>database migrate</c> command.</summary>
 internal static class DatabaseCommands
 {
     public static Command Create(NodeFactory createNode)

@@ -3,7 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Cli;
 
-/// <summary><c>learner erase</c>.</summary>
+/// <summary>The <c>learner erase</c> command.</summary>
 internal static class LearnerCommands
 {
     public static Command Create()

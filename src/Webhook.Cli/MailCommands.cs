@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Webhook.Cli;
 
-/// <summary><c>mail test</c>.</summary>
+/// <summary>The <c>mail test</c> command.</summary>
 internal static class MailCommands
 {
     private static readonly Argument<string> To = new("to") { Description = "Recipient's email address" };

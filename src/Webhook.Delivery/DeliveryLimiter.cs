@@ -2,9 +2,9 @@ namespace Webhook.Delivery;
 
 /// <summary>
 /// Limits concurrent POSTs per node and per host. Permits are granted in order of due time, among hosts with spare capacity.
-/// Without a per-host limit, a host gets another permit only while it holds no more than remain free, which leaves room for other
-/// hosts. Slow endpoints never block others: a POST with no response after half a second releases its permit and keeps running.
-/// Subscriptions whose last attempt timed out share a quarter of the permits.
+/// Without a per-host limit, a host gets another permit only if it holds no more permits than the node has free, which leaves
+/// room for other hosts. Slow endpoints never block others: a POST with no response after half a second releases its permit and
+/// keeps running. Subscriptions whose last attempt timed out share a quarter of the permits.
 /// </summary>
 internal sealed class DeliveryLimiter : IDisposable
 {
@@ -230,7 +230,8 @@ internal sealed class DeliveryLimiter : IDisposable
     }
 
     /// <summary>
-    /// The first waiter whose host is within its dynamic share. Few hosts are skipped, since only a few can be that large.
+    /// Finds the first waiter whose host is within its dynamic share of permits. The scan is short, because only a few hosts can
+    /// exceed their share at the same time.
     /// </summary>
     private DeliveryPermit? First(SortedSet<DeliveryPermit> heads)
     {
@@ -431,7 +432,8 @@ internal sealed class WaitingPermits
     }
 
     /// <summary>
-    /// Keeps this queue's first request in <paramref name="heads"/>, the set for all hosts, while its host has capacity.
+    /// Updates this queue's entry in <paramref name="heads"/>, the set that has the first waiting request of each host with spare
+    /// capacity.
     /// </summary>
     public void UpdateHead(SortedSet<DeliveryPermit> heads, bool hasRoom)
     {

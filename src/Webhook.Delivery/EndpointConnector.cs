@@ -70,7 +70,7 @@ internal sealed class EndpointConnector(
         }
         catch (Exception e) when (e is IOException or SocketException)
         {
-            // The new connection will hit the same error and report it.
+            // Treat the connection as stale. Its replacement will hit the same error and report it.
             return false;
         }
     }
@@ -103,7 +103,7 @@ internal sealed class EndpointConnector(
         }
         catch (SocketException) when (NodeFaultException.CheckSockets() is { } fault)
         {
-            // The resolver needs a socket too, but reports the lack of one as an ordinary lookup failure.
+            // A DNS lookup needs a socket too, but the resolver reports socket exhaustion as an ordinary lookup failure.
             throw fault;
         }
     }

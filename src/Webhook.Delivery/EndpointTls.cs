@@ -84,7 +84,7 @@ internal sealed class EndpointTls
             }
             catch (TlsException e) when (!e.IsCertificateError)
             {
-                // There may be no shared cipher suite. Otherwise, the second handshake gives a better diagnosis.
+                // Retry with more cipher suites, in case none was shared. For other causes, the retry gives a better error.
             }
         }
 
@@ -121,7 +121,7 @@ internal sealed class EndpointTls
         if (useBrowserSuites)
         {
             options.CipherSuitesPolicy = BrowserSuitesPolicy;
-            // Client certificates are not supported. This callback only detects a request for one, in which case remote is set.
+            // Client certificates are not supported. This callback only detects the server asking for one (remote is set).
             options.LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
             {
                 wantsCertificate |= remote is not null;

@@ -19,9 +19,7 @@ internal sealed class PostMessage(Uri url, HttpExchange exchange) : HttpRequestM
 /// <param name="clock">Measures elapsed time.</param>
 internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan timeout, TimeProvider clock)
 {
-    /// <summary>
-    /// The timeout for everything after the status line, which is only displayed and never affects the outcome.
-    /// </summary>
+    /// <summary>The timeout for the response's headers and body. The status line alone decides the outcome.</summary>
     private static readonly TimeSpan AfterStatusTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often a pooled connection re-resolves its host name, so that deliveries follow DNS changes.</summary>

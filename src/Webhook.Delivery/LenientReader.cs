@@ -20,7 +20,7 @@ internal static class LenientReader
             var space = rest.IndexOf((byte)' ');
             if (rest.IndexOf((byte)'\n') < space || space < 0 || !rest.StartsWith("HTTP/"u8)
                 || !Utf8Parser.TryParse(rest[space..].TrimStart((byte)' '), out int status, out var digits) || digits != 3
-                // A negative number such as "-20" also has three characters.
+                // Reject negative numbers such as "-20", which have three characters like a status code.
                 || status < 0)
             {
                 return null;

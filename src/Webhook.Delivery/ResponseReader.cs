@@ -8,7 +8,8 @@ internal static class ResponseReader
     private const int MaxRedirectTargetLength = 256;
     private const string StatusPrefix = "HTTP ";
 
-    // compat: 0.5 and older stored errors that start with this text and the status code.
+    // compat: 0.5
+    // Errors stored by version 0.5 and older start with this text, followed by the status code.
     private const string LegacyStatusPrefix = "The endpoint answered ";
     private const int StatusLength = 3;
 

@@ -43,8 +43,8 @@ internal sealed partial class SecretRedactor
     private readonly List<Regex> _words = [];
 
     /// <summary>
-    /// Maps fragments of secrets to whether they are sensitive; a fragment within an ordinary word is not. Built lazily, since
-    /// most responses are too short to need it.
+    /// Maps each fragment of a secret to whether it must be redacted; fragments within an ordinary word are kept. Built lazily,
+    /// since most responses are too short to need it.
     /// </summary>
     private readonly Lazy<Dictionary<string, bool>> _fragments;
 

@@ -149,7 +149,7 @@ internal sealed class TokenClient : IDisposable
                 code is null ? null : redactor.Redact(WholeCharacters.Shorten(code, MaxErrorCodeLength)),
                 ResponseBody.Read(excerpt, redactor).Excerpt),
             code,
-            // These three error codes mean that the server did authenticate the client.
+            // These three OAuth error codes mean that client authentication itself succeeded.
             response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.Unauthorized
                 && code is not ("invalid_scope" or "unauthorized_client" or "unsupported_grant_type"));
     }

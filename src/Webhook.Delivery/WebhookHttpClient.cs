@@ -13,10 +13,10 @@ namespace Webhook.Delivery;
 /// <summary>Sends POSTs over pooled connections. One timeout covers each whole attempt.</summary>
 public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
 {
-    /// <summary>Prefers JSON but accepts anything, so that no server has to return 406.</summary>
+    /// <summary>The <c>Accept</c> header. It prefers JSON but allows anything, so that no server has to return 406.</summary>
     internal const string Accepted = "application/json, */*;q=0.5";
 
-    /// <summary>Lets firewalls identify deliveries.</summary>
+    /// <summary>The <c>User-Agent</c> header, by which firewalls can identify deliveries.</summary>
     internal static readonly string UserAgent =
         $"Webhook.Actors/{typeof(WebhookHttpClient).Assembly.GetName().Version!.ToString(3)}";
 

@@ -19,7 +19,7 @@ public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandRe
 /// <summary>The reply to a command.</summary>
 public abstract record CommandReply
 {
-    /// <summary>A reply whose message is known when the command is decided.</summary>
+    /// <summary>A reply whose content is known before the command's records are written.</summary>
     public sealed record Direct(object Message) : CommandReply;
 
     /// <summary>A reply with the subscription's view, built once the records are durable.</summary>

@@ -82,7 +82,7 @@ public enum SubscriptionTimer
     /// <summary>Retries a payload deletion that failed.</summary>
     PayloadDeletion,
 
-    /// <summary>A hand-off stops waiting for the POSTs in flight.</summary>
+    /// <summary>The hand-off has timed out waiting for the POSTs in flight.</summary>
     HandOff,
 
     /// <summary>Corrects the number of queued events in the subscription list.</summary>

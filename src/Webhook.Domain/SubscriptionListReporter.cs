@@ -23,7 +23,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     /// <summary>Whether the stored count was correct at any time since the timer was set.</summary>
     private bool _wasCorrect;
 
-    /// <summary>When (in UTC ticks) a row that is only assumed to be correct must be rewritten; 0 once it is written.</summary>
+    /// <summary>When (in UTC ticks) to stop assuming that the stored row is correct; 0 once the row has been written.</summary>
     private long _assumedUntil;
 
     /// <summary>The last state that was checked for changes.</summary>
@@ -112,7 +112,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         }
     }
 
-    /// <summary>Writes the row if its queued count is off at all.</summary>
+    /// <summary>Writes the row if its queued count is wrong, even by one.</summary>
     public void CorrectCount(SubscriptionState durable, DateTimeOffset now)
     {
         if (durable.Held.Queued.Count != _undelivered)

@@ -10,11 +10,13 @@ public sealed partial class SubscriptionMachine
 
     private bool _isEvictable;
 
-    /// <summary>The state that the database was last seen to have.</summary>
+    /// <summary>The latest state that is known to be in the database.</summary>
     private (long Sequence, long ControlVersion, long LastNumber) _verified;
 
     // compat: 0.4
-    /// <summary>How many records recovery found missing. Older versions kept writing after a failover lost some.</summary>
+    /// <summary>
+    /// The number of records that were missing during recovery. Older versions kept writing after a failover had lost records.
+    /// </summary>
     public long MissingRecords { get; private set; }
 
     /// <summary>The durable state, in the form that the snapshot store keeps.</summary>
@@ -74,7 +76,7 @@ public sealed partial class SubscriptionMachine
         DatabaseVerified(Durable);
         if (writeFailureBackoff is not null)
         {
-            // Conditional, so that idle subscriptions share one InFlightAttempts instance.
+            // Copy only when needed, so that idle subscriptions keep sharing one InFlightAttempts instance.
             InFlight = InFlight with { WriteFailureBackoff = writeFailureBackoff };
         }
 
@@ -82,6 +84,7 @@ public sealed partial class SubscriptionMachine
         _list.Assume(Durable, now);
         _snapshots.DeleteDiscarded(Durable);
         // compat: 0.4
+        // Versions up to 0.4 did not assign sequence numbers to events.
         if (Durable.Held.HasUnnumbered)
         {
             _writes.Append(new EventsNumbered(now), now);
@@ -141,7 +144,7 @@ public sealed partial class SubscriptionMachine
     /// <summary>Writes the subscription's list row, which must stay correct while the actor is passivated.</summary>
     public void Passivating(DateTimeOffset now) => _list.Report(Durable, now, always: Durable.Generation > 0);
 
-    /// <summary>The memory budget asks for this subscription's memory. Declines if work has become due meanwhile.</summary>
+    /// <summary>Handles the memory budget's request to evict this subscription. Ignored if work has become due since.</summary>
     public void EvictionRequested(DateTimeOffset now)
     {
         _isEvictable = false;

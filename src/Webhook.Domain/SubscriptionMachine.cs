@@ -93,7 +93,7 @@ public sealed partial class SubscriptionMachine
                 var isBuffered = _writes.Accept(accept, replyTo, now);
                 if (isBuffered)
                 {
-                    // The state is unchanged, so there is nothing to drive. Most events of a busy subscription end here.
+                    // The state is unchanged, so skip Drive. Most events of a busy subscription take this path.
                     _memory.Hold(Ahead.Held, _writes.BufferedBytes);
                     return;
                 }
@@ -250,7 +250,7 @@ public sealed partial class SubscriptionMachine
             return;
         }
 
-        // The rules must see recent deliveries: they mean that the endpoint may only be busy.
+        // Apply buffered deliveries first: a recent delivery tells the retry rules that the endpoint may just be busy.
         _writes.FlushDeliveries(now);
         var failure = outcome with { CountsImmediately = InFlight.Throttle.CountsImmediately };
         if (AttemptRules.Counts(_policy, Ahead, failure, now))
@@ -345,7 +345,7 @@ public sealed partial class SubscriptionMachine
 
             if (_writes.HasBufferedEvents || Ahead.LastPosition > Durable.LastPosition)
             {
-                // A new event is being written and will be the probe. Suspending now would leave it untried.
+                // Wait for the event that is being written, which will be the probe. Suspending now would leave it untried.
                 return;
             }
         }
@@ -359,7 +359,9 @@ public sealed partial class SubscriptionMachine
         }
     }
 
-    /// <summary>Records a failure and its probe atomically, so that a crash between them repeats both.</summary>
+    /// <summary>
+    /// Records a failure and its probe atomically, so that a crash cannot leave one recorded without the other.
+    /// </summary>
     private void OnProbeEnded(RecordOutcome failure, RecordOutcome probe, DateTimeOffset now)
     {
         InFlight = InFlight.End(probe.Attempt) with { FailureAwaitingProbe = null };
@@ -371,7 +373,10 @@ public sealed partial class SubscriptionMachine
         Record(failure with { Probe = probe }, now);
     }
 
-    /// <summary>The version checks exclude a probe for an earlier failure that is still in flight.</summary>
+    /// <summary>
+    /// Whether <paramref name="attempt"/> is the probe for <paramref name="failure"/>. The version checks exclude a probe that is
+    /// still in flight for an earlier failure.
+    /// </summary>
     private static bool IsProbeFor(RecordOutcome failure, Attempt attempt) =>
         attempt.IsProbe
         && attempt.RetryEpoch == failure.Attempt.RetryEpoch

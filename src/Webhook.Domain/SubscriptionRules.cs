@@ -13,7 +13,9 @@ public static class SubscriptionRules
     /// <summary>The error message for an unknown subscription id.</summary>
     public const string NoSubscription = "No subscription has this id. Create it first.";
 
-    /// <summary>Decides on a command. <paramref name="state"/> may include records that are not durable yet.</summary>
+    /// <summary>
+    /// Turns a command into journal records and a reply. <paramref name="state"/> may include records that are not durable yet.
+    /// </summary>
     public static Decision Decide(
         DeliveryPolicy policy,
         SubscriptionState state,
@@ -243,7 +245,9 @@ public static class SubscriptionRules
             LastError = null,
         };
 
-    /// <summary>A change that affects the request resets retries and refusals, which concerned the old endpoint.</summary>
+    /// <summary>
+    /// Applies new settings. If they change the request, retries and refusals are reset, since they applied to the old endpoint.
+    /// </summary>
     private static SubscriptionState Changed(SubscriptionState next, SettingsChanged e) =>
         e.IsOtherEndpoint
             ? ResetRefusals(ResetRetries(next)) with { Settings = e.Settings }

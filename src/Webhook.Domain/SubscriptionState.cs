@@ -25,8 +25,8 @@ public sealed record SubscriptionState
     public long LastNumber { get; init; }
 
     /// <summary>
-    /// The highest sequence number up to which every event was once delivered, parked, dropped or erased. It never decreases,
-    /// even after a replay.
+    /// The highest sequence number up to which every event has been delivered, parked, dropped or erased at least once. It never
+    /// decreases, even after a replay.
     /// </summary>
     public long CompleteUntil => (Held.FirstPending ?? LastNumber + 1) - 1;
 
@@ -48,8 +48,8 @@ public sealed record SubscriptionState
     public long RetryEpoch { get; init; }
 
     /// <summary>
-    /// Incremented by each record that must be durable before the next attempt starts, which excludes accepted events and
-    /// deliveries.
+    /// Incremented by each record that must be durable before the next attempt starts. Records of accepted events and deliveries
+    /// do not increment it.
     /// </summary>
     public long ControlVersion { get; init; }
 

@@ -19,7 +19,7 @@ namespace Webhook.Outbox;
 internal sealed class DispatchSession(
     OutboxTable table, ILessonEventSender sender, Action<StoredEvent, Rejected> report, CancellationToken end)
 {
-    /// <summary>Limits both the subscriptions being sent to and the events buffered in memory.</summary>
+    /// <summary>The maximum number of active subscriptions, and also of events buffered in memory.</summary>
     private const int MaxInMemory = 10_000;
 
     /// <summary>How long to back off from a subscription whose queue is full and not draining.</summary>
@@ -30,7 +30,7 @@ internal sealed class DispatchSession(
     private readonly Dictionary<string, SubscriptionQueue> _queues = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<(StoredEvent Event, Receipt Receipt)> _receipts = [];
 
-    // Events that have a receipt but may still be in the table, because stopping can cancel the statement that records it.
+    // Events that have a receipt but may still be in the table, because stopping can cancel their DELETE.
     private readonly List<long> _done = [];
     private readonly Queue<(StoredEvent Event, Rejected Rejection)> _rejected = new();
 

@@ -104,7 +104,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     /// <summary>Deletes rejected events whose retention has expired.</summary>
     public async Task DeleteExpiredAsync(CancellationToken cancellation)
     {
-        // A DELETE with this condition would lock the rows that it scans; see SqlDialect.MySql.
+        // Select the ids first: a DELETE with this condition would lock every row that it scans. See SqlDialect.MySql.
         List<long> ids;
         do
         {

@@ -2,7 +2,7 @@ namespace Webhook.Persistence;
 
 /// <summary>
 /// Processes items in batches. A lone item is processed immediately, and items that arrive in the meantime form the next batch.
-/// After a large batch, the next batch waits briefly to fill up, because the fixed cost of a batch equals that of many items.
+/// After a large batch, the next batch waits briefly to fill up, because a batch's fixed overhead costs as much as many items.
 /// </summary>
 /// <param name="process">Processes a batch. Must not throw.</param>
 /// <param name="batchSize">The maximum number of items in a batch.</param>

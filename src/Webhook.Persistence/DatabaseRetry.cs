@@ -37,7 +37,7 @@ internal static class DatabaseRetry
         {
             PostgresException error => error.SqlState switch
             {
-                // An unreadable page stays unreadable.
+                // Retrying does not fix a disk I/O error.
                 PostgresErrorCodes.IoError => false,
                 // PgBouncer returns ProtocolViolation when it has lost its server connection.
                 PostgresErrorCodes.QueryCanceled
@@ -48,7 +48,7 @@ internal static class DatabaseRetry
                 or PostgresErrorCodes.ProtocolViolation => true,
                 _ => error.IsTransient,
             },
-            // With multiple hosts, either none is currently the primary, or each failed with its own error.
+            // With multiple hosts, Npgsql reports either that no host is the primary, or a separate error for each host.
             NpgsqlException { InnerException: null } noHost
                 when noHost.Message.Contains("suitable host", StringComparison.Ordinal) =>
                 true,

@@ -19,7 +19,9 @@ public static class DatabaseSchema
     /// <summary>The advisory lock key. The value is arbitrary, but must be unique in this database.</summary>
     private const long AdvisoryLockKey = 0x776562686f6f6b;
 
-    /// <summary>In seconds. On a cluster's first start, each node waits for the others to finish.</summary>
+    /// <summary>
+    /// How long to wait for the schema lock, in seconds. On a cluster's first start, each node waits for the others.
+    /// </summary>
     private const int LockTimeout = 120;
 
     /// <summary>

@@ -26,7 +26,9 @@ public sealed class JournalHealthCheck(Database database)
     /// <summary>How long a probe result is cached, so that unauthenticated callers cannot put load on the database.</summary>
     private static readonly TimeSpan CacheTime = TimeSpan.FromSeconds(2);
 
-    /// <summary>Long enough to replace a closed idle connection. Longer outages are reported.</summary>
+    /// <summary>
+    /// How long the probe retries: enough to replace a closed idle connection. Longer outages are reported as failures.
+    /// </summary>
     private static readonly TimeSpan RetryTimeout = TimeSpan.FromSeconds(1);
 
     private readonly Lock _lock = new();

@@ -37,7 +37,7 @@ internal sealed class DemoNode : IAsyncDisposable
             $"--Webhook:Delivery:Interval={Interval}",
             "--Webhook:Delivery:AllowHttp=true",
             "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8",
-            // Hide expected warnings about unencrypted keys and disconnecting senders. Akka does not inherit the default level.
+            // Hide expected warnings about unencrypted keys and disconnecting senders. Akka's log level must be set separately.
             "--Logging:LogLevel:Default=Error",
             "--Logging:LogLevel:Akka=Error",
         ], argumentsOnly: true), folder);

@@ -14,12 +14,12 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
 
     private const int Lessons = 3;
 
-    /// <summary>The expected range of POSTs for events that need retries. All other events take one POST.</summary>
+    /// <summary>The expected number of POSTs for each event that needs retries. All other events take one POST.</summary>
     private static readonly IReadOnlyDictionary<(string Subscription, string EventId), (int Min, int Max)> ExpectedPosts =
         new Dictionary<(string, string), (int, int)>
         {
             [(Flaky, "lesson-1")] = (3, 3),
-            // The first attempt, three retries, and the attempt that new data triggers.
+            // The first attempt, three retries, and one more attempt when a new event ends the suspension.
             [(Down, "lesson-1")] = (5, 5),
             // These events serve as probes after each failure.
             [(Down, "lesson-2")] = (1, 5),
@@ -103,7 +103,7 @@ internal sealed class DemoScript(ApiConnection api, DemoSender sender, DemoEndpo
         var retry = view.GetProperty("retry");
         return phase switch
         {
-            // Number 0 is a short throttling delay, which uses up no retry.
+            // Retry number 0 is a short backoff, which does not count towards the retry limit.
             "Waiting" when retry.GetProperty("number").GetInt32() == 0 => $"retrying shortly: {retry.GetProperty("last_error")}",
             "Waiting" =>
                 $"retrying in {DemoNode.Interval.TotalSeconds} s (retry {retry.GetProperty("number")} of "

@@ -16,7 +16,7 @@ internal static class EventUuid
     {
         // The slash is an unambiguous separator, since ids cannot contain it.
         byte[] name = [.. Namespace.ToByteArray(bigEndian: true), .. Encoding.UTF8.GetBytes($"{subscriptionId}/{eventId}")];
-#pragma warning disable CA5350 // Version 5 is defined by SHA-1. Nothing is secured by it.
+#pragma warning disable CA5350 // UUID version 5 requires SHA-1. It is not used for security.
         var uuid = SHA1.HashData(name).AsSpan(0, 16);
 #pragma warning restore CA5350
         uuid[6] = (byte)((uuid[6] & 0x0f) | 0x50);

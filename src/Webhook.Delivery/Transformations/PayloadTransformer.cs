@@ -109,7 +109,7 @@ internal sealed class TransformationException(string message, int? position = nu
         var text = e.Message.StartsWith("Error: ", StringComparison.Ordinal) ? e.Message["Error: ".Length..] : e.Message;
         var comma = text.IndexOf(", ", StringComparison.Ordinal);
         text = comma > 0 && !text.AsSpan(0, comma).Contains(' ') ? text[(comma + 2)..] : text;
-        // Cut the value that follows the type. It may be personal data, and errors are retained longer than payloads.
+        // Remove the value that the message quotes. It may be personal data, and errors are retained longer than payloads.
         var type = text.IndexOf(Received, StringComparison.Ordinal);
         text = type > 0 && text.IndexOf('\'', type + Received.Length) is > 0 and var end ? $"{text[..(end + 1)]}." : text;
         return $"{char.ToUpperInvariant(text[0])}{text[1..]}";

@@ -102,7 +102,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
                 return base.Execute(args);
             }
 
-            // Unlike the JMESPath specification, the library would also find a number's digits in a string.
+            // The library's contains() finds a number's digits in a string, which the JMESPath specification does not allow.
             if (args[1].Token.Type != JTokenType.String)
             {
                 return new JValue(false);

@@ -12,7 +12,7 @@ internal sealed class WorkMeter
     /// <summary>The budget per evaluation: roughly 50 ms of CPU time and 50 MB of allocations.</summary>
     private const long Budget = 4_000_000;
 
-    /// <summary>The cost of each value, in addition to the length of its text.</summary>
+    /// <summary>The fixed cost charged for each JSON value, in addition to the length of its text.</summary>
     private const int ValueCost = 8;
 
     /// <summary>Deeper nesting could overflow the stack and crash the process.</summary>

@@ -168,7 +168,7 @@ public static class EventComparison
                 }
 
                 var longest = Accepted.Max(value => value?.Text.Length ?? 0);
-                // Some event is always the longest, so a single long value must be much longer to be significant.
+                // One event is always the longest by chance, so a single long value is significant only if it is much longer.
                 foreach (var (length, chance) in new[] { (longest, VeryUnlikely), ((2 * longest) + 10, Possible) })
                 {
                     yield return new(
@@ -246,11 +246,11 @@ public static class EventComparison
             return marks;
         }
 
-        /// <summary>The union of the values' bits.</summary>
+        /// <summary>The special characters that occur in any of the values.</summary>
         public static UInt128 From(IEnumerable<FieldValue?> values) =>
             values.Aggregate(UInt128.Zero, (marks, value) => marks | (value?.Marks ?? 0));
 
-        /// <summary>Enumerates the set bits, groups first.</summary>
+        /// <summary>Enumerates the set bits, with non-ASCII groups before individual ASCII characters.</summary>
         public static IEnumerable<UInt128> In(UInt128 marks) =>
             Enumerable.Range(0, 128).Select(bit => UInt128.One << bit).Where(mark => (marks & mark) != 0)
                 .OrderByDescending(IsGroup);

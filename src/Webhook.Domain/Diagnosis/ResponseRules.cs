@@ -30,7 +30,10 @@ public sealed record EndpointResponse(int Status, string Body, bool IsPage, Func
         return false;
     }
 
-    /// <summary>Whether the response is a 401 that asks for this scheme, and the request used no scheme that it offers.</summary>
+    /// <summary>
+    /// Whether the response is a 401 whose challenge starts with <paramref name="scheme"/>, and the request used none of the
+    /// authentication schemes in that challenge.
+    /// </summary>
     internal bool LacksScheme(string scheme) =>
         Status == 401
         && _challenge.StartsWith(scheme, StringComparison.OrdinalIgnoreCase)
@@ -45,17 +48,17 @@ public static partial class ResponseRules
 {
     private static readonly (Func<EndpointResponse, bool> Matches, ErrorKind Kind, string Advice)[] Failures =
     [
-        // n8n has two URLs for each workflow.
+        // n8n has separate test and production URLs for each workflow.
         (a => a.Contains("In test mode, the webhook only works"), ErrorKind.WrongUrl,
             "This is a test URL, which accepts one request after a click in the editor. Activate the workflow and use its "
             + "production URL."),
-        // n8n, Make, Power Automate, ngrok, Azure.
+        // Returned by n8n, Make, Power Automate, ngrok and Azure.
         (a => a.Contains(
                 "workflow must be active", "no scenario listening", "WorkflowTriggerIsNotEnabled", "ERR_NGROK_3200",
                 "web app is stopped"),
             ErrorKind.EndpointSetup,
             "The workflow, tunnel or app at this URL is disabled or deleted. Enable it, or enter its current URL."),
-        // Power Automate and Logic Apps, whose URLs are signed.
+        // Returned by Power Automate and Logic Apps, whose URLs are signed.
         (a => a.Scheme is not null && a.Contains("Shared Access scheme", "Only one scheme should be used"),
             ErrorKind.WrongAuthorization,
             "This workflow authenticates only with the signature in its URL. Remove the Authorization value."),
@@ -63,7 +66,7 @@ public static partial class ResponseRules
             "The URL's signature is missing or invalid. Copy the full URL from the workflow again, including “sig=”."),
         (a => a.Contains("OAuth authorization scheme", "MisMatchingOAuthClaims", "access control policy"), ErrorKind.WrongUrl,
             "The workflow accepts requests only from its own organization. Allow anyone to trigger it, then copy its URL again."),
-        // AWS API Gateway, Kong.
+        // Returned by AWS API Gateway and Kong.
         (a => a.Contains(
                 "Missing Authentication Token", "not a valid key=value pair", "requires 'Credential' parameter",
                 "no Route matched with those values"),
@@ -72,7 +75,7 @@ public static partial class ResponseRules
         (a => a.Contains("No API key found", "missing subscription key", "invalid subscription key"),
             ErrorKind.WrongAuthorization,
             "The API gateway requires an API key. Add it as a custom header in the settings."),
-        // nginx, Apache, Go.
+        // Returned by nginx, Apache and Go.
         (a => a.Contains(
                 "plain HTTP request was sent to HTTPS port", "speaking plain HTTP to an SSL-enabled server port",
                 "HTTP request to an HTTPS server"),
@@ -80,13 +83,13 @@ public static partial class ResponseRules
         (a => a.Contains("No required SSL certificate was sent"), ErrorKind.EndpointSetup,
             "The endpoint requires a client certificate, which is not supported. Exempt this URL, and verify webhook signatures "
             + "instead."),
-        // Django in debug mode.
+        // Returned by Django in debug mode.
         (a => a.Contains("doesn't end in a slash"), ErrorKind.WrongUrl, "The URL needs a trailing slash."),
-        // Django, Rails, Vite, webpack, IIS.
+        // Returned by Django, Rails, Vite, webpack and IIS.
         (a => a.Contains("Invalid HTTP_HOST header", "Blocked host", "allowedHosts", "Invalid Host header", "Invalid Hostname"),
             ErrorKind.EndpointSetup,
             "The application does not recognize this host name. Add it to the application's allowed hosts."),
-        // Laravel, Django, Rails, ASP.NET, Yii, SAP and others.
+        // Returned by Laravel, Django, Rails, ASP.NET, Yii, SAP and others.
         (a => a.Status == 419
                 || (a.Status is 400 or 403 or 422
                     && (a.Header("X-CSRF-Token").Equals("Required", StringComparison.OrdinalIgnoreCase)
@@ -99,11 +102,11 @@ public static partial class ResponseRules
             "The CDN in front of the endpoint blocks POST requests. Allow POST in the CDN's configuration."),
         (IsFirewall, ErrorKind.EndpointSetup,
             "A firewall or bot check blocked the request. Allow POST requests to this URL."),
-        // Google Cloud Run and Functions.
+        // Returned by Google Cloud Run and Cloud Functions.
         (a => a.Contains("Your client does not have permission to get URL"), ErrorKind.EndpointSetup,
             "The service requires cloud IAM authentication. Allow unauthenticated requests, and verify webhook signatures "
             + "instead."),
-        // Slack, Teams, Discord, Google Chat.
+        // Returned by Slack, Teams, Discord and Google Chat.
         (a => a.Contains(
                 "no_text", "Summary or Text is required", "Cannot send an empty message", "Invalid JSON payload received"),
             ErrorKind.EndpointSetup,

@@ -83,7 +83,8 @@ public sealed record EventsAccepted(EventsDelivered? Delivered, IReadOnlyList<Ev
 public sealed record EventDelivered(AttemptRecord Attempt, bool RestoresBudget)
 {
     /// <summary>
-    /// A copy of the payload for a late delivery, since the record that accepted the event expires sooner; otherwise null.
+    /// A copy of the payload if the delivery was late; otherwise null. The record that accepted the event would expire before the
+    /// payload's retention period ends.
     /// </summary>
     public LatePayload? Late { get; init; }
 }
@@ -165,12 +166,12 @@ public sealed record DeliveredEventReplayed(string EventId, DateTimeOffset At, R
 /// <summary>An operator permanently dropped a queued or parked event.</summary>
 public sealed record EventDropped(string EventId, DateTimeOffset At) : SubscriptionEvent(At);
 
-/// <summary>Sequence numbers were assigned to the events that an older version accepted.</summary>
+/// <summary>Records that events accepted by an older version, which had no sequence numbers, have now been numbered.</summary>
 public sealed record EventsNumbered(DateTimeOffset At) : SubscriptionEvent(At);
 
 /// <summary>
-/// Summarizes deleted records for delivery statements. It is written only where a snapshot covers the journal, and does not
-/// change the state.
+/// Summarizes deleted records for delivery statements. It does not change the state, and is written only to the part of the
+/// journal that a snapshot already covers.
 /// </summary>
 public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTimeOffset At) : SubscriptionEvent(At);
 
@@ -182,6 +183,6 @@ public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset
 /// <param name="At">When the acknowledgement was recorded.</param>
 public sealed record OperatorsNotified(long UpTo, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    /// <summary>A no-op record, for when only the sequence number or the commit matters.</summary>
+    /// <summary>A no-op record, written only to advance the sequence number or to force a commit.</summary>
     public static OperatorsNotified NoOp(DateTimeOffset at) => new(0, at);
 }

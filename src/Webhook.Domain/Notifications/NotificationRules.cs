@@ -56,7 +56,7 @@ internal static class NotificationRules
         var outage = earlier is null ? new Outage(e.At, 1) : earlier with { Suspensions = earlier.Suspensions + 1 };
         if (earlier is not null && e.At - (earlier.ToldAt ?? earlier.Since) < RepeatAfter)
         {
-            // Each new event resumes a dead endpoint's subscription, which is then suspended again. Operators already know.
+            // A dead endpoint's subscription is resumed by each new event and then suspended again. Don't notify every time.
             return after with { Notifications = after.Notifications with { Outage = outage } };
         }
 

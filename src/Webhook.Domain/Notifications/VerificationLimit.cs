@@ -3,10 +3,10 @@ namespace Webhook.Domain.Notifications;
 /// <summary>Rate limit on a subscription's verification emails, which can be sent to any address.</summary>
 /// <param name="SentTo">Identifies the recipient of the last email; empty if none was sent.</param>
 /// <param name="SentAt">When the last email was sent, UTC.</param>
-/// <param name="Count">Emails sent since the last day without any.</param>
+/// <param name="Count">The number of emails sent. Resets after a day without an email.</param>
 public sealed record VerificationLimit(string SentTo, DateTimeOffset SentAt, int Count)
 {
-    /// <summary>Counted across addresses, so changing the address does not bypass the limit.</summary>
+    /// <summary>The maximum number of emails, counted across addresses so that changing the address does not bypass it.</summary>
     public const int MaxEmails = 5;
 
     /// <summary>The state before the first email.</summary>
@@ -17,7 +17,10 @@ public sealed record VerificationLimit(string SentTo, DateTimeOffset SentAt, int
 
     private static readonly TimeSpan ResetDelay = TimeSpan.FromDays(1);
 
-    /// <summary>The earliest time for the next email to <paramref name="contact"/>. A corrected typo need not wait.</summary>
+    /// <summary>
+    /// The earliest time for the next email to <paramref name="contact"/>. The resend delay does not apply to a different
+    /// address, so a typo can be corrected immediately.
+    /// </summary>
     public DateTimeOffset AllowedAt(string contact) =>
         Count >= MaxEmails ? SentAt + ResetDelay
         : contact == SentTo ? SentAt + ResendDelay

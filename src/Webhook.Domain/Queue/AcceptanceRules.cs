@@ -44,7 +44,7 @@ internal static class AcceptanceRules
 
         if (IsFull(policy, state.Held, command.Payload.Length))
         {
-            // A rejected event still counts as new data: it ends the suspension, so that the queue can drain.
+            // Even a rejected event ends a suspension, so that a full queue can drain.
             var resumed =
                 state.IsSuspended && !state.IsPaused
                     ? new[]
@@ -75,9 +75,9 @@ internal static class AcceptanceRules
         held.Count >= policy.EventLimit || held.Bytes + payloadBytes > DeliveryPolicy.MaxBytes;
 
     /// <summary>
-    /// Rejects an event because the queue is full. If the endpoint is accepting events, the time since the last delivery serves
-    /// as the retry delay. An endpoint without any failure also gets a delay, since a burst can fill the queue before the first
-    /// delivery.
+    /// Rejects an event because the queue is full. If the endpoint is accepting events, the receipt tells the sender to retry
+    /// after the time that has passed since the last delivery. The sender is also told to retry if nothing has failed yet, since
+    /// a burst can fill the queue before the first delivery.
     /// </summary>
     private static Rejected QueueFull(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command, DateTimeOffset now)
     {

@@ -1,15 +1,15 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// Bounds the memory of all queued events on a node. Once half of it is used, subscriptions with a large backlog get no new
-/// events, and are evicted while they have nothing due. All others are unaffected until the hard limit.
+/// Limits the memory used by all queued events on a node. Once half of the budget is used, subscriptions with a large backlog
+/// reject new events, and are evicted while they have nothing due. Other subscriptions are unaffected until the hard limit.
 /// </summary>
 /// <param name="limit">The hard limit, in bytes.</param>
 public sealed class MemoryBudget(long limit)
 {
     /// <summary>
-    /// The budget is a quarter of the process's memory: events need as much again while they are written, and a snapshot needs
-    /// twice what it holds.
+    /// The budget is a quarter of the process's memory, because writing events doubles their memory use, and saving a snapshot
+    /// takes twice the size of its events.
     /// </summary>
     private const int ProcessMemoryDivisor = 4;
 
@@ -19,27 +19,27 @@ public sealed class MemoryBudget(long limit)
     /// </summary>
     private const int FreeBudgetDivisor = 128;
 
-    /// <summary>Reserved for each recovery, since its size is unknown until it ends.</summary>
+    /// <summary>The memory reserved for each recovery, since a subscription's size is unknown until it has recovered.</summary>
     private const long RecoveryBytes = DeliveryPolicy.MaxBytes;
 
     private readonly Lock _lock = new();
 
-    /// <summary>Subscriptions that are waiting for memory to recover, in order.</summary>
+    /// <summary>Subscriptions whose recovery is waiting for free memory, in order.</summary>
     private readonly LinkedList<Share> _waiting = new();
 
     /// <summary>Evicted subscriptions with a large backlog. They recover after those in <see cref="_waiting"/>.</summary>
     private readonly LinkedList<Share> _waitingLarge = new();
 
-    /// <summary>Subscriptions that hold events and have nothing due, by size.</summary>
+    /// <summary>Subscriptions that have events in memory but no attempt due, sorted by size.</summary>
     private readonly SortedSet<Share> _evictable = new(Share.BySize);
     private long _held;
     private int _recovering;
     private long _lastShareId;
 
-    /// <summary>The fraction in use; 1 is the hard limit.</summary>
+    /// <summary>The fraction of the budget in use; 1 is the hard limit.</summary>
     public double Used => (double)Volatile.Read(ref _held) / limit;
 
-    /// <summary>Whether large backlogs are being rejected and evicted.</summary>
+    /// <summary>Whether memory is low, so that subscriptions with a large backlog reject events and may be evicted.</summary>
     public bool IsScarce => Used >= 0.5;
 
     /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
@@ -54,7 +54,10 @@ public sealed class MemoryBudget(long limit)
     private bool IsLarge(long backlogBytes) =>
         IsScarce && backlogBytes > Math.Max(0, limit - Volatile.Read(ref _held)) / FreeBudgetDivisor;
 
-    /// <summary>Large backlogs leave the last quarter alone, or their retries would take the node to its hard limit.</summary>
+    /// <summary>
+    /// Whether there is memory for the next recovery in <paramref name="queue"/>. Large backlogs may not use the last quarter of
+    /// the budget, or recovering them for retries would push the node to its hard limit.
+    /// </summary>
     private bool CanRecoverFrom(LinkedList<Share> queue) =>
         _held + (_recovering * RecoveryBytes) < (queue == _waitingLarge ? limit - (limit / 4) : limit);
 
@@ -65,16 +68,16 @@ public sealed class MemoryBudget(long limit)
         internal static readonly Comparer<Share> BySize =
             Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
 
-        /// <summary>What an event needs in addition to its payload.</summary>
+        /// <summary>The memory that an event uses in addition to its payload.</summary>
         private const int EventOverheadBytes = 512;
 
         private readonly long _id = Interlocked.Increment(ref budget._lastShareId);
 
-        /// <summary>Its node in a recovery queue; allocated on first use.</summary>
+        /// <summary>This share's node in a recovery queue; allocated on first use.</summary>
         private LinkedListNode<Share>? _queueNode;
         private Action? _onAdmitted;
 
-        /// <summary>Not null exactly while the share is in <see cref="_evictable"/>.</summary>
+        /// <summary>The eviction callback. Set if and only if the share is in <see cref="_evictable"/>.</summary>
         private Action? _onEvictionRequested;
         private bool _isRecovering;
 
@@ -87,10 +90,10 @@ public sealed class MemoryBudget(long limit)
         /// <summary>Whether memory is scarce and this backlog is large.</summary>
         public bool ShouldBeEvicted => budget.IsLarge(Bytes);
 
-        /// <summary>Reserves memory for a recovery, or queues for it.</summary>
+        /// <summary>Reserves memory for a recovery, or queues the recovery until memory is available.</summary>
         /// <param name="onAdmitted">Called once when a queued recovery may start.</param>
-        /// <param name="isUrgent">Whether it goes to the front of the queue.</param>
-        /// <param name="backlogBytes">What the subscription held when it was evicted; 0 if unknown.</param>
+        /// <param name="isUrgent">Whether the recovery goes to the front of the queue.</param>
+        /// <param name="backlogBytes">The size of the subscription's backlog when it was evicted; 0 if unknown.</param>
         /// <returns>Whether the recovery may start immediately.</returns>
         public bool TryReserve(Action onAdmitted, bool isUrgent = false, long backlogBytes = 0)
         {
@@ -123,8 +126,8 @@ public sealed class MemoryBudget(long limit)
             }
         }
 
-        /// <summary>Marks the subscription as having nothing due, or removes the mark.</summary>
-        /// <param name="onEvictionRequested">Called once when its memory is needed; null removes the mark.</param>
+        /// <summary>Sets whether the subscription may be evicted, which is the case while it has no attempt due.</summary>
+        /// <param name="onEvictionRequested">Called once when the memory is needed; null prevents eviction.</param>
         public void SetEvictable(Action? onEvictionRequested)
         {
             lock (budget._lock)
@@ -137,8 +140,10 @@ public sealed class MemoryBudget(long limit)
             }
         }
 
-        /// <summary>Reports what the subscription holds. The first call ends its recovery.</summary>
-        /// <param name="held">Its events.</param>
+        /// <summary>
+        /// Updates the subscription's memory use. The first call also releases the reservation for its recovery.
+        /// </summary>
+        /// <param name="held">The subscription's queued and parked events.</param>
         /// <param name="arriving">Payload bytes of events that are not in <paramref name="held"/> yet.</param>
         public void Hold(EventQueue held, int arriving)
         {
@@ -149,7 +154,7 @@ public sealed class MemoryBudget(long limit)
             }
         }
 
-        /// <summary>Releases the subscription's memory, its reservation and its place in a queue.</summary>
+        /// <summary>Releases the subscription's memory and reservation, and removes it from any recovery queue.</summary>
         public void Release() => Charge(0);
 
         private void Charge(long bytes)
@@ -167,7 +172,7 @@ public sealed class MemoryBudget(long limit)
             }
         }
 
-        /// <summary>The size is the sort key, so it may change only while the share is out of the set.</summary>
+        /// <summary>Removes the share from the sorted set while its size changes, because the size is the sort key.</summary>
         private void Update(long bytes, Action? onEvictionRequested)
         {
             if (_onEvictionRequested is not null)
@@ -192,7 +197,10 @@ public sealed class MemoryBudget(long limit)
             }
         }
 
-        /// <summary>Requests one eviction for each change. An eviction is a change too, so this continues as needed.</summary>
+        /// <summary>
+        /// If memory is low, asks the largest evictable backlog to release its memory. Each eviction calls this method again, so
+        /// evictions continue as long as necessary.
+        /// </summary>
         private void RequestEviction()
         {
             if (budget.IsScarce && budget._evictable.Max is { ShouldBeEvicted: true, _onEvictionRequested: { } evict } largest)

@@ -28,8 +28,8 @@ internal static class ReplayRules
                     new ParkedEventReplayed(held.EventId, now, held.Payload) { AcceptedAt = held.AcceptedAt })
             .ToList();
         // compat: 0.3
-        // Every replay starts here, so deferred events are retried once per replay, not once per replayed event. No record is
-        // written during a pause: nothing would be sent, and a 0.3.0 node would treat the record as the end of the pause.
+        // Every replay runs this method first, so deferred events are made due here, once per replay instead of once per event. A
+        // paused subscription skips that record: nothing would be sent, and a 0.3.0 node would read it as ending the pause.
         return new Decision(
             events.Count == 0 ? ResumeIfNeeded(state, now, !state.IsPaused && !state.Held.Deferred.IsEmpty) : events,
             new CommandReply.Direct(new Replayed(found.Count, ids.Except(found).ToList())));

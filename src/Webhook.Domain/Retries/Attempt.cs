@@ -6,7 +6,7 @@ namespace Webhook.Domain;
 /// </summary>
 /// <param name="CreationRecord">The subscription's creation record at the start. If it changes, the outcome is ignored.</param>
 /// <param name="RetryEpoch">The retry epoch at the start. A failure counts only if the epoch is unchanged.</param>
-/// <param name="ControlVersion">The control version at the start. While it is unchanged, the event is still queued.</param>
+/// <param name="ControlVersion">The control version at the start. If it is unchanged, the event cannot have been dropped.</param>
 /// <param name="Settings">The settings that the POST uses. The outcome says nothing about a different endpoint.</param>
 /// <param name="Event">The event being delivered.</param>
 public sealed record Attempt(
@@ -39,7 +39,7 @@ public sealed record Attempt(
     /// <summary>Creates an attempt that starts now.</summary>
     /// <param name="state">The subscription's current state.</param>
     /// <param name="queued">The event to deliver.</param>
-    /// <param name="readySince">The time from which nothing else has blocked the attempt.</param>
+    /// <param name="readySince">When the subscription last became able to start an attempt.</param>
     public static Attempt Create(SubscriptionState state, QueuedEvent queued, DateTimeOffset readySince = default)
     {
         ArgumentNullException.ThrowIfNull(state);

@@ -35,8 +35,8 @@ internal static class AttemptRules
     }
 
     /// <summary>
-    /// Whether a probe must distinguish a broken endpoint from an event that it cannot handle. No probe is sent if the endpoint
-    /// was unreachable or asked for a delay.
+    /// Whether to send another event as a probe, to find out if the endpoint is broken or only this event fails. No probe is sent
+    /// if the endpoint was unreachable or asked for a delay.
     /// </summary>
     public static bool NeedsProbe(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
         Counts(policy, state, outcome, now)
@@ -46,8 +46,8 @@ internal static class AttemptRules
         && !IsRefusal(policy, state, outcome);
 
     /// <summary>
-    /// Whether a refusal or failure counts. Stale outcomes do not. If the endpoint may only be busy, neither does its first error
-    /// response or any 429.
+    /// Whether a refusal or failure counts towards the retry limit. Stale outcomes never count. If the endpoint may just be busy,
+    /// its first error response and all 429 responses do not count either.
     /// </summary>
     public static bool Counts(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
         IsCurrent(state, outcome)
@@ -56,8 +56,8 @@ internal static class AttemptRules
                 || (state.Retry is not { ShortWaits: > 0 } && !outcome.CountsImmediately)));
 
     /// <summary>
-    /// Classifies a completed attempt. The first match wins: from a discarded generation, delivered, transformation failed,
-    /// stale, endpoint possibly busy, refused, only this event fails, endpoint failing.
+    /// Classifies a completed attempt. The cases are checked in this order: discarded generation, delivered, transformation
+    /// failed, stale, endpoint possibly busy, refused, only this event fails, endpoint failing.
     /// </summary>
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now)
     {
@@ -151,8 +151,8 @@ internal static class AttemptRules
         outcome.Result.Outcome == Outcome.Refused && state.ConsecutiveRefusals.Count < DeliveryPolicy.MaxConsecutiveRefusals;
 
     /// <summary>
-    /// Whether a refusal concerns only this event. If the event has used up its retries and no other event was delivered
-    /// meanwhile, the endpoint is suspected instead.
+    /// Whether to blame a refusal on the event rather than the endpoint. The endpoint is blamed once the event has used up its
+    /// retries with no other event delivered in between.
     /// </summary>
     private static bool IsRefusal(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome) =>
         CountsAsRefusal(state, outcome)
@@ -191,7 +191,7 @@ internal static class AttemptRules
     {
         var record = AttemptRecord.From(outcome.Attempt, outcome.Result, counted);
         var redacted = record.WithoutResponse();
-        // Most responses have nothing to remove, which saves the lookup.
+        // Check the response first: most have nothing to remove, so the queue lookup is skipped.
         return ReferenceEquals(redacted, record) || state.Held.Find(record.EventId) is not null ? record : redacted;
     }
 

@@ -79,8 +79,8 @@ public static class DeliveryPlanner
         && !(now - inFlight.UnrecordedSince > InFlightAttempts.MaxUnrecordedTime);
 
     /// <summary>
-    /// Picks the probe: the newest event that is not deferred and has not failed as a probe yet, preferably one that overtakes no
-    /// older event of its learner. Null if the failed event is the only durable one.
+    /// Picks the event to send as a probe: the newest event that is not deferred and has not already failed as a probe. Prefers
+    /// events that keep their learner's order. Returns null if the failed event is the only durable event.
     /// </summary>
     public static QueuedEvent? Probe(
         SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
@@ -136,7 +136,9 @@ public static class DeliveryPlanner
         return outdated;
     }
 
-    /// <summary>Comparing the control version first avoids the queue lookup in the common case.</summary>
+    /// <summary>
+    /// Whether the attempt's event has left the queue. Comparing the control version first usually avoids the lookup.
+    /// </summary>
     private static bool IsDropped(Attempt attempt, SubscriptionState ahead) =>
         attempt.ControlVersion != ahead.ControlVersion && !ahead.Held.Queued.ContainsKey(attempt.Position);
 
@@ -225,7 +227,10 @@ public static class DeliveryPlanner
         return learners;
     }
 
-    /// <summary>Also compares ids, because dropping and replaying an event during its attempt changes its position.</summary>
+    /// <summary>
+    /// Whether the event is in flight. Also compares ids, because dropping and replaying an event during its attempt changes its
+    /// position.
+    /// </summary>
     private static bool IsInFlight(QueuedEvent held, InFlightAttempts inFlight)
     {
         foreach (var attempt in inFlight.Attempts)
@@ -242,7 +247,7 @@ public static class DeliveryPlanner
     private static Backoff? NextDeferral(SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
     {
         var deferred = ahead.Held.Deferred;
-        // The search never matches, so its complement is the index of the first deferral that has not expired.
+        // The key is never found, so the complement of the result is the index of the first deferral that has not expired.
         for (var i = ~deferred.IndexOf((now, long.MaxValue)); i < deferred.Count; i++)
         {
             var position = deferred[i].Position;

@@ -12,10 +12,10 @@ namespace Webhook.Domain;
 /// </remarks>
 public sealed record InFlightAttempts
 {
-    /// <summary>No attempt starts while this many deliveries are unrecorded.</summary>
+    /// <summary>New attempts are blocked while this many deliveries are not yet durable in the journal.</summary>
     public const int MaxUnrecorded = 64;
 
-    /// <summary>No attempt starts while a delivery has been unrecorded for longer than this.</summary>
+    /// <summary>New attempts are blocked while a delivery has been waiting longer than this to become durable.</summary>
     public static readonly TimeSpan MaxUnrecordedTime = TimeSpan.FromMilliseconds(100);
 
     public static readonly InFlightAttempts None = new();

@@ -10,8 +10,8 @@ internal static class RetryRules
     public const int TooManyRequests = 429;
 
     /// <summary>
-    /// How many short retries (seconds apart) a recently healthy endpoint gets before regular retries are used. 429 responses are
-    /// limited by time instead.
+    /// How many short retries (seconds apart) a recently healthy endpoint gets before the regular retries start. For 429
+    /// responses, short retries are limited by time instead.
     /// </summary>
     private const int MaxShortWaits = 2;
 
@@ -84,7 +84,8 @@ internal static class RetryRules
             return new AttemptFailed(record, FailureConsequence.Suspend, hold, now);
         }
 
-        // After short retries, the interval is measured from the first failure, unless it has already passed.
+        // Short retries must not delay the regular retry: schedule it one interval after the first failure, unless that time has
+        // already passed.
         var since = shortWaits > 0 && retry.RateLimitedSince is null && state.FailingSince + policy.Interval > now
             ? state.FailingSince
             : null;

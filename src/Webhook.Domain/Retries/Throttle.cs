@@ -7,11 +7,14 @@ namespace Webhook.Domain;
 /// </summary>
 public sealed record Throttle
 {
-    /// <summary>No throttling. The first non-2xx response will not count.</summary>
+    /// <summary>
+    /// No throttling. The first non-2xx response gets a short retry and does not count towards the retry limit.
+    /// </summary>
     public static readonly Throttle None = new();
 
     /// <summary>
-    /// How many error responses count immediately after a short retry has shown that the endpoint is not just busy.
+    /// How many error responses skip the short retry once a short retry has failed, which shows that the endpoint is not just
+    /// busy.
     /// </summary>
     private const int ImmediateFailures = 10;
 
@@ -25,7 +28,7 @@ public sealed record Throttle
     /// <summary>The pause in progress; null if there is none.</summary>
     public Backoff? CurrentPause { get; private init; }
 
-    /// <summary>Whether the next error response counts without a short retry first.</summary>
+    /// <summary>Whether the next error response counts towards the retry limit without a short retry first.</summary>
     public bool CountsImmediately => Pause == TimeSpan.Zero && ImmediateFailuresLeft > 0;
 
     /// <summary>Positions of events that failed as probes. Other events are preferred for the next probe.</summary>
@@ -50,7 +53,7 @@ public sealed record Throttle
         return Pause == TimeSpan.Zero ? this : this with { Pause = Pause > MinPause ? Pause * 0.9 : TimeSpan.Zero };
     }
 
-    /// <summary>Tracks a refusal or failure that counts.</summary>
+    /// <summary>Updates the throttle after a refusal or failure that counts towards the retry limit.</summary>
     /// <param name="retry">The retry that preceded the attempt; null if there was none.</param>
     public Throttle AfterFailure(Retry? retry) =>
         retry is { ShortWaits: 1 } ? this with { ImmediateFailuresLeft = ImmediateFailures }
@@ -60,7 +63,7 @@ public sealed record Throttle
     public Throttle AfterFailedProbe(long position)
     {
         var failed = FailedProbes.Add(position);
-        // A repeated probe means that every candidate was tried, so a new round starts.
+        // If this event has already failed as a probe, every candidate has been tried, so start a new round.
         return this with { FailedProbes = ReferenceEquals(failed, FailedProbes) ? [position] : failed };
     }
 

@@ -36,7 +36,10 @@ public sealed record EventSummary(long Number, string EventId)
     /// <summary>Adds the delivery time.</summary>
     public EventSummary Delivered(DateTimeOffset at) => this with { DeliveredAt = Truncate(at) };
 
-    /// <summary>Adds a later entry for the same event. The acceptance decides the id, so an erased id stays erased.</summary>
+    /// <summary>
+    /// Merges a later entry for the same event. The id comes from the entry that has the acceptance time, so an erased id stays
+    /// erased.
+    /// </summary>
     public EventSummary With(EventSummary other)
     {
         ArgumentNullException.ThrowIfNull(other);
@@ -49,7 +52,10 @@ public sealed record EventSummary(long Number, string EventId)
     /// <summary>Removes everything that could identify the learner.</summary>
     public EventSummary Erased() => this with { EventId = "", Learner = default };
 
-    /// <summary>Summaries store milliseconds, and a sweep must not move an event into another time range.</summary>
+    /// <summary>
+    /// Truncates to milliseconds, the precision of stored summaries, so that summarizing an event cannot move it into another
+    /// time range.
+    /// </summary>
     private static DateTimeOffset Truncate(DateTimeOffset at) =>
         DateTimeOffset.FromUnixTimeMilliseconds(at.ToUnixTimeMilliseconds());
 }

@@ -11,7 +11,7 @@ namespace Webhook.Domain;
 /// <param name="id">The subscription's id.</param>
 /// <param name="policy">The retry interval, the number of retries and the limits.</param>
 /// <param name="effects">Persists the records.</param>
-/// <param name="complete">Called for a write without a record of its own, once all earlier records are durable.</param>
+/// <param name="complete">Completes a write that has no record of its own, once all earlier records are durable.</param>
 internal sealed class PendingWrites(
     string id, DeliveryPolicy policy, ISubscriptionEffects effects, Action<PendingWrite, DateTimeOffset> complete)
 {
@@ -21,7 +21,7 @@ internal sealed class PendingWrites(
     /// <summary>Events that arrived during a write; null if there are none.</summary>
     private RequestBatch? _bufferedEvents;
 
-    /// <summary>Deliveries that are not being written yet; null if there are none.</summary>
+    /// <summary>Deliveries that are waiting to be written; null if there are none.</summary>
     private List<RecordOutcome>? _bufferedDeliveries;
     private DateTimeOffset _firstDeliveryAt;
     private bool _isWritingDeliveries;
@@ -31,8 +31,8 @@ internal sealed class PendingWrites(
     public SubscriptionState Ahead { get; set; } = SubscriptionState.Initial;
 
     /// <summary>
-    /// Set after a failed write, whose record may exist on the primary database but not on its standby. No reply may rely on it
-    /// until a later record is confirmed.
+    /// Set after a failed write, whose record may exist on the primary database but not on its standby. Replies must not rely on
+    /// that record until a later record is confirmed.
     /// </summary>
     public bool IsLastRecordUnconfirmed { get; set; }
 
@@ -114,7 +114,7 @@ internal sealed class PendingWrites(
     {
         if (_bufferedDeliveries is not null)
         {
-            // The record of buffered events may include them.
+            // Flush buffered events first, because their record may include the deliveries.
             FlushEvents(now);
         }
 
@@ -135,7 +135,10 @@ internal sealed class PendingWrites(
         return _pending!.Dequeue();
     }
 
-    /// <summary>Completes the writes that were only waiting for the confirmed one, and starts the next batch of events.</summary>
+    /// <summary>
+    /// Completes the writes that have no record and were only waiting for the confirmed write, then starts the next batch of
+    /// events.
+    /// </summary>
     public void Continue(DateTimeOffset now)
     {
         while (_pending!.TryPeek(out var next) && next.After is null)
@@ -202,7 +205,7 @@ internal sealed class PendingWrites(
             return;
         }
 
-        // Negative if the clock was set back.
+        // The elapsed time is negative if the clock was set back.
         var waited = now - _firstDeliveryAt;
         if (!WriteCoalescing.MayWait(policy, Ahead, inFlight, now) || waited < TimeSpan.Zero || waited >= policy.CoalescingDelay)
         {
@@ -231,7 +234,7 @@ internal sealed class PendingWrites(
                 return;
             }
 
-            // Committing a no-op record confirms the ones before it.
+            // Write a no-op record. Once it commits, the unconfirmed record before it is known to be durable too.
             records = [OperatorsNotified.NoOp(now)];
         }
 
@@ -251,21 +254,23 @@ internal sealed class PendingWrites(
     }
 }
 
-/// <summary>A record that is being written, and what depends on it.</summary>
+/// <summary>A record that is being written, with the replies and deliveries that depend on it.</summary>
 internal sealed class PendingWrite
 {
-    /// <summary>The state after the record. Null if there is no record, and the replies only wait for earlier ones.</summary>
+    /// <summary>The state after the record. Null if this write has no record and only waits for earlier records.</summary>
     public SubscriptionState? After { get; set; }
 
     public RequestBatch? Requests { get; init; }
 
-    /// <summary>The replies to the first <see cref="Requests"/>, in order. The rest belong to a later write.</summary>
+    /// <summary>
+    /// The replies to <see cref="Requests"/>, in order. Requests beyond the last reply belong to a later write.
+    /// </summary>
     public IReadOnlyList<CommandReply> Replies { get; init; } = [];
 
     /// <summary>The deliveries in the record; null if there are none.</summary>
     public List<RecordOutcome>? Deliveries { get; set; }
 
-    /// <summary>A delivered probe, which is recorded together with the failure that caused it.</summary>
+    /// <summary>A successful probe, which is recorded together with the failure that triggered it.</summary>
     public RecordOutcome? DeliveredProbe { get; init; }
 
     /// <summary>Whether the record holds the outcome of an attempt.</summary>

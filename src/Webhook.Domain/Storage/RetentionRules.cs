@@ -3,8 +3,8 @@ using Webhook.Domain.Events;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Rules for how long personal data is kept. Records are deleted by age, which would delete the payload of a late delivery too
-/// early, so that delivery's record gets a copy of the payload.
+/// Rules for how long personal data is kept. Records are deleted by age, so the payload of an event that was delivered late would
+/// be deleted too early. To prevent that, the delivery's record gets a copy of the payload.
 /// </summary>
 public static class RetentionRules
 {

@@ -119,7 +119,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     public void Failed(SubscriptionState durable)
     {
         _isSaving = false;
-        // The saved snapshot may contain data that has since expired from the state.
+        // Don't reuse the previous snapshot: it may contain data that has since expired from the state.
         _lastStored = 0;
         (_lastTried, _lastTriedPosition) = (durable.Sequence, durable.LastPosition);
         PostponeDeletion();
@@ -149,7 +149,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     /// </summary>
     public void DeleteDiscarded(SubscriptionState durable)
     {
-        // A deletion in progress either covers all dropped payloads or is followed by another deletion.
+        // Nothing to do during a deletion: any dropped payloads that it misses are deleted right after it.
         if (_discarded.Count > 0 && _deletion is null)
         {
             _hasNewlyDiscarded = true;
@@ -207,7 +207,8 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     }
 
     /// <summary>
-    /// Abandons a deletion that has not started. A timer retries dropped payloads; the requester retries expired payloads.
+    /// Cancels a deletion that has not started. Deleting dropped payloads is retried by a timer; deleting expired payloads is
+    /// retried by the requester.
     /// </summary>
     private void PostponeDeletion()
     {
@@ -264,8 +265,9 @@ public sealed record PayloadDeletion(
 public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList<StoredPayload> Discarded)
 {
     /// <summary>
-    /// Recreates the records missing from a database that ends at <paramref name="highest"/>, ordered by sequence number. The
-    /// snapshot has the state; these records restore the payloads for the event history, and the journal's last sequence number.
+    /// Rebuilds the records after <paramref name="highest"/> that the database has lost, ordered by sequence number. The snapshot
+    /// already has the state, so these records only restore the payloads for the event history and the journal's last sequence
+    /// number.
     /// </summary>
     public IReadOnlyList<KeyValuePair<long, SubscriptionEvent>> RecordsAfter(long highest, DateTimeOffset now)
     {

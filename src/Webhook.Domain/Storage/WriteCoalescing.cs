@@ -23,7 +23,7 @@ public static class WriteCoalescing
     public const int MaxEventBytes = 64 * 1024;
 
     /// <summary>
-    /// If events arrive at most this far apart, the next event is expected within about
+    /// Events that arrive at most this far apart form a burst, in which the next event is expected within about
     /// <see cref="DeliveryPolicy.CoalescingDelay"/> of a delivery.
     /// </summary>
     private static readonly TimeSpan MaxBurstGap = TimeSpan.FromMilliseconds(150);
@@ -36,8 +36,8 @@ public static class WriteCoalescing
         && (HasMoreToSend(ahead, inFlight) || IsBurst(policy, ahead.Deduplication, now));
 
     /// <summary>
-    /// Decides on a batch of events, and combines the accepted events and the buffered deliveries into one record. Stops at an
-    /// event that needs its own record.
+    /// Accepts or rejects a batch of events, and combines the accepted events and the buffered deliveries into one record. Stops
+    /// at an event that needs its own record.
     /// </summary>
     /// <param name="policy">The queue's limits.</param>
     /// <param name="state">The state including pending writes.</param>
@@ -102,10 +102,10 @@ public static class WriteCoalescing
         state is { Retry: null, LastError: null, IsStopped: false, Notifications.Outage: null };
 }
 
-/// <summary>The result of deciding on a batch of events.</summary>
+/// <summary>The records and replies for a batch of incoming events.</summary>
 /// <param name="Events">The records to persist; empty if nothing changes.</param>
 /// <param name="Replies">
-/// One reply for each decided event, sent once the records are durable. The remaining events go into the next batch.
+/// One reply for each processed event, sent once the records are durable. Unprocessed events go into the next batch.
 /// </param>
 /// <param name="After">The state after the record; null if it has not been computed.</param>
 /// <param name="RecordsDeliveries">Whether the record includes the buffered deliveries.</param>

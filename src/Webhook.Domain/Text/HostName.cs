@@ -111,7 +111,7 @@ public static class HostName
             return mark.Letters.IndexOf(letter, StringComparison.Ordinal) is >= 0 and var at ? mark.Composed[at] : null;
         }
 
-        // Korean syllables follow a formula (Unicode, section 3.12).
+        // Hangul syllables are composed arithmetically, without a table (Unicode, section 3.12).
         var (leading, vowel, trailing) = (letter - FirstLeading, next - FirstVowel, next - BeforeTrailing);
         var syllable = letter - FirstSyllable;
         return leading is >= 0 and < 19 && vowel is >= 0 and < Vowels

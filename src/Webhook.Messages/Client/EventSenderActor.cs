@@ -101,7 +101,7 @@ internal sealed class EventSenderActor : UntypedActor
             _receipts);
 
     /// <summary>
-    /// A retried event. Retries are never batched, so a node that predates batches costs the sender only one retry.
+    /// A retried event. Retries are never batched, so an older node that cannot read batches causes only one retry.
     /// </summary>
     internal sealed record Retry(RenderedEvent Event) : INoSerializationVerificationNeeded;
 }

@@ -22,8 +22,8 @@ internal sealed class PendingReceipts : IDisposable
     private volatile bool _hasTimedOut;
 
     /// <summary>
-    /// Whether a call was abandoned since the last receipt. If so, <see cref="Silence"/> is not reset when nothing is pending for
-    /// a moment.
+    /// Whether a call was abandoned since the last receipt. If so, <see cref="Silence"/> keeps growing even if briefly no event
+    /// is pending.
     /// </summary>
     private volatile bool _wasAbandoned;
 
@@ -150,7 +150,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
     /// <summary>A receipt that arrived before <see cref="Renew"/> was called, after a timeout or a temporary rejection.</summary>
     private Receipt? _late;
 
-    /// <summary>Created lazily, when another call with the same ids has to wait.</summary>
+    /// <summary>Signals disposal. Created only when another call with the same ids has to wait.</summary>
     private TaskCompletionSource? _ended;
     private bool _isDisposed;
 
@@ -205,7 +205,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
     /// <summary>Completes the wait with null if its deadline has passed, and returns whether it did.</summary>
     public bool TimeOutIfOverdue(long now)
     {
-        // Read the source before the deadline, so that an old deadline cannot time out a renewed source.
+        // Read the completion source before the deadline, so that a concurrent Renew is not timed out by the old deadline.
         var source = _receipt;
         return now >= Volatile.Read(ref _dueAt) && source.TrySetResult(null);
     }

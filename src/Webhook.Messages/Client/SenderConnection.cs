@@ -78,14 +78,14 @@ internal sealed class SenderConnection
         return quarantine.Task;
     }
 
-    /// <returns>Null once the connection is stopped.</returns>
+    /// <returns>The new actor system, or null if the connection was stopped.</returns>
     private async Task<ActorSystem?> RecreateAsync()
     {
         for (var attempt = 1; !_stop.Task.IsCompleted; attempt++)
         {
             try
             {
-                // Off the thread that completed the old system's termination, since this blocks.
+                // Creating the system blocks, so don't run it on the thread that completed the old system's termination.
                 return await Task.Run(() => SenderSystem.Create(_options)).ConfigureAwait(false);
             }
             catch (Exception e)

@@ -11,12 +11,12 @@ namespace Webhook.Messages;
 /// <param name="Events">The events, in the order in which they were sent.</param>
 public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
 {
-    /// <summary>Keeps one batch from occupying the gateway for too long.</summary>
+    /// <summary>The maximum number of events in a batch, so that one batch cannot occupy the gateway for too long.</summary>
     internal const int MaxEvents = 120;
 
     /// <summary>
-    /// Includes ids and trace context. A batch is copied several times in transit, and copies of 85,000 bytes or more would go on
-    /// the large object heap.
+    /// The maximum size of a batch, including ids and trace context. A batch is copied several times in transit, and copies of
+    /// 85,000 bytes or more would go on the large object heap.
     /// </summary>
     internal const int MaxBytes = 80_000;
 

@@ -24,8 +24,8 @@ internal static partial class DateReader
     private const int MaxOffsetHours = 14;
 
     /// <summary>
-    /// Unix timestamps from this value up are milliseconds. That is unambiguous: larger values would be too late as seconds, and
-    /// smaller values too early as milliseconds.
+    /// Unix timestamps at or above this value are read as milliseconds. This is unambiguous: they would be too far in the future
+    /// as seconds, and smaller values would be too far in the past as milliseconds.
     /// </summary>
     private const decimal MinUnixMillis = 100_000_000_000;
 

@@ -9,7 +9,9 @@ namespace Webhook.Messages;
 /// </summary>
 internal static class PayloadRules
 {
-    /// <summary>Tolerance of a score, relative to its maximum. Sums of 32-bit floats are off by less.</summary>
+    /// <summary>
+    /// The tolerance for a score, relative to its maximum. It covers the rounding error in sums of 32-bit floats.
+    /// </summary>
     private const decimal RoundingError = 0.000001m;
 
     /// <summary>Copies a non-empty string.</summary>

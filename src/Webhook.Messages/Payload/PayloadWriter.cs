@@ -23,7 +23,7 @@ internal static class PayloadWriter
 
         WriteDate(writer, "started_at", lesson.StartedAt);
         WriteDate(writer, "completed_at", lesson.CompletedAt);
-        // An empty id means none, and the outbox stores this rendering without normalizing it.
+        // Omit an empty id here, because the outbox stores this JSON without normalizing it.
         WriteText(writer, "via_path_id", string.IsNullOrWhiteSpace(lesson.ViaPathId) ? null : lesson.ViaPathId);
         WriteDate(writer, "assigned_at", lesson.AssignedAt);
         WriteText(writer, "report_card_url", lesson.ReportCardUrl);

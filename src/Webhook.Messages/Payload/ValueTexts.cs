@@ -93,7 +93,7 @@ internal static class ValueTexts
                 text.EnumerateRunes()
                     .Select(character => character switch
                     {
-                        { Value: '\u066B' } => ".", // the Arabic decimal separator
+                        { Value: '\u066B' } => ".", // The Arabic decimal separator.
                         _ when Rune.IsDigit(character) => $"{Rune.GetNumericValue(character)}",
                         _ => character.ToString(),
                     }));

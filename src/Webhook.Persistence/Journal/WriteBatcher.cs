@@ -106,7 +106,7 @@ internal sealed class WriteBatcher
     }
 
     /// <summary>Collects the batch that follows <paramref name="previous"/> and starts writing it.</summary>
-    /// <returns>A task that completes with the batch's statement.</returns>
+    /// <returns>A task whose result is the task of the batch's insert.</returns>
     private async Task<Task> StartBatchAsync(Task<Task> previous)
     {
         var statement = await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);

@@ -84,7 +84,7 @@ internal sealed class WriteRequest : IBatchedWrite
         }
         finally
         {
-            // This releases the next incarnation, so it must come last: stale replies must not arrive after new ones.
+            // This lets the actor's next incarnation recover, so it must come last: stale replies must not follow new ones.
             _onCompleted(this);
             lock (_lock)
             {

@@ -14,7 +14,8 @@ internal sealed class MySqlConnections : ConnectionInterceptor
     private const uint PoolSize = 20;
 
     /// <summary>
-    /// In seconds. Below the journal's <c>call-timeout</c>, so that a write cannot commit after it was reported as failed.
+    /// The command timeout in seconds. It is below the journal's <c>call-timeout</c>, so that a write cannot commit after it was
+    /// reported as failed.
     /// </summary>
     private const uint CommandTimeout = 15;
 

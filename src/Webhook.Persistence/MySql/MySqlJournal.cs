@@ -54,12 +54,17 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
         }
     }
 
-    /// <summary>Includes oversized statements, so that one huge record does not fail other actors' records.</summary>
+    /// <summary>
+    /// Treats an oversized statement as a record error too, so that one huge record does not fail other actors' records.
+    /// </summary>
     private protected override bool IsRecordError(Exception failure) =>
         failure is MySqlException error
         && (error.ErrorCode == MySqlErrorCode.DuplicateKeyEntry || DatabaseRetry.IsTooLarge(error));
 
-    /// <summary>Runs in the insert's transaction, because a proxy may route other reads to a replica.</summary>
+    /// <summary>
+    /// Checks that the required records exist. Runs in the insert's transaction, because a proxy may route other reads to a
+    /// replica.
+    /// </summary>
     private static async Task CheckRequiredAsync(DataConnection connection, IReadOnlyList<RecordKey> required)
     {
         var keys = required.Select((_, i) => $"(persistence_id = @i{i} AND sequence_number = @n{i})");

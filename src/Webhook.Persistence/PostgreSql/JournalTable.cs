@@ -24,8 +24,8 @@ internal sealed class JournalTable(Database database)
         """;
 
     /// <summary>
-    /// Precedes a statement in its transaction. While the table is small, the planner would choose a sequential scan per record
-    /// and keep that plan as the table grows.
+    /// Disables sequential scans for the current transaction. While the table is small, the planner would choose a sequential
+    /// scan per record and keep that plan as the table grows.
     /// </summary>
     private const string DisableSeqScan = "SELECT set_config('enable_seqscan', 'off', true)";
 

@@ -11,11 +11,14 @@ namespace Webhook.Persistence.PostgreSql;
 /// </summary>
 internal sealed class PostgreSqlConnections : CommandInterceptor
 {
-    /// <summary>Connections per node. Four nodes leave 20 of the server's default 100 for administrators and backups.</summary>
+    /// <summary>
+    /// Connections per node. Four nodes use 80 of PostgreSQL's default 100, leaving 20 for administrators and backups.
+    /// </summary>
     public const int PoolSize = 20;
 
     /// <summary>
-    /// In seconds. Below the journal's <c>call-timeout</c>, so that a write cannot commit after it was reported as failed.
+    /// The command timeout in seconds. It is below the journal's <c>call-timeout</c>, so that a write cannot commit after it was
+    /// reported as failed.
     /// </summary>
     public const int CommandTimeout = 15;
 
@@ -42,11 +45,12 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
     /// </summary>
     public static string ApplyDefaults(string connectionString)
     {
-        // PostgreSqlStatements prepares statements itself when that is safe, and needs exclusive use of a connection.
+        // Auto-prepare is off because PostgreSqlStatements prepares statements itself when that is safe. Multiplexing is off
+        // because that class needs exclusive use of a connection.
         var settings = new NpgsqlConnectionStringBuilder(connectionString) { MaxAutoPrepare = 0, Multiplexing = false };
         SetDefault("Maximum Pool Size", PoolSize);
         SetDefault("Command Timeout", CommandTimeout);
-        // Nothing changes session state, and a reset costs seven statements.
+        // Skip the connection reset: we never change session state, and a reset costs seven statements.
         SetDefault("No Reset On Close", true);
         SetDefault("Application Name", "webhook");
         // Npgsql would try Kerberos first and print an error if that library is missing, as it is in the container image.

@@ -13,7 +13,9 @@ namespace Webhook.Persistence.PostgreSql;
 public sealed class PostgreSqlStatements(
     Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots)
 {
-    /// <summary>Local to the transaction, because a pooler shares the session with other clients.</summary>
+    /// <summary>
+    /// Enables synchronous commit for the current transaction only, because a pooler shares the session with other clients.
+    /// </summary>
     private const string EnableSynchronousCommit = "SELECT set_config('synchronous_commit', 'on', true)";
 
     private readonly SessionCheck _session = new();
@@ -156,7 +158,9 @@ public sealed class PostgreSqlStatements(
 
         private readonly ConditionalWeakTable<object, object> _direct = new();
 
-        /// <summary>Never reset, because another pooled connection could look direct by coincidence.</summary>
+        /// <summary>
+        /// Whether a pooler was detected. Never reset, because another pooled connection could look direct by coincidence.
+        /// </summary>
         private volatile bool _isPooled;
 
         /// <summary>Whether sessions default to <c>synchronous_commit=off</c>.</summary>

@@ -104,7 +104,8 @@ internal sealed class RecoveryBatcher
     private const int BusyThreshold = 4;
 
     /// <summary>
-    /// Includes waiting for a connection. Below the snapshot store's <c>call-timeout</c>, after which the result is useless.
+    /// The read timeout, including the wait for a connection. It is below the snapshot store's <c>call-timeout</c>, after which
+    /// the result is useless.
     /// </summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
@@ -187,7 +188,8 @@ internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnl
     public const int RecordLimit = 100;
 
     /// <summary>
-    /// Includes the last record that the snapshot covers, which gives the highest sequence number if no record follows.
+    /// The rows to read per actor. One extra row is for the last record that the snapshot covers, which gives the highest
+    /// sequence number if no record follows.
     /// </summary>
     private const int RowLimit = RecordLimit + 1;
 

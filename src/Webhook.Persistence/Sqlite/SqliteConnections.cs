@@ -27,7 +27,10 @@ internal sealed class SqliteConnections : ConnectionInterceptor
         "PRAGMA secure_delete=ON; PRAGMA synchronous=FULL; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=18432; PRAGMA "
             + "journal_size_limit=75497472";
 
-    /// <summary>Never reset, because a replacement file lacks the state that this node has in memory.</summary>
+    /// <summary>
+    /// Whether the file was deleted or replaced. Never reset, because a replacement file lacks the state that this node has in
+    /// memory.
+    /// </summary>
     private volatile bool _isMoved;
 
     public override void ConnectionOpening(ConnectionEventData eventData, DbConnection connection) => ThrowIfMoved();

@@ -30,7 +30,9 @@ internal sealed class SqliteWriter : IDisposable
     /// <summary>The largest file to vacuum, in bytes. This size takes about a second.</summary>
     private const long MaxVacuumSize = 256 * 1024 * 1024;
 
-    /// <summary>In milliseconds. Kept short because journal writes are blocked in the meantime.</summary>
+    /// <summary>
+    /// The timeout for truncating the WAL, in milliseconds. Kept short because journal writes are blocked meanwhile.
+    /// </summary>
     private const int TruncateWalTimeout = 100;
 
     private readonly SqliteConnection _connection;

@@ -27,7 +27,7 @@ internal static class EventCommands
         var file = new Argument<string>("file") { Description = "JSON file with the event's payload; - for standard input" };
         var id = new Option<string?>("--id")
         {
-            Description = "Event id (default: a hash of the payload, so that resending a file is a duplicate)",
+            Description = "Event id (default: a hash of the payload, so a resent file counts as a duplicate)",
         }.Checked(Ids.CheckEventId);
         var command = new Command("send", "Send an event from a file") { file, Subscription, id };
         command.SetAction(async (parsed, cancellation) =>
@@ -108,7 +108,7 @@ internal static class EventCommands
 
     private static Command Compare()
     {
-        var command = new Command("compare", "Show how refused events differ from accepted events") { Subscription };
+        var command = new Command("compare", "Show how refused events differ from delivered events") { Subscription };
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
                 parsed,
@@ -119,7 +119,7 @@ internal static class EventCommands
 
     private static Command Drop()
     {
-        var command = new Command("drop", "Permanently drop an undelivered event")
+        var command = new Command("drop", "Permanently drop a queued or parked event")
         {
             Id,
             Subscription,

@@ -77,7 +77,7 @@ internal static class SubscriptionCommands
                         parsed,
                         $"{parsed.GetValue(Id)} will stop accepting and delivering events. Its "
                         + $"{held.GetProperty("undelivered")} queued and {held.GetProperty("parked")} parked events will be "
-                        + "deleted unless it is created again within Persistence:Retention (3 days by default).");
+                        + "deleted unless it is reactivated within Persistence:Retention (3 days by default).");
                 }
 
                 return await api.DeleteAsync(path);
@@ -103,8 +103,11 @@ internal static class SubscriptionCommands
             Description = "Parked and delivered events at or after this time (ISO 8601 with an offset)",
         };
         var until = new Option<string?>("--until") { Description = "End of the time range (exclusive)" };
-        var dryRun = new Option<bool>("--dry-run") { Description =
-            "Count the events that --since selects, without replaying them" };
+        var dryRun = new Option<bool>("--dry-run")
+        {
+            Description =
+            "Count the events that --since selects, without replaying them"
+        };
         var command = new Command("replay", "Queue events for redelivery; select them with --event, --all or --since")
         {
             Id,
@@ -177,7 +180,7 @@ internal static class SubscriptionCommands
                     Confirmation.Ask(
                         parsed,
                         $"This rotates the signing secret of {parsed.GetValue(Id)}. The current secret stops working in 24 hours"
-                            + (current.TryGetProperty("previous_secret_until", out _) ? ", and the previous secret now." : "."));
+                            + (current.TryGetProperty("previous_secret_until", out _) ? ", and the previous secret stops working now." : "."));
                 }
 
                 return await api.PostAsync($"{path}/secret");

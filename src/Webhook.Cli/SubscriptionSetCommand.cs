@@ -8,7 +8,7 @@ internal static class SubscriptionSetCommand
     public static Command Create()
     {
         var id = ApiPath.SubscriptionArgument();
-        var callback = new Option<string?>("--callback-url") { Description = "Absolute https URL" };
+        var callback = new Option<string?>("--callback-url") { Description = "Absolute HTTPS URL" };
         var authorization = new Option<string?>("--authorization")
         {
             Description =
@@ -39,7 +39,7 @@ internal static class SubscriptionSetCommand
         var tokenUrl = new Option<string?>("--oauth-token-url")
         {
             Description =
-                "OAuth 2 token URL (client credentials); POSTs then carry a token instead of a fixed Authorization value; \"\" "
+                "OAuth 2.0 token URL (client credentials); POSTs then carry a token instead of a fixed Authorization value; \"\" "
                 + "turns OAuth off",
         };
         var clientId = new Option<string?>("--oauth-client-id") { Description = "OAuth client id" };
@@ -51,7 +51,7 @@ internal static class SubscriptionSetCommand
         var discard = new Option<bool?>("--discard")
         {
             Description =
-                "When restoring a cancelled subscription with a different URL: true (or no value) deletes its events, false "
+                "When reactivating a cancelled subscription with a different URL: true (or no value) deletes its events, false "
                 + "delivers them to the new URL",
         };
         var isNew = new Option<bool>("--new")

@@ -109,8 +109,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
             {
                 // Report unexpected errors as failures. Without a result, the POST would be retried in a tight loop forever.
                 result = new PostResult(
-                    Outcome.Failed, null, $"The exchange with the endpoint broke off ({e.GetType().Name}).",
-                    $"Request failed unexpectedly ({e.GetType().Name}).", null, false,
+                    Outcome.Failed, null, $"Request failed unexpectedly ({e.GetType().Name}).", "", null, false,
                     DateTimeOffset.UtcNow, TimeSpan.Zero)
                 {
                     ErrorKind = e is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.Other,

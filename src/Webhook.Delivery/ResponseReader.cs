@@ -15,7 +15,7 @@ internal static class ResponseReader
 
     /// <summary>The error for a 401 response to a newly fetched OAuth token.</summary>
     public const string TokenRefused =
-        "HTTP 401 Unauthorized. The endpoint refused a new OAuth token. Check that the token URL, client id and scope are what "
+        "HTTP 401 Unauthorized. The endpoint returned 401 even with a new OAuth token. Check that the token URL, client id and scope are what "
         + "the endpoint expects.";
 
     /// <summary>How many characters of the body are diagnosed. Error messages appear near the start.</summary>

@@ -178,7 +178,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             var left = _timeout - _clock.GetElapsedTime(start);
             if (token.Authorization is null || left <= TimeSpan.Zero)
             {
-                var reason = $"OAuth token request failed: {token.Error ?? "it used up the attempt's timeout."}";
+                var reason = $"OAuth token request failed: {token.Error ?? "timed out before the POST could be sent."}";
                 return refused ?? NotSent(Outcome.Failed, reason, token.ErrorKind) with
                 {
                     TimedOut = token.TimedOut || token.Authorization is not null,

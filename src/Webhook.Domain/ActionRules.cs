@@ -33,7 +33,7 @@ internal static class ActionRules
     /// <summary>Returns a rejection if the subscription is cancelled; otherwise null.</summary>
     public static Decision? IfCancelled(SubscriptionState state) =>
         state.IsCancelled
-            ? Decision.Rejected(CommandError.Conflict, "id", "The subscription is cancelled. Create it again first.")
+            ? Decision.Rejected(CommandError.Conflict, "id", "The subscription is cancelled. Reactivate it first.")
             : null;
 
     private static Decision Unchanged => new([], new CommandReply.View(Stored: null));

@@ -457,7 +457,7 @@ public sealed partial class SubscriptionMachine
             result is not null
                 ? new TestSent(webhookId, result)
                 : new CommandRejected(
-                    CommandError.Unavailable, null, "The test was not sent because the node is stopping. Try again."));
+                    CommandError.Unavailable, null, "The test was not sent because the node is shutting down. Retry shortly."));
         Drive(now);
     }
 

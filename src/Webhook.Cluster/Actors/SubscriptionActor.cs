@@ -27,7 +27,7 @@ namespace Webhook.Cluster.Actors;
 /// <item>A failure is persisted with the time of its retry, and <see cref="SetTimer"/> starts the <c>Retry</c> timer.</item>
 /// <item>
 /// Five minutes after the attempt, that timer sends <see cref="TimerFired"/> and step 3 repeats. If three retries fail, nothing
-/// is sent until there is new data.
+/// is sent until a new event arrives.
 /// </item>
 /// <item>After a crash, the shard restarts the actor, and <see cref="OnRecover"/> restores the retry and its timer.</item>
 /// </list>

@@ -86,7 +86,7 @@ internal sealed partial class ContactVerification(
     {
         if (view.Phase == Phase.Cancelled)
         {
-            return new CommandRejected(CommandError.Conflict, "id", "The subscription is cancelled. Create it again first.");
+            return new CommandRejected(CommandError.Conflict, "id", "The subscription is cancelled. Reactivate it first.");
         }
 
         if (view.ContactEmail is null)

@@ -106,8 +106,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
             new MailContent(
                 "Test email",
                 [
-                    "Your Webhook.Actors mail settings are working.",
-                    "Customers get an email like this when their endpoint fails. Their links use the base URL of the link below.",
+                    "Your Webhook.Actors email settings are working.",
+                    "Customers get an email like this when their endpoint fails. Links in those emails use the same base URL as the link below.",
                 ],
                 "Open dashboard")
             {

@@ -78,7 +78,7 @@ public sealed class SettingsWriter(
             return reply is CommandRejected
                 ? reply
                 : new CommandRejected(
-                    CommandError.Conflict, null, "The subscription is cancelled. Create it again first.");
+                    CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
         }
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";

@@ -46,7 +46,7 @@ public sealed class SubscriptionDirectory : IDisposable
             var found = await ExistingIds.FindAsync(database, persistenceIds, cancellation);
             return found.Count == persistenceIds.Length || hasJoined?.Invoke() != false
                 ? found
-                : throw new TimeoutException("This node has not joined a cluster yet; retry on another node.");
+                : throw new TimeoutException("This node has not joined a cluster yet. Retry on another node.");
         })
     {
     }

@@ -43,7 +43,7 @@ public sealed class WebhookMeter
         _accepted = meter.CreateCounter<long>("webhook.events.accepted", "{event}", "Events accepted and stored durably");
         _duplicate = meter.CreateCounter<long>("webhook.events.duplicate", "{event}", "Duplicates of events already accepted");
         _rejected = meter.CreateCounter<long>(
-            "webhook.events.rejected", "{event}", "Events rejected, by reason; senders retry the reason overloaded");
+            "webhook.events.rejected", "{event}", "Events rejected, by reason; senders retry events rejected as overloaded");
         _relayed = meter.CreateCounter<long>(
             "webhook.events.relayed", "{event}",
             "Events that this node forwarded to the node that hosts their subscription");

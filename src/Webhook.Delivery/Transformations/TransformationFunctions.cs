@@ -68,7 +68,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
             if (args[0].IsExpressionType || args[0].Token is not JArray || (byExpression && !args[1].IsExpressionType))
             {
                 throw new TransformationException(
-                    $"The function {Name} takes a list{(byExpression ? " and an expression, as in &age" : "")}.");
+                    $"The function {Name} takes an array{(byExpression ? " and an expression, as in &age" : "")}.");
             }
         }
 

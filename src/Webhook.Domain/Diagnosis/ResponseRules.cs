@@ -61,7 +61,7 @@ public static partial class ResponseRules
         // Returned by Power Automate and Logic Apps, whose URLs are signed.
         (a => a.Scheme is not null && a.Contains("Shared Access scheme", "Only one scheme should be used"),
             ErrorKind.WrongAuthorization,
-            "This workflow authenticates only with the signature in its URL. Remove the Authorization value."),
+            "This workflow authenticates only with the signature in its URL. Remove the Authorization header."),
         (a => a.Contains("Shared Access scheme"), ErrorKind.WrongUrl,
             "The URL's signature is missing or invalid. Copy the full URL from the workflow again, including “sig=”."),
         (a => a.Contains("OAuth authorization scheme", "MisMatchingOAuthClaims", "access control policy"), ErrorKind.WrongUrl,
@@ -114,12 +114,12 @@ public static partial class ResponseRules
             + "{text: join(' completed ', [user.name, lesson.title])}. Discord uses “content” instead of “text”."),
         (a => a.Scheme is not null && a.Contains(
                 "token expired", "token has expired", "token is expired", "jwt expired", "TokenExpired", "ExpiredToken"),
-            ErrorKind.WrongAuthorization, "The token in the Authorization value has expired. Use a long-lived token."),
+            ErrorKind.WrongAuthorization, "The token in the Authorization header has expired. Use a long-lived token."),
         (a => a.LacksScheme("Basic"), ErrorKind.WrongAuthorization,
-            "The endpoint requires a user name and password. Set the Authorization value to “Basic”, a space and the base64 of "
+            "The endpoint requires a user name and password. Set the Authorization header to “Basic”, a space and the base64 of "
             + "name:password."),
         (a => a.LacksScheme("Bearer"), ErrorKind.WrongAuthorization,
-            "The endpoint requires a token. Set the Authorization value to “Bearer”, a space and the token."),
+            "The endpoint requires a token. Set the Authorization header to “Bearer”, a space and the token."),
         (a => a.LacksScheme("Negotiate") || a.LacksScheme("NTLM") || a.LacksScheme("Digest"), ErrorKind.EndpointSetup,
             "The endpoint requires an unsupported authentication scheme. Allow anonymous requests to this URL, and verify "
             + "webhook signatures instead."),

@@ -15,7 +15,7 @@ internal static class AcceptanceRules
         if (!state.IsActive)
         {
             return Reject(command, RejectReason.NoSubscription, state.IsCancelled
-                ? "The subscription was cancelled. Create it again to accept events."
+                ? "The subscription was cancelled. Reactivate it to accept events."
                 : SubscriptionRules.NoSubscription);
         }
 

@@ -47,7 +47,7 @@ internal static class ReplayRules
         {
             return Decision.Rejected(
                 CommandError.Conflict, null,
-                "A learner was erased or the subscription was recreated during the replay. Retry the request.");
+                "A learner's data was erased or the subscription was recreated during the replay. Retry the request.");
         }
 
         if (state.Held.IsParked(command.EventId))

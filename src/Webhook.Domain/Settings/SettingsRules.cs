@@ -152,7 +152,7 @@ public static partial class SettingsRules
         {
             return Invalid(
                 field,
-                "The host is not a valid international domain name (IDNA). Enter it exactly as it is registered.");
+                "The host is not a valid internationalized domain name (IDNA). Enter it exactly as it is registered.");
         }
 
         if (url.Scheme == Uri.UriSchemeHttp && !allowHttp)

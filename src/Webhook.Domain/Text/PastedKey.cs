@@ -28,7 +28,7 @@ public static partial class PastedKey
 
         var hidden = InvisibleCharacters.Find(key) is var (_, phrase) ? $"{phrase}. Remove it." : null;
         return problems.Count > 0
-            ? $"What you entered {string.Join(" and ", problems)}. Enter only the "
+            ? $"The value {string.Join(" and ", problems)}. Enter only the "
                 + $"key.{(hidden is null ? "" : $" In the key, {char.ToLowerInvariant(hidden[0])}{hidden[1..]}")}"
             : hidden;
     }

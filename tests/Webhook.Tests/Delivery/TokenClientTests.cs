@@ -61,7 +61,7 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
         {
             var result = await poster.PostAsync(request, CancellationToken.None);
             Assert.Equal((Outcome.Failed, 401, ErrorKind.WrongAuthorization), (result.Outcome, result.Status, result.ErrorKind));
-            Assert.StartsWith("HTTP 401 Unauthorized. The endpoint refused a new OAuth token.", result.Error, StringComparison.Ordinal);
+            Assert.Matches("^HTTP 401 .*new OAuth token", result.Error);
         }
 
         Assert.Equal(["Bearer t2", "Bearer t3", "Bearer t4"], Posts().Skip(3));

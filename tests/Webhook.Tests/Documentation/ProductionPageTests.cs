@@ -73,7 +73,9 @@ public sealed class ProductionPageTests
         // The server's superuser is also named "webhook", so the guide's role and database get another name here.
         var owner = new NpgsqlConnectionStringBuilder(server.ConnectionString)
         {
-            Username = "guide", Password = "secret", Database = "guide",
+            Username = "guide",
+            Password = "secret",
+            Database = "guide",
         };
         var administrator = new NpgsqlConnectionStringBuilder(server.ConnectionString);
         await RunAsync(administrator, "psql --set ON_ERROR_STOP=1", input: Renamed(CodeBlock("production.md", "sql", "CREATE ROLE")));

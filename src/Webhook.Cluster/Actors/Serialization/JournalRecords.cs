@@ -125,7 +125,7 @@ public static class JournalRecords
         RecordFormat.Of<EventsAccepted, EventAfterDeliveriesHeader>(
             EventAcceptedAfterDeliveries,
             JournalJson.Default.EventAfterDeliveriesHeader,
-            static _ => throw new NotSupportedException("This format is only read."),
+            static _ => throw new NotSupportedException("This format is read-only."),
             (header, payload) =>
                 new EventsAccepted(
                     header.Delivered,

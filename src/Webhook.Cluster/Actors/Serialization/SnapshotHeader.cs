@@ -156,7 +156,7 @@ internal sealed record SnapshotHeader(
             : header.LastPlace is null or < 0 or > maxNumber ? "the last queue position is invalid"
             : events.Exists(e => e.Place < 1 || e.Place > header.LastPlace) ? "an event has an invalid queue position"
             : header.LastNumber is < 0 or > maxNumber ? "the last sequence number is invalid"
-            : events.Exists(e => e.Number < 0 || e.Number > (header.LastNumber ?? 0)) ? "an event has an invalid number"
+            : events.Exists(e => e.Number < 0 || e.Number > (header.LastNumber ?? 0)) ? "an event has an invalid sequence number"
             : events.DistinctBy(e => e.Place).Count() != events.Count
             || events.DistinctBy(e => e.EventId, StringComparer.Ordinal).Count() != events.Count
                 ? "an event appears twice"

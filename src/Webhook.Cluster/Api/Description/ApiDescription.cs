@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.OpenApi;
 using Microsoft.OpenApi;
 using Microsoft.OpenApi.Reader;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 

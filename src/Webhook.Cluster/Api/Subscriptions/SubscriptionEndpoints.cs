@@ -48,7 +48,7 @@ internal static class SubscriptionEndpoints
         ]
             string? ifNoneMatch = null,
         [Description(
-            "Required to recreate a cancelled subscription with a different URL while it still has events: true discards them, "
+            "Required to reactivate a cancelled subscription with a different URL while it still has events: true discards them, "
                 + "and false delivers them to the new URL."
         )]
             bool? discard = null)

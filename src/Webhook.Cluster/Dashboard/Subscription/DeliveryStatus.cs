@@ -41,7 +41,7 @@ public sealed record DeliveryStatus(
         {
             { Phase: Phase.Cancelled } => new(
                 "quiet", "This subscription is cancelled", "Events are no longer accepted or delivered.",
-                "Undelivered events are kept for a limited time and will be delivered if the subscription is reactivated.",
+                "Queued and parked events are kept for a limited time and will be delivered if the subscription is reactivated.",
                 Remedy.None),
             { Phase: Phase.Paused } => new(
                 "quiet", "Delivery is paused", "The platform paused delivery. New events are queued until the queue is full.",

@@ -33,8 +33,8 @@ public sealed class ResponseRulesTests
         AssertExplains(new EndpointResponse(status, body, false, _ => "", null), kind, advice);
 
     [Theory]
-    [InlineData(401, "Bearer", "", """{"error":{"message":"The request must be authenticated only by Shared Access scheme."}}""", ErrorKind.WrongAuthorization, "Remove the Authorization value")]
-    [InlineData(401, "Basic", "", "The request has SAS authentication scheme, 'Basic' authorization scheme or internal token scheme. Only one scheme should be used.", ErrorKind.WrongAuthorization, "Remove the Authorization value")]
+    [InlineData(401, "Bearer", "", """{"error":{"message":"The request must be authenticated only by Shared Access scheme."}}""", ErrorKind.WrongAuthorization, "Remove the Authorization header")]
+    [InlineData(401, "Basic", "", "The request has SAS authentication scheme, 'Basic' authorization scheme or internal token scheme. Only one scheme should be used.", ErrorKind.WrongAuthorization, "Remove the Authorization header")]
     [InlineData(403, "Bearer", "", "'[secret]' not a valid key=value pair (missing equal-sign) in Authorization header: 'Bearer [secret]'.", ErrorKind.WrongUrl, "no route")]
     [InlineData(401, "Bearer", "WWW-Authenticate: Bearer error=\"invalid_token\", error_description=\"The token expired at '01/05/2026 10:00:00'\"", "", ErrorKind.WrongAuthorization, "expired")]
     [InlineData(401, "Bearer", "WWW-Authenticate: Basic realm=\"Restricted\"", "", ErrorKind.WrongAuthorization, "base64")]

@@ -28,7 +28,7 @@ public class OperatorsSubscriptionTests
     {
         var rejected = Assert.IsType<Rejected>(Receipt(OperatorsNotified(Created) with { HappenedAt = null }));
         Assert.Equal(RejectReason.Invalid, rejected.Reason);
-        Assert.Contains("operators", rejected.Detail, StringComparison.Ordinal);
+        Assert.Contains("reserved", rejected.Detail, StringComparison.Ordinal);
         var (_, fault) = EventCheck.Check(new RenderedEvent(Ids.Operations, "event-1", LessonPayload.Render(Lessons.Sample("a", "event-1"))));
         Assert.Equal((RejectReason.Invalid, "subscription_id", rejected.Detail), (fault!.Reason, fault.Field, fault.Detail));
     }

@@ -11,7 +11,7 @@ internal static class LearnerCommands
         var email = new Option<string?>("--email") { Description = "The learner's email address" };
         var id = new Option<string?>("--id") { Description = "The learner's id (user.id in events), instead of --email" };
         var dryRun = new Option<bool>("--dry-run") { Description = "List what would be erased, without erasing it" };
-        var erase = new Command("erase", "Erase all of a learner's data, including queued and parked events, and list what was erased")
+        var erase = new Command("erase", "Erase all of a learner's data, even queued and parked events, and list them")
         {
             email,
             id,

@@ -180,7 +180,9 @@ internal static class SubscriptionCommands
                     Confirmation.Ask(
                         parsed,
                         $"This rotates the signing secret of {parsed.GetValue(Id)}. The current secret stops working in 24 hours"
-                            + (current.TryGetProperty("previous_secret_until", out _) ? ", and the previous secret stops working now." : "."));
+                            + (current.TryGetProperty("previous_secret_until", out _)
+                                ? ", and the previous secret stops working now."
+                                : "."));
                 }
 
                 return await api.PostAsync($"{path}/secret");

@@ -239,7 +239,7 @@ internal sealed class EndpointTls
         var names = extension is null
             ? []
             : extension.EnumerateDnsNames().Concat(extension.EnumerateIPAddresses().Select(ip => ip.ToString())).ToList();
-        var shown = names.Take(3).Select(name => WholeCharacters.Shorten(InvisibleCharacters.Remove(name), 100));
+        var shown = names.Take(3).Select(name => Truncation.Shorten(InvisibleCharacters.Remove(name), 100));
         return names.Count == 0 ? "no host" : $"{string.Join(", ", shown)}{(names.Count > 3 ? " and others" : "")}";
     }
 

@@ -206,10 +206,10 @@ internal sealed record ResponseBody(string Text, string Excerpt, bool IsPage)
 
     private static string ToExcerpt(string text)
     {
-        text = WholeCharacters.Truncate(text, Math.Min(text.Length, MaxExcerptBytes));
+        text = Truncation.Truncate(text, Math.Min(text.Length, MaxExcerptBytes));
         while (IsLong(text))
         {
-            text = WholeCharacters.Truncate(text, text.Length - 1);
+            text = Truncation.Truncate(text, text.Length - 1);
         }
 
         return new string([.. text.Select(c => char.IsControl(c) ? ' ' : c)]);

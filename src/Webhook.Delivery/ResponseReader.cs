@@ -15,7 +15,7 @@ internal static class ResponseReader
 
     /// <summary>The error for a 401 response to a newly fetched OAuth token.</summary>
     public const string TokenRefused =
-        "HTTP 401 Unauthorized. The endpoint returned 401 even with a new OAuth token. Check that the token URL, client id and scope are what "
+        "HTTP 401 Unauthorized. A new OAuth token did not work either. Check that the token URL, client id and scope are what "
         + "the endpoint expects.";
 
     /// <summary>How many characters of the body are diagnosed. Error messages appear near the start.</summary>
@@ -97,7 +97,7 @@ internal static class ResponseReader
             _ => "",
         };
         return new EndpointResponse(
-            (int)response.StatusCode, WholeCharacters.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, HeaderOf, scheme);
+            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, HeaderOf, scheme);
 
         string HeaderOf(string name) =>
             response.Headers.NonValidated.TryGetValues(name, out var values) ? string.Join(", ", values) : "";
@@ -112,7 +112,7 @@ internal static class ResponseReader
             : RedirectRules.Explain(
                 new EndpointRedirect(summary.Status, request.CallbackUrl, to, summary.Header("Set-Cookie").Length > 0));
         // Redact before truncating, or the start of a truncated secret would remain.
-        var target = WholeCharacters.Shorten(
+        var target = Truncation.Shorten(
             SecretRedactor.For(request).Redact(to?.AbsoluteUri ?? location), MaxRedirectTargetLength);
         return (kind, $"{status}. The endpoint redirects to {target}. Redirects are not followed{advice}");
     }

@@ -146,7 +146,7 @@ internal sealed class TokenClient : IDisposable
         return (
             ErrorResponse(
                 (int)response.StatusCode,
-                code is null ? null : redactor.Redact(WholeCharacters.Shorten(code, MaxErrorCodeLength)),
+                code is null ? null : redactor.Redact(Truncation.Shorten(code, MaxErrorCodeLength)),
                 ResponseBody.Read(excerpt, redactor).Excerpt),
             code,
             // These three OAuth error codes mean that client authentication itself succeeded.

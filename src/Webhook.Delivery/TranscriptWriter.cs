@@ -44,7 +44,7 @@ internal static class TranscriptWriter
         var headers = lines.Skip(1).Select(line => line.Split(": ", 2))
             .Select(h => new HttpHeaderText(h[0], UnmaskedHeaders.Contains(h[0]) ? h[^1] : SecretRedactor.Mark));
         return new HttpMessageText(
-            lines[0], Truncate(headers), WholeCharacters.Shorten(Encoding.UTF8.GetString(sent[(end + 4)..]), MaxBodyLength));
+            lines[0], Truncate(headers), Truncation.Shorten(Encoding.UTF8.GetString(sent[(end + 4)..]), MaxBodyLength));
     }
 
     /// <summary>Builds the response's transcript. Headers are redacted too, since an endpoint may echo the request.</summary>
@@ -59,13 +59,13 @@ internal static class TranscriptWriter
         var status = string.Create(
             CultureInfo.InvariantCulture, $"HTTP/{response.Version} {(int)response.StatusCode} {response.ReasonPhrase}");
         return new HttpMessageText(
-            redactor.Redact(status).TrimEnd(), Truncate(headers), WholeCharacters.Shorten(body, MaxBodyLength));
+            redactor.Redact(status).TrimEnd(), Truncate(headers), Truncation.Shorten(body, MaxBodyLength));
     }
 
     private static List<HttpHeaderText> Truncate(IEnumerable<HttpHeaderText> headers) =>
         [
             .. headers.Take(MaxHeaders)
                 .Select(h => new HttpHeaderText(
-                    WholeCharacters.Shorten(h.Name, MaxValueLength), WholeCharacters.Shorten(h.Value, MaxValueLength))),
+                    Truncation.Shorten(h.Name, MaxValueLength), Truncation.Shorten(h.Value, MaxValueLength))),
         ];
 }

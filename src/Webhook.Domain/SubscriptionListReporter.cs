@@ -34,7 +34,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     /// rewritten at the next passivation, or on the first change after the idle timeout. A recent delivery suggests that the node
     /// crashed, so in that case the row is written immediately.
     /// </summary>
-    public void Assume(SubscriptionState durable, DateTimeOffset now)
+    public void AssumeRowIsCurrent(SubscriptionState durable, DateTimeOffset now)
     {
         var wasPassivated = durable.DeliveredAt is not { } delivered || now - delivered >= passivateAfter;
         if (wasPassivated && durable.Generation > 0 && durable.Held.Count == 0 && GetFields(durable, now).Phase == Phase.Idle)
@@ -84,7 +84,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         (_fields, _undelivered, _assumedUntil) = (fields, undelivered, 0);
         effects.UpdateList(new SubscriptionListRow(
             id,
-            WholeCharacters.Shorten(durable.Settings!.Host, MaxTextLength),
+            Truncation.Shorten(durable.Settings!.Host, MaxTextLength),
             fields.Phase.ToString(),
             undelivered,
             durable.Held.Parked.Count,
@@ -134,7 +134,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     private static string? SanitizeError(string? error) =>
         error is null
             ? null
-            : WholeCharacters.Shorten(string.Concat(error.EnumerateRunes().Where(rune => !Rune.IsControl(rune))), MaxTextLength);
+            : Truncation.Shorten(string.Concat(error.EnumerateRunes().Where(rune => !Rune.IsControl(rune))), MaxTextLength);
 
     /// <summary>The latest error of a deferred or parked event; null if there is no such event.</summary>
     private static string? LastRefusal(SubscriptionState durable)

@@ -81,7 +81,7 @@ public sealed partial class SubscriptionMachine
         }
 
         _readySince = Durable.Attempts is [.., var last] ? last.EndedAt : DateTimeOffset.MinValue;
-        _list.Assume(Durable, now);
+        _list.AssumeRowIsCurrent(Durable, now);
         _snapshots.DeleteDiscarded(Durable);
         // compat: 0.4
         // Versions up to 0.4 did not assign sequence numbers to events.
@@ -152,7 +152,7 @@ public sealed partial class SubscriptionMachine
         if (_memory.ShouldBeEvicted && IsQuiet && !_snapshots.IsBusy && !HasWorkNow(plan))
         {
             _list.CorrectCount(Durable, now);
-            _effects.Evict(plan.Wake?.Remaining(now));
+            _effects.Evict(plan.NextRetry?.Remaining(now));
         }
         else
         {
@@ -215,7 +215,7 @@ public sealed partial class SubscriptionMachine
         }
     }
 
-    private bool HasScheduledWork(DeliveryPlan plan) => plan.Wake is not null || HasWorkNow(plan);
+    private bool HasScheduledWork(DeliveryPlan plan) => plan.NextRetry is not null || HasWorkNow(plan);
 
     private bool HasWorkNow(DeliveryPlan plan) => plan.Start.Count > 0 || _notifications.HasWork(Durable);
 

@@ -161,7 +161,7 @@ public sealed partial class SubscriptionMachine
             StartAttempt(Attempt.Create(Ahead, queued, _readySince));
         }
 
-        ScheduleRetry(plan.Wake, now);
+        ScheduleRetry(plan.NextRetry, now);
         SendNextNotification();
         _list.Report(Durable, now, isSending: !InFlight.Attempts.IsEmpty || !InFlight.Unrecorded.IsEmpty);
         UpdateLifecycle(plan, now);
@@ -291,7 +291,7 @@ public sealed partial class SubscriptionMachine
                 _writes.CoalescingTimerFired(InFlight, now);
                 break;
             case SubscriptionTimer.Notification:
-                _notifications = _notifications.TryAgain();
+                _notifications = _notifications.EndBackoff();
                 break;
             case SubscriptionTimer.PayloadDeletion:
                 _snapshots.DeleteDiscarded(Durable);

@@ -90,15 +90,16 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         async Task<bool> TakeAsync() =>
             await WriteAsync(
                 sql =>
-                    $"UPDATE lesson_outbox SET event_id = @owner, expires_at = {sql.Later(Lease)} "
-                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at < {sql.Later(TimeSpan.Zero)})",
+                    $"UPDATE lesson_outbox SET event_id = @owner, expires_at = {sql.NowPlus(Lease)} "
+                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at < {sql.NowPlus(TimeSpan.Zero)})",
                 [("owner", owner)], cancellation).ConfigureAwait(false) > 0;
     }
 
     /// <summary>Releases the lease, so that another instance can take over immediately.</summary>
     public Task ReleaseLeaseAsync(string owner, CancellationToken cancellation) =>
         WriteAsync(
-            sql => $"UPDATE lesson_outbox SET event_id = '', expires_at = {sql.Later(-Lease)} WHERE id = 0 AND event_id = @owner",
+            sql => $"UPDATE lesson_outbox SET event_id = '', expires_at = {sql.NowPlus(-Lease)} "
+                + "WHERE id = 0 AND event_id = @owner",
             [("owner", owner)], cancellation);
 
     /// <summary>Deletes rejected events whose retention has expired.</summary>
@@ -108,7 +109,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
         List<long> ids;
         do
         {
-            ids = await ReadIdsAsync(sql => $"id <> 0 AND expires_at < {sql.Later(TimeSpan.Zero)}", cancellation)
+            ids = await ReadIdsAsync(sql => $"id <> 0 AND expires_at < {sql.NowPlus(TimeSpan.Zero)}", cancellation)
                 .ConfigureAwait(false);
             await DeleteAsync(ids, cancellation).ConfigureAwait(false);
         }
@@ -163,7 +164,7 @@ internal sealed class OutboxTable(Func<DbConnection> connect)
     {
         var field = string.IsNullOrEmpty(rejection.Field) ? "" : $" ({rejection.Field})";
         return WriteAsync(
-            sql => $"UPDATE lesson_outbox SET reason = @reason, expires_at = {sql.Later(Retention)} WHERE id = @id",
+            sql => $"UPDATE lesson_outbox SET reason = @reason, expires_at = {sql.NowPlus(Retention)} WHERE id = @id",
             [("reason", ToAscii($"{rejection.Reason}{field}: {rejection.Detail}")), ("id", id)], cancellation);
     }
 

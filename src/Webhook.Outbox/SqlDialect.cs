@@ -75,7 +75,7 @@ internal sealed record SqlDialect(
         ids => string.Join(';', ids.Select(id => $"DELETE FROM lesson_outbox WHERE id = {id}")));
 
     /// <summary>Returns an expression for the database's current time plus <paramref name="span"/>.</summary>
-    public string Later(TimeSpan span) => InSeconds(span.TotalSeconds.ToString("0", CultureInfo.InvariantCulture));
+    public string NowPlus(TimeSpan span) => InSeconds(span.TotalSeconds.ToString("0", CultureInfo.InvariantCulture));
 
     private static string DeleteInOneStatement(string[] ids) =>
         $"DELETE FROM lesson_outbox WHERE id IN ({string.Join(',', ids)})";

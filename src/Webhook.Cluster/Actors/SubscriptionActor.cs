@@ -238,7 +238,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
         if (ended.Result is { } result)
         {
-            _services.Meter.RecordLateness(result.StartedAt - ended.Attempt.PossibleAt);
+            _services.Meter.RecordLateness(result.StartedAt - ended.Attempt.EarliestStart);
             if (result.Outcome == Outcome.Delivered)
             {
                 FailPoint.Reach(FailPoint.BeforeDeliveryRecord);

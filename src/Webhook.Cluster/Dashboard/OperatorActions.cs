@@ -30,18 +30,18 @@ internal sealed class OperatorActions(
         ChangeAsync(action, view.Id, view, Policies.ChangeOwn, change, detail);
 
     /// <summary>Whether the user may view the subscription: staff, or the customer of its current generation.</summary>
-    public Task<bool> MaySeeAsync(SubscriptionView view) => MayAsync(view, Policies.ViewOwn);
+    public Task<bool> CanViewAsync(SubscriptionView view) => IsAuthorizedAsync(view, Policies.ViewOwn);
 
     /// <summary>Whether the user may change the subscription: operators, or the customer of its current generation.</summary>
-    public Task<bool> MayChangeAsync(SubscriptionView view) => MayAsync(view, Policies.ChangeOwn);
+    public Task<bool> CanChangeAsync(SubscriptionView view) => IsAuthorizedAsync(view, Policies.ChangeOwn);
 
     /// <summary>Whether the session has the operator role.</summary>
-    public Task<bool> IsOperatorAsync() => MayAsync(null, Policies.Operate);
+    public Task<bool> IsOperatorAsync() => IsAuthorizedAsync(null, Policies.Operate);
 
     /// <summary>The name of the API key or SSO user; empty if authentication is off.</summary>
     public async Task<string> NameAsync() => (await session.GetAuthenticationStateAsync()).User.Identity?.Name ?? "";
 
-    private async Task<bool> MayAsync(SubscriptionView? view, string policy) =>
+    private async Task<bool> IsAuthorizedAsync(SubscriptionView? view, string policy) =>
         (await authorizer.AuthorizeAsync((await session.GetAuthenticationStateAsync()).User, view, policy)).Succeeded;
 
     private async Task<object> ChangeAsync(

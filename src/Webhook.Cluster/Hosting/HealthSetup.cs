@@ -65,7 +65,8 @@ public static class HealthSetup
                 "Queued events have used up the memory budget; all new events are rejected as Overloaded.")
         : memory.IsScarce
             ? HealthCheckResult.Degraded(
-                "Queued events are using over half of the memory budget; new events for subscriptions with a large backlog are rejected as Overloaded.")
+                "Queued events are using over half of the memory budget; new events for subscriptions with a large backlog "
+                    + "are rejected as Overloaded.")
         : HealthCheckResult.Healthy();
 
     private static void Map(IEndpointRouteBuilder routes, string tag) =>

@@ -15,7 +15,7 @@ internal static class SecuritySetup
     {
         var keys = new KeyRing(options.Secrets, ConnectionStrings.FolderPath(options.Persistence), database);
         keys.AddTo(services);
-        services.AddSingleton(keys).AddHostedService<KeyRingStart>();
+        services.AddSingleton(keys).AddHostedService<KeyRingInitializer>();
         services.AddSingleton(s => new SecretVault(
             () => keys.Load(s.GetRequiredService<ILoggerFactory>()), s.GetRequiredService<TimeProvider>()));
         services.AddSingleton(options.Remoting.Tls).AddSingleton<HttpsCertificate>();

@@ -107,7 +107,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, string p
                 "Test email",
                 [
                     "Your Webhook.Actors email settings are working.",
-                    "Customers get an email like this when their endpoint fails. Links in those emails use the same base URL as the link below.",
+                    "Customers get an email like this when their endpoint fails. Links in those emails use the same base URL "
+                        + "as the link below.",
                 ],
                 "Open dashboard")
             {

@@ -31,8 +31,9 @@ internal static class SessionCookie
         options.ReturnUrlParameter = Session.ReturnParameter;
         options.Events.OnValidatePrincipal = context => ValidateAsync(context, sessions);
         var toSignIn = options.Events.OnRedirectToLogin;
-        options.Events.OnRedirectToLogin = context => HadLink(context) ? RedirectToLink(context) : toSignIn(context);
-        options.Events.OnRedirectToAccessDenied = context => HadLink(context) ? RedirectToLink(context) : Forbid(context);
+        options.Events.OnRedirectToLogin = context => HadPortalSession(context) ? RedirectToLink(context) : toSignIn(context);
+        options.Events.OnRedirectToAccessDenied = context =>
+            HadPortalSession(context) ? RedirectToLink(context) : Forbid(context);
         // Without API keys, the dashboard needs no authentication, just like the API.
         options.ForwardAuthenticate = keys.IsEmpty ? ApiKeyHandler.SchemeName : null;
     }
@@ -48,7 +49,7 @@ internal static class SessionCookie
     /// Whether the cookie has an expired or revoked portal session for this page. Customers have no API key, so they are
     /// redirected to the link page instead of the sign-in page.
     /// </summary>
-    private static bool HadLink(RedirectContext<CookieAuthenticationOptions> context)
+    private static bool HadPortalSession(RedirectContext<CookieAuthenticationOptions> context)
     {
         var cookie = context.Options.CookieManager.GetRequestCookie(context.HttpContext, context.Options.Cookie.Name!);
         return cookie is not null

@@ -35,7 +35,7 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
         // The list shows Delivering as Idle.
         { Phase: nameof(Phase.Idle), Undelivered: > 0 } => row.UpdatedAt < cutoff,
         // The row is stale and may omit a queued event: passivation would have updated it by now.
-        _ => row.UnlistedRecordAt < (cutoff - cluster.PassivateAfter).UtcTicks,
+        _ => row.NewerRecordAt < (cutoff - cluster.PassivateAfter).UtcTicks,
     };
 
     private string Query(int limit)
@@ -72,6 +72,6 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
 
         /// <summary>When the last journal record was written, in UTC ticks; null if the row already reflects it.</summary>
         [Column("unlisted_record_at")]
-        public long? UnlistedRecordAt { get; set; }
+        public long? NewerRecordAt { get; set; }
     }
 }

@@ -17,7 +17,7 @@ internal static class LogSetup
         ["Logging:LogLevel:Microsoft.AspNetCore"] = nameof(LogLevel.Warning),
         // Every readiness probe during startup would log an error. HealthGauges logs later failures.
         ["Logging:LogLevel:Microsoft.Extensions.Diagnostics.HealthChecks"] = nameof(LogLevel.None),
-        // KeyRingStart logs the same warning, with the fix.
+        // KeyRingInitializer logs the same warning, with the fix.
         ["Logging:LogLevel:Microsoft.AspNetCore.DataProtection.KeyManagement.XmlKeyManager"] = nameof(LogLevel.Error),
         ["Logging:LogLevel:System.Net.Http"] = nameof(LogLevel.Warning),
     };

@@ -183,7 +183,7 @@ public static class EventComparison
             .Where(same => same.Key.Length > 0 && same.Count() > 1 && IsCommon(same.Count(), Refused.Count))
             .Select(same => new Trait(
                 DifferenceKind.Value, value => value?.Text == same.Key, Present, Unlikely,
-                $"“{WholeCharacters.Shorten(same.Key, MaxValueLength)}” in"));
+                $"“{Truncation.Shorten(same.Key, MaxValueLength)}” in"));
     }
 
     /// <summary>The comparable properties of a field's value.</summary>

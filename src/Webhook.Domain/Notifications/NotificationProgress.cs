@@ -59,7 +59,7 @@ public sealed record NotificationProgress(
     }
 
     /// <summary>Allows the next send, because the retry timer has fired.</summary>
-    public NotificationProgress TryAgain() => this with { IsBackingOff = false };
+    public NotificationProgress EndBackoff() => this with { IsBackingOff = false };
 
     private OperatorNotification? Oldest(SubscriptionState durable)
     {

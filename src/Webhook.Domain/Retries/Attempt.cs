@@ -16,7 +16,7 @@ public sealed record Attempt(
     public DateTimeOffset DueAt { get; private init; }
 
     /// <summary>The earliest time at which the attempt could have started.</summary>
-    public DateTimeOffset PossibleAt { get; private init; }
+    public DateTimeOffset EarliestStart { get; private init; }
 
     /// <summary>Whether this is certainly the event's first attempt.</summary>
     public bool IsFirst { get; private init; }
@@ -48,7 +48,7 @@ public sealed record Attempt(
         return new Attempt(state.CreationRecord, state.RetryEpoch, state.ControlVersion, state.Settings!, queued)
         {
             DueAt = due,
-            PossibleAt = due > readySince ? due : readySince,
+            EarliestStart = due > readySince ? due : readySince,
             IsFirst = queued.IsFresh && state.LastError is null,
             IsAfterTimeout = state.LastTimedOut,
             Learner = state.Settings!.MaxInFlight > 1 ? Domain.Learner.HashId(queued.Payload) : null,

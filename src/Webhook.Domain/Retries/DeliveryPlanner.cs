@@ -5,8 +5,8 @@ namespace Webhook.Domain;
 /// <param name="Withdraw">
 /// Attempts for an earlier retry epoch or a dropped event. They are withdrawn unless the POST has started.
 /// </param>
-/// <param name="Wake">The wait before the next attempt is due; null if nothing is scheduled.</param>
-public sealed record DeliveryPlan(IReadOnlyList<QueuedEvent> Start, IReadOnlyList<Attempt> Withdraw, Backoff? Wake)
+/// <param name="NextRetry">The wait before the next attempt is due; null if nothing is scheduled.</param>
+public sealed record DeliveryPlan(IReadOnlyList<QueuedEvent> Start, IReadOnlyList<Attempt> Withdraw, Backoff? NextRetry)
 {
     public static readonly DeliveryPlan Nothing = new([], [], null);
 }

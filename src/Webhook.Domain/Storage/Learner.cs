@@ -17,7 +17,7 @@ public sealed record Learner(string Name, string Email)
     /// <summary>Truncates the name and email address for lists, since either can be as long as a payload.</summary>
     public Learner ForList() =>
         Name.Length > MaxDisplayLength || Email.Length > MaxDisplayLength
-            ? new Learner(WholeCharacters.Shorten(Name, MaxDisplayLength), WholeCharacters.Shorten(Email, MaxDisplayLength))
+            ? new Learner(Truncation.Shorten(Name, MaxDisplayLength), Truncation.Shorten(Email, MaxDisplayLength))
             : this;
 
     /// <summary>An upper bound on the serialized size in messages between nodes.</summary>

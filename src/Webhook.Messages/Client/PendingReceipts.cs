@@ -170,7 +170,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
     {
         Volatile.Write(ref _dueAt, long.MaxValue);
         Interlocked.Exchange(ref _receipt, NewSource());
-        TakeLate();
+        UseLateReceipt();
         all.CancelIfDisposed(this);
     }
 
@@ -198,7 +198,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
         Interlocked.Exchange(ref _late, receipt);
         if (_receipt != source)
         {
-            TakeLate();
+            UseLateReceipt();
         }
     }
 
@@ -220,7 +220,7 @@ internal sealed class PendingReceipt(PendingReceipts all, (string SubscriptionId
         _ended?.TrySetResult();
     }
 
-    private void TakeLate()
+    private void UseLateReceipt()
     {
         if (Interlocked.Exchange(ref _late, null) is { } late)
         {

@@ -17,7 +17,7 @@ public class WriteFailuresTests
         var state = Holding("a");
         var flight = InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds };
         var plan = DeliveryPlanner.Next(state, state, flight, TestSubscription.Epoch.AddSeconds(1.9));
-        Assert.Equal((0, TwoSeconds), (plan.Start.Count, plan.Wake));
+        Assert.Equal((0, TwoSeconds), (plan.Start.Count, plan.NextRetry));
         Assert.Equal("a", Assert.Single(DeliveryPlanner.Next(state, state, flight, TestSubscription.Epoch.AddSeconds(2)).Start).EventId);
     }
 
@@ -36,7 +36,7 @@ public class WriteFailuresTests
         subscription.Accept("a");
         subscription.Finish("a", End.Broken);
         var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Durable, InFlightAttempts.None with { WriteFailureBackoff = TwoSeconds }, TestSubscription.Epoch.AddSeconds(3));
-        Assert.Equal(subscription.Durable.Retry!.Wait, plan.Wake);
+        Assert.Equal(subscription.Durable.Retry!.Wait, plan.NextRetry);
         Assert.Empty(plan.Start);
     }
 

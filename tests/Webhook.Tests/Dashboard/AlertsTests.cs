@@ -86,7 +86,7 @@ public sealed class AlertsTests
     [InlineData("Idle")]
     public void An_endpoint_that_has_outlasted_its_retries_is_one_error_even_if_new_events_end_each_suspension(string phase)
     {
-        var down = Normal with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingLong: 1) } };
+        var down = Normal with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingPastRetries: 1) } };
         Assert.Equal(Severity.Error, Assert.Single(In(Overview(down))).Severity);
     }
 

@@ -28,7 +28,7 @@ internal sealed record HeldHeader(
 // compat: 0.3
 /// <summary>
 /// The JSON header of a snapshot. It is followed by the payloads of queued and then parked events, oldest first, and by the
-/// <see cref="RememberedBlock"/>. Property names are part of the stored format. <paramref name="Marks"/> is always empty, but
+/// <see cref="DeduplicationBlock"/>. Property names are part of the stored format. <paramref name="Marks"/> is always empty, but
 /// 0.3.0 requires it.
 /// </summary>
 internal sealed record SnapshotHeader(
@@ -63,7 +63,7 @@ internal sealed record SnapshotHeader(
     {
         var state = snapshot.State;
         var remembered = state.Deduplication.ByAge;
-        var payloads = new byte[state.Held.Bytes + RememberedBlock.LengthOf(remembered.Count)];
+        var payloads = new byte[state.Held.Bytes + DeduplicationBlock.LengthOf(remembered.Count)];
         var at = 0;
         foreach (var held in state.Held.Queued.Values.Concat(state.Held.Parked.Values))
         {
@@ -71,7 +71,7 @@ internal sealed record SnapshotHeader(
             at += held.Payload.Length;
         }
 
-        RememberedBlock.Write(remembered, payloads.AsSpan(at));
+        DeduplicationBlock.Write(remembered, payloads.AsSpan(at));
         var header = new SnapshotHeader(
             state.Sequence,
             state.Generation,
@@ -110,7 +110,7 @@ internal sealed record SnapshotHeader(
         }
 
         var ids = header.RememberedIds!;
-        var heldBytes = payloads.Length - (int)RememberedBlock.LengthOf(ids.Count);
+        var heldBytes = payloads.Length - (int)DeduplicationBlock.LengthOf(ids.Count);
         var outboxBytes = header.Outbox.Sum(h => h.Bytes);
         var held = EventQueue.Restore(Restore(header.Outbox, payloads, 0), Restore(header.Parked, payloads, outboxBytes));
         var state = new SubscriptionState
@@ -130,7 +130,7 @@ internal sealed record SnapshotHeader(
             IsSuspended = header.IsSuspended,
             Retry = header.Retry,
             Held = held,
-            Deduplication = DeduplicationWindow.Restore(RememberedBlock.Read(ids, payloads.Span[heldBytes..])),
+            Deduplication = DeduplicationWindow.Restore(DeduplicationBlock.Read(ids, payloads.Span[heldBytes..])),
             ConsecutiveRefusals = header.RefusedInARow.ToImmutableHashSet(StringComparer.Ordinal),
             Delivered = header.Delivered,
             DeliveredAt = header.DeliveredAt,
@@ -151,7 +151,7 @@ internal sealed record SnapshotHeader(
         return header.Settings is null ? "the settings are missing"
             : header.RememberedIds is null ? "the deduplication window is missing"
             : header.Sequence is < 1 or > maxNumber ? "the journal sequence number is invalid"
-            : events.Sum(e => (long)e.Bytes) + RememberedBlock.LengthOf(header.RememberedIds.Count) != payloadBytes
+            : events.Sum(e => (long)e.Bytes) + DeduplicationBlock.LengthOf(header.RememberedIds.Count) != payloadBytes
                 ? "the payload sizes do not match"
             : header.LastPlace is null or < 0 or > maxNumber ? "the last queue position is invalid"
             : events.Exists(e => e.Place < 1 || e.Place > header.LastPlace) ? "an event has an invalid queue position"

@@ -99,11 +99,11 @@ public static class SubscriptionMessages
     private static bool HasSettingsAddedIn040(PutSubscription put) =>
         put.Change is { Headers.IsGiven: true } or { Transformation.IsGiven: true } or { ContactEmail.IsGiven: true };
 
-    private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutShape>(
-        manifest, SubscriptionMessagesJson.Default.PutShape, PutShape.Of, static shape => shape.ToCommand());
+    private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutDto>(
+        manifest, SubscriptionMessagesJson.Default.PutDto, PutDto.From, static shape => shape.ToCommand());
 
-    private static RecordFormat Creation(string manifest) => RecordFormat.Of<CreateSubscription, PutShape>(
-        manifest, SubscriptionMessagesJson.Default.PutShape, PutShape.Of, static shape => shape.ToCreation());
+    private static RecordFormat Creation(string manifest) => RecordFormat.Of<CreateSubscription, PutDto>(
+        manifest, SubscriptionMessagesJson.Default.PutDto, PutDto.From, static shape => shape.ToCreation());
 
     private static (ReroutedHeader Header, ReadOnlyMemory<byte> Payload) Split(Rerouted back) =>
         (new ReroutedHeader(Table.ManifestOf(back.Message)), Table.Write(back.Message));

@@ -25,9 +25,9 @@ internal sealed record ReroutedHeader(string Manifest);
 /// The wire form of <see cref="PutSubscription"/>. <c>Discard</c> cannot be null, because 0.3.0 reads it, so <c>Keep</c>
 /// distinguishes an explicit false from an omitted value.
 /// </summary>
-internal sealed record PutShape(SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null)
+internal sealed record PutDto(SettingsChange Change, bool Discard, string SubscriptionId, bool? Keep = null)
 {
-    public static PutShape Of(PutSubscription put) =>
+    public static PutDto From(PutSubscription put) =>
         new(put.Change, put.Discard == true, put.SubscriptionId, put.Discard == false ? true : null);
 
     public PutSubscription ToCommand() => new(SubscriptionId, Change, DiscardChoice);
@@ -45,7 +45,7 @@ internal sealed record PutShape(SettingsChange Change, bool Discard, string Subs
 [JsonSerializable(typeof(AcceptHeader))]
 [JsonSerializable(typeof(FoundHeader))]
 [JsonSerializable(typeof(ReroutedHeader))]
-[JsonSerializable(typeof(PutShape))]
+[JsonSerializable(typeof(PutDto))]
 [JsonSerializable(typeof(CancelSubscription))]
 [JsonSerializable(typeof(PauseSubscription))]
 [JsonSerializable(typeof(ResumeSubscription))]

@@ -31,7 +31,7 @@ internal sealed record MemberAction(
     public static readonly MemberAction Down = new(
         "down",
         "Down",
-        "Mark a node as down only if you know that it is dead. A node that is still running exits without a handoff. Its subscriptions "
+        "Mark a node as down only if it is dead. A node that is still running exits without a handoff. Its subscriptions "
             + "restart on the remaining nodes.",
         "is marked as down.",
         "has been removed.",

@@ -133,7 +133,7 @@ internal static class Alerts
         }
 
         // A busy subscription is hardly ever seen as suspended, because each new event ends the suspension.
-        var down = table.FailingLong - table.For(Phase.Suspended).FailingLong;
+        var down = table.FailingPastRetries - table.For(Phase.Suspended).FailingPastRetries;
         if (down > 0)
         {
             yield return new Alert(

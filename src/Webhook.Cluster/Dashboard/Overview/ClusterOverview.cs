@@ -53,7 +53,7 @@ internal sealed class ClusterOverview(
     }
 
     private async Task<SubscriptionTotals> ReadTableAsync() =>
-        await counter.CountAsync() with { FailingLongest = await search.FailingLongestAsync(MaxOutages) };
+        await counter.CountAsync() with { LongestOutages = await search.FailingLongestAsync(MaxOutages) };
 
     private static async Task<SubscriptionTotals?> OrNullAsync(Task<SubscriptionTotals> read)
     {

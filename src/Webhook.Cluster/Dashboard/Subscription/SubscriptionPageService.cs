@@ -29,14 +29,14 @@ internal sealed class SubscriptionPageService(
             return reply;
         }
 
-        return !await session.MaySeeAsync(view) ? AccessDenied
+        return !await session.CanViewAsync(view) ? AccessDenied
             : await client.AskAsync(new GetAttempts(id), cancellation) is var latest && latest is AttemptList attempts
                 ? new SubscriptionPageData(view, attempts.Attempts)
             : latest;
     }
 
     /// <summary>Whether the session may change the subscription and replay its events.</summary>
-    public Task<bool> MayChangeAsync(SubscriptionView view) => session.MayChangeAsync(view);
+    public Task<bool> CanChangeAsync(SubscriptionView view) => session.CanChangeAsync(view);
 
     /// <summary>Returns one page of events as an <see cref="EventList"/>.</summary>
     public Task<object> EventsAsync(
@@ -45,19 +45,19 @@ internal sealed class SubscriptionPageService(
         long? after,
         int limit,
         CancellationToken cancellation
-    ) => CurrentAsync(view, _ => events.PageAsync(view.Id, filter, after, limit, cancellation), cancellation);
+    ) => IfSameGenerationAsync(view, _ => events.PageAsync(view.Id, filter, after, limit, cancellation), cancellation);
 
     /// <summary>Returns an event's <see cref="EventDetail"/>.</summary>
     public Task<object> EventAsync(SubscriptionView view, string eventId, CancellationToken cancellation) =>
-        CurrentAsync(view, _ => events.GetAsync(view.Id, eventId, cancellation), cancellation);
+        IfSameGenerationAsync(view, _ => events.GetAsync(view.Id, eventId, cancellation), cancellation);
 
     /// <summary>Compares refused events with accepted events, and returns <see cref="EventsCompared"/>.</summary>
     public Task<object> CompareRefusedAsync(SubscriptionView view, CancellationToken cancellation) =>
-        CurrentAsync(view, _ => refused.CompareAsync(view.Id, cancellation), cancellation);
+        IfSameGenerationAsync(view, _ => refused.CompareAsync(view.Id, cancellation), cancellation);
 
     /// <summary>Returns the newest refused events as a list of <see cref="RefusedEvent"/>.</summary>
     public Task<object> RefusedAsync(SubscriptionView view, int limit, CancellationToken cancellation) =>
-        CurrentAsync(view, _ => refused.NewestAsync(view.Id, limit, cancellation), cancellation);
+        IfSameGenerationAsync(view, _ => refused.NewestAsync(view.Id, limit, cancellation), cancellation);
 
     /// <summary>Creates or reactivates a subscription. Never overwrites an active subscription.</summary>
     /// <returns>The new <see cref="SubscriptionView"/>.</returns>
@@ -119,7 +119,7 @@ internal sealed class SubscriptionPageService(
         DateTimeOffset since,
         DateTimeOffset until,
         CancellationToken cancellation
-    ) => CurrentAsync(view, _ => replayer.CountBetweenAsync(view.Id, since, until, cancellation), cancellation);
+    ) => IfSameGenerationAsync(view, _ => replayer.CountBetweenAsync(view.Id, since, until, cancellation), cancellation);
 
     public Task<object> ReplayAllAsync(SubscriptionView view) =>
         ChangeOwnAsync("replay of all parked", view, () => replayer.AllParkedAsync(view.Id, default));
@@ -138,11 +138,12 @@ internal sealed class SubscriptionPageService(
     /// <summary>Sends a verification email to the contact address.</summary>
     /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
     public Task<object> SendVerificationEmailAsync(SubscriptionView view) =>
-        session.ChangeAsync("send verification email", view, () => CurrentAsync(view, verification.SendEmailAsync, default));
+        session.ChangeAsync(
+            "send verification email", view, () => IfSameGenerationAsync(view, verification.SendEmailAsync, default));
 
     /// <summary>Verifies the address in <paramref name="view"/>, unless the contact has changed since. Operators only.</summary>
     public Task<object> MarkContactVerifiedAsync(SubscriptionView view, bool force) =>
-        session.ChangeAsync("verify contact", view.Id, () => CurrentAsync(
+        session.ChangeAsync("verify contact", view.Id, () => IfSameGenerationAsync(
             view,
             async now => await verification.MarkVerifiedAsync(now, view.ContactEmail ?? "", force) ?? (object)now,
             default));
@@ -180,7 +181,7 @@ internal sealed class SubscriptionPageService(
     /// Runs a change unless the subscription is cancelled, in which case the change would start a new generation.
     /// </summary>
     private Task<object> IfActiveAsync(SubscriptionView view, Func<Task<object>> change) =>
-        CurrentAsync(
+        IfSameGenerationAsync(
             view,
             now =>
                 now.Phase == Phase.Cancelled
@@ -191,14 +192,14 @@ internal sealed class SubscriptionPageService(
 
     /// <summary>Runs <paramref name="work"/> if the subscription's generation is unchanged and the session may view it.</summary>
     /// <returns>The reply, or a <see cref="CommandRejected"/> if a check fails or the database is unavailable.</returns>
-    private async Task<object> CurrentAsync(
+    private async Task<object> IfSameGenerationAsync(
         SubscriptionView view, Func<SubscriptionView, Task<object>> work, CancellationToken cancellation)
     {
         try
         {
             return await client.AskAsync(new GetSubscription(view.Id), cancellation) switch
             {
-                SubscriptionView now when now.Generation != view.Generation || !await session.MaySeeAsync(now) => AccessDenied,
+                SubscriptionView now when now.Generation != view.Generation || !await session.CanViewAsync(now) => AccessDenied,
                 SubscriptionView now => await work(now),
                 var reply => reply,
             };

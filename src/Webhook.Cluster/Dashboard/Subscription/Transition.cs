@@ -43,6 +43,6 @@ internal sealed record Transition(Phase From, Phase To, string When, string Path
     public static IEnumerable<Transition> OutOf(Phase phase) => All.Where(t => t.From == phase);
 
     /// <summary>The arrows to draw. To avoid clutter, pause and cancel are drawn only from the current phase.</summary>
-    public static IEnumerable<Transition> DrawnIn(Phase phase) =>
+    public static IEnumerable<Transition> ArrowsFor(Phase phase) =>
         All.Where(t => t.From == phase || t.To is not (Phase.Paused or Phase.Cancelled));
 }

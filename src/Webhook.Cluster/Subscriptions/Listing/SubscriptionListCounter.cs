@@ -29,14 +29,15 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                     NearlyFull = g.Count(r => r.Undelivered + r.Parked >= nearlyFullAt),
                     Overdue = g.Count(r => r.DueAt < dueBefore),
                     Failing = g.Count(r => r.FailingSince != null),
-                    FailingLong = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
+                    FailingPastRetries = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
                 })
                 .ToListAsync(cancellationToken),
             cancellationToken);
         return new SubscriptionTotals(
             counts.ToDictionary(
                 c => c.Phase,
-                c => new PhaseCount(c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull, c.Overdue, c.Failing, c.FailingLong),
+                c => new PhaseCount(
+                    c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull, c.Overdue, c.Failing, c.FailingPastRetries),
                 StringComparer.Ordinal),
             nearlyFullAt);
     }
@@ -49,9 +50,10 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="NearlyFull">Subscriptions that are close to their queue limit.</param>
 /// <param name="Overdue">Subscriptions with work that is more than a minute overdue.</param>
 /// <param name="Failing">Subscriptions with no delivery since a failed attempt.</param>
-/// <param name="FailingLong">Subscriptions with queued events that have been failing for longer than the retry schedule.</param>
+/// <param name="FailingPastRetries">Subscriptions with queued events that have been failing for longer than the retry schedule.</param>
 public sealed record PhaseCount(
-    int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0, int FailingLong = 0);
+    int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0,
+    int FailingPastRetries = 0);
 
 /// <summary>Totals for all subscriptions.</summary>
 /// <param name="Phases">Totals by phase name. Phases without subscriptions are omitted.</param>
@@ -59,7 +61,7 @@ public sealed record PhaseCount(
 public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt)
 {
     /// <summary>The subscriptions with the longest outages, longest first. Empty unless the caller fills it in.</summary>
-    public IReadOnlyList<SubscriptionListRow> FailingLongest { get; init; } = [];
+    public IReadOnlyList<SubscriptionListRow> LongestOutages { get; init; } = [];
 
     public long Subscriptions => Phases.Values.Sum(p => (long)p.Subscriptions);
 
@@ -79,7 +81,7 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     public long Failing => SumExcluding(p => p.Failing, Phase.Paused, Phase.Cancelled);
 
     /// <summary>Subscriptions that have been failing for longer than the retry schedule.</summary>
-    public long FailingLong => SumExcluding(p => p.FailingLong, Phase.Paused, Phase.Cancelled);
+    public long FailingPastRetries => SumExcluding(p => p.FailingPastRetries, Phase.Paused, Phase.Cancelled);
 
     public PhaseCount For(Phase phase) => Phases.GetValueOrDefault(phase.ToString()) ?? new PhaseCount(0, 0, 0);
 

@@ -35,7 +35,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
             "Subscriptions in the cluster by phase; idle includes delivering");
         meter.CreateObservableGauge(
             "webhook.subscriptions.failing",
-            () => Total(t => t.FailingLong),
+            () => Total(t => t.FailingPastRetries),
             "{subscription}",
             "Subscriptions in the cluster that have been failing for longer than the retry schedule");
         meter.CreateObservableGauge(

@@ -109,7 +109,7 @@ internal sealed partial class Rules(TestSubscription subscription)
             // Everything due has started and the timer is set for the next wait, so every retry starts exactly on time.
             var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Ahead, subscription.InFlight, subscription.Now);
             Assert.Empty(plan.Start);
-            Assert.Equal(plan.Wake is { } wake ? wake.Until - TestSubscription.Epoch : null, subscription.FiresAt);
+            Assert.Equal(plan.NextRetry is { } wake ? wake.Until - TestSubscription.Epoch : null, subscription.FiresAt);
         }
 
         if (!subscription.Durable.IsStopped && !subscription.Durable.Held.Queued.IsEmpty)

@@ -261,6 +261,6 @@ public class RecordingTests
         subscription.Accept("a");
         var plan = DeliveryPlanner.Next(subscription.Durable, subscription.Ahead, InFlightAttempts.None with { IsStopping = true }, subscription.Now);
         Assert.Empty(plan.Start);
-        Assert.Null(plan.Wake);
+        Assert.Null(plan.NextRetry);
     }
 }

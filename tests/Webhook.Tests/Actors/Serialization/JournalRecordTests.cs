@@ -127,7 +127,7 @@ public sealed class JournalRecordTests
 
     [Theory]
     [MemberData(nameof(RecordsOfReplays))]
-    public void When_a_replayed_event_was_accepted_keeps_its_stored_format(object record) =>
+    public void The_acceptance_time_of_a_replayed_event_keeps_its_stored_format(object record) =>
         GoldenFile.Check(JournalRecords.Table, "journal", record, "accepted");
 
     public static TheoryData<object> RecordsOfRateLimits() =>

@@ -143,8 +143,8 @@ public sealed class KeyRingTests : IDisposable
     private string[] WarningsOfAStart(SecretsOptions options)
     {
         var log = new LogLines();
-        using var logs = LoggerFactory.Create(logging => logging.AddProvider(log).AddFilter((category, _) => category == typeof(KeyRingStart).FullName));
-        Assert.True(new KeyRingStart(Ring(options), Vault(options), logs).StartAsync(CancellationToken.None).IsCompletedSuccessfully);
+        using var logs = LoggerFactory.Create(logging => logging.AddProvider(log).AddFilter((category, _) => category == typeof(KeyRingInitializer).FullName));
+        Assert.True(new KeyRingInitializer(Ring(options), Vault(options), logs).StartAsync(CancellationToken.None).IsCompletedSuccessfully);
         return [.. log];
     }
 

@@ -54,7 +54,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.Equal(["old"], (await _search.FailingLongestAsync(1)).Select(r => r.Id));
         Assert.Equal(2, await _search.CountAsync(new SubscriptionListFilter(Failing: true)));
         var totals = await CountAsync(new DeliveryOptions());
-        Assert.Equal((2, 1), (totals.Failing, totals.FailingLong));
+        Assert.Equal((2, 1), (totals.Failing, totals.FailingPastRetries));
     }
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
     {
         SubscriptionListRow[] rows = [Row("waiting", "Waiting", undelivered: 40), Row("just-woken", undelivered: 40), Row("all-dropped")];
         await _table.UpsertAsync([.. rows.Select(row => row with { FailingSince = Now.AddMinutes(-16) })]);
-        Assert.Equal(2, (await CountAsync(new DeliveryOptions())).FailingLong);
+        Assert.Equal(2, (await CountAsync(new DeliveryOptions())).FailingPastRetries);
     }
 
     [Theory]

@@ -1,7 +1,7 @@
 namespace Webhook.Domain;
 
 /// <summary>Truncates text without splitting a surrogate pair, which would be invalid in JSON.</summary>
-public static class WholeCharacters
+public static class Truncation
 {
     /// <summary>Returns at most the first <paramref name="length"/> UTF-16 code units.</summary>
     public static string Truncate(string text, int length)

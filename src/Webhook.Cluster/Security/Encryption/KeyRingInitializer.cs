@@ -5,11 +5,11 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>Creates the first encryption key at startup, and warns if keys are stored unencrypted.</summary>
-internal sealed class KeyRingStart(KeyRing keys, SecretVault vault, ILoggerFactory logs) : IHostedService
+internal sealed class KeyRingInitializer(KeyRing keys, SecretVault vault, ILoggerFactory logs) : IHostedService
 {
     public Task StartAsync(CancellationToken cancellationToken)
     {
-        var log = logs.CreateLogger<KeyRingStart>();
+        var log = logs.CreateLogger<KeyRingInitializer>();
         var location = keys.Folder ?? $"the table {DatabaseKeyRepository.Name}, in the same database as the secrets";
         if (!keys.IsProtected)
         {

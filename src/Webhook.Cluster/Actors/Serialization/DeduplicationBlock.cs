@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Actors.Serialization;
 /// payload hash, the acceptance time in UTC ticks, and the sequence number of the payload's record. As JSON, these entries
 /// dominated the size of a snapshot and the time to write it.
 /// </summary>
-internal static class RememberedBlock
+internal static class DeduplicationBlock
 {
     private const int Bytes = 32;
 

@@ -10,8 +10,7 @@ internal static class AuditCommands
         var subscription = new Option<string?>("--subscription") { Description = "Only changes to this subscription" };
         var since = new Option<string?>("--since")
         {
-            Description =
-            "Only changes at or after this time (ISO 8601 with an offset)"
+            Description = "Only changes at or after this time (ISO 8601 with an offset)",
         };
         var until = new Option<string?>("--until") { Description = "Only changes before this time" };
         var before = new Option<string?>("--before") { Description = "Cursor from the previous page" };

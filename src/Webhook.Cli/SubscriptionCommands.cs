@@ -105,8 +105,7 @@ internal static class SubscriptionCommands
         var until = new Option<string?>("--until") { Description = "End of the time range (exclusive)" };
         var dryRun = new Option<bool>("--dry-run")
         {
-            Description =
-            "Count the events that --since selects, without replaying them"
+            Description = "Count the events that --since selects, without replaying them",
         };
         var command = new Command("replay", "Queue events for redelivery; select them with --event, --all or --since")
         {

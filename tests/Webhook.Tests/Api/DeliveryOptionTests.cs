@@ -23,7 +23,7 @@ public sealed class DeliveryOptionTests
         var report = await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/test");
         released.Set();
         Assert.Equal("Failed", report.GetProperty("outcome").GetString());
-        Assert.Contains("within 0.3 s", report.GetProperty("error").GetString(), StringComparison.Ordinal);
+        Assert.Contains("after 0.3 s", report.GetProperty("error").GetString(), StringComparison.Ordinal);
     }
 
     [Fact]

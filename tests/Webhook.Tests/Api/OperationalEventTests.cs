@@ -74,7 +74,7 @@ public sealed class OperationalEventTests : IAsyncLifetime
         var (status, problem) = await _node.CallAsync(
             HttpMethod.Post, $"{Operations}/events", Encoding.UTF8.GetString(LessonPayload.Render(Lessons.Sample("x", "event-1"))), "event-1");
         Assert.Equal((HttpStatusCode.UnprocessableEntity, "id"), (status, problem.GetProperty("field").GetString()));
-        Assert.Contains("operators", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.Contains("reserved", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
 
         await _node.OkAsync(HttpMethod.Post, $"{Operations}/test");
         Assert.Equal("subscription.suspended", Body(_operators.All.Single()).GetProperty("type").GetString());

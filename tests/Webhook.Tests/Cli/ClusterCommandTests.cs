@@ -34,7 +34,7 @@ public sealed class ClusterCommandTests
         await using var node = await ApiNode.StartAsync();
         await FailsAsync(node, "404 address: No member has this address", "cluster", "leave", "akka.tcp://webhook@127.0.0.1:1");
         await FailsAsync(node, "409 address: This is the last member", "cluster", "leave", node.Address);
-        await FailsAsync(node, "409 address: This is the node that answers", "cluster", "down", node.Address);
+        await FailsAsync(node, "409 address: A node cannot mark itself", "cluster", "down", node.Address);
     }
 
     [Fact]

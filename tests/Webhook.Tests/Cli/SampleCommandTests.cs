@@ -49,7 +49,7 @@ public sealed class SampleCommandTests
     }
 
     [Theory]
-    [InlineData("--contact-point: ContactPoints holds 'nonsense'", "sample", "sender", "--contact-point", "nonsense")]
+    [InlineData("--contact-point: ContactPoints contains the invalid address 'nonsense'", "sample", "sender", "--contact-point", "nonsense")]
     [InlineData("--host-name: HostName is 127.0.0.1", "sample", "sender", "--contact-point", "198.51.100.7:4053")]
     [InlineData("--public-host-name: PublicHostName is localhost", "sample", "sender", "--contact-point", "198.51.100.7:4053", "--public-host-name", "localhost")]
     [InlineData("--every must be positive", "sample", "sender", "--contact-point", "a:1", "--every", "00:00:00")]

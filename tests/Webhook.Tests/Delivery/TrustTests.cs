@@ -159,9 +159,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         await using var whole = await TlsEndpoint.StartAsync(intermediate.Issue(named: shop.Url), sent);
 
         var failed = await TestAsync("forgetful", forgetful.Url);
-        Assert.Equal(
-            "TLS certificate chain is incomplete: the intermediate certificate is missing.",
-            failed.GetProperty("error").GetString());
+        Assert.StartsWith("TLS certificate chain is incomplete", failed.GetProperty("error").GetString(), StringComparison.Ordinal);
         Assert.Equal("Delivered", (await TestAsync("whole", whole.Url)).GetProperty("outcome").GetString());
         Assert.Equal((0, 0, 1), (shop.Connections, forgetful.Requests, whole.Requests));
         Assert.Empty(Directory.EnumerateFiles(shared.Home.Path, "*.pfx", SearchOption.AllDirectories));

@@ -27,7 +27,7 @@ public sealed class TwoRolesTests(SharedPostgres postgres) : IClassFixture<Share
             string[] migration = ["database", "migrate", $"--Webhook:Persistence:Provider={DatabaseProvider.PostgreSql}", $"--Webhook:Persistence:ConnectionString={As("webhook_owner", "first-secret").ConnectionString}"];
             var (code, output, error) = await CommandRunner.RunAsync(migration);
             Assert.Equal((0, ""), (code, error));
-            Assert.Contains("database", output, StringComparison.OrdinalIgnoreCase);
+            Assert.Contains("tables", output, StringComparison.OrdinalIgnoreCase);
             await starting;
 
             await using var endpoint = await ScriptedEndpoint.StartAsync();

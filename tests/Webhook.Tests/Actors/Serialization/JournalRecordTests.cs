@@ -329,7 +329,13 @@ public sealed class JournalRecordTests
             new EventRefused(Attempt with { EventId = "event-2" }, new Backoff(At, At.AddMinutes(5)), true, At),
             new AttemptFailed(Attempt with { EventId = "event-3", Outcome = Outcome.Failed }, FailureConsequence.Wait, new Retry(1, new Backoff(At, At.AddMinutes(5))), At),
         ];
-        return WithHashesOfTheFile(history.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply) with { Notifications = OperatorNotifications.None, FailingSince = null });
+        return WithHashesOfTheFile(history.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply) with
+        {
+            Notifications = OperatorNotifications.None,
+            FailingSince = null,
+            // The wording of the version that wrote the golden files.
+            LastError = "The endpoint answered 422.",
+        });
     }
 
     /// <summary>The golden file has the beginnings of SHA-256; any 128 bits are kept as they are.</summary>

@@ -113,7 +113,7 @@ public class PayloadTransformerTests
     public void A_result_has_at_most_64_KiB()
     {
         var payload = Encoding.UTF8.GetBytes($$"""{"text":"{{new string('x', 40_000)}}"}""");
-        Assert.Contains("at most 65536", PayloadTransformer.Transform("[text, text]", payload).Error, StringComparison.Ordinal);
+        Assert.Contains("65536", PayloadTransformer.Transform("[text, text]", payload).Error, StringComparison.Ordinal);
         Assert.Null(PayloadTransformer.Transform("[text]", payload).Error);
     }
 

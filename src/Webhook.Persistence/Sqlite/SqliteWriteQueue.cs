@@ -10,7 +10,6 @@ namespace Webhook.Persistence.Sqlite;
 internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
 {
     private readonly object _gate = new();
-    private readonly SqliteCheckpoints _checkpoints = new(database);
 
     /// <summary>
     /// Records have priority, because receipts wait for them. The pause after each batch keeps other writes from starving.
@@ -104,7 +103,6 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
         {
             write(_writer ??= new SqliteWriter(database.OpenSqlite()));
             _writer.CheckFile(database.SqliteFile);
-            _checkpoints.Count(_writer.TakeWalBytes());
         }
         catch (Exception e) when (breaksConnection(e))
         {
@@ -118,58 +116,5 @@ internal sealed class SqliteWriteQueue(Database database, TimeSpan idle)
         var writer = _writer;
         _writer = null;
         writer?.Dispose();
-    }
-}
-
-/// <summary>
-/// Runs WAL checkpoints on a background thread, so that they do not delay writes and receipts. If the WAL still reaches its
-/// size limit, the writer's automatic checkpoint does the rest.
-/// </summary>
-internal sealed class SqliteCheckpoints(Database database)
-{
-    /// <summary>WAL bytes between checkpoints.</summary>
-    internal const long Interval = 16 * 1024 * 1024;
-
-    private long _walBytes;
-    private bool _isRunning;
-
-    /// <summary>Counts bytes written to the WAL and starts a checkpoint when one is due. Not thread-safe.</summary>
-    public void Count(long bytes)
-    {
-        _walBytes += bytes;
-        if (_walBytes < Interval || Interlocked.Exchange(ref _isRunning, true))
-        {
-            return;
-        }
-
-        _walBytes = 0;
-        try
-        {
-            new Thread(Run) { IsBackground = true, Name = "SQLite checkpoint" }.UnsafeStart();
-        }
-        catch (OutOfMemoryException)
-        {
-            // No thread is available. Skip this checkpoint; the records are already durable.
-            Volatile.Write(ref _isRunning, false);
-        }
-    }
-
-    private void Run()
-    {
-        try
-        {
-            using var connection = database.OpenSqlite();
-            using var command = connection.CreateCommand();
-            command.CommandText = "PRAGMA wal_checkpoint(PASSIVE)";
-            command.ExecuteNonQuery();
-        }
-        catch (Exception)
-        {
-            // An unhandled exception would crash the process. The writer will hit any persistent error itself.
-        }
-        finally
-        {
-            Volatile.Write(ref _isRunning, false);
-        }
     }
 }

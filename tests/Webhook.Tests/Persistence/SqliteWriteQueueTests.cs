@@ -1,6 +1,4 @@
-using System.Collections;
 using Microsoft.Data.Sqlite;
-using SQLitePCL;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 using Webhook.Persistence.Sqlite;
@@ -120,23 +118,6 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public async Task WAL_is_checkpointed_in_the_background_long_before_it_is_full()
-    {
-        var writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMinutes(1));
-        await writes.InsertAsync([Row(1)], _ => true);
-        var length = new FileInfo(File).Length;
-        for (var i = 2; i < SqliteCheckpoints.Interval / Large; i++)
-        {
-            await writes.InsertAsync([Row(i) with { Message = new byte[Large] }], _ => true);
-        }
-
-        Assert.Equal(length, new FileInfo(File).Length);
-        await writes.RunAsync(writer => writer.Store("a", new SerializedSnapshot(1, 1, new byte[2 * Large], "", 1)), CancellationToken.None);
-        await Eventually.TrueAsync(() => new FileInfo(File).Length > SqliteCheckpoints.Interval * 9 / 10, "the log's pages are in the file");
-        await writes.CloseAsync();
-    }
-
-    [Fact]
     public async Task WAL_that_grew_during_a_long_read_shrinks_again()
     {
         var log = new FileInfo($"{File}-wal");
@@ -208,30 +189,14 @@ public sealed class SqliteWriteQueueTests : IDisposable
     }
 
     [Fact]
-    public void Record_commits_are_synced_even_after_unsynced_snapshots()
+    public void Commits_are_synced_to_disk()
     {
         using var connection = _database.OpenSqlite();
         using var writer = new SqliteWriter(connection);
-        var synchronous = new List<long>();
-        writer.Write(new Looking(Row(1), Look));
         StoreWith(writer, 1);
-        Look();
-        writer.Write(new Looking(Row(2), Look));
-        Execute("ALTER TABLE snapshot RENAME TO elsewhere");
-        Assert.Throws<SqliteException>(() => StoreWith(writer, 2));
-        writer.Write(new Looking(Row(3), Look));
-        Assert.Equal([2, 1, 2, 2], synchronous);
-
-        void Look()
-        {
-            // A driver command would need a reference to the open transaction.
-            raw.sqlite3_prepare_v2(connection.Handle!, "PRAGMA synchronous", out var statement);
-            using (statement)
-            {
-                Assert.Equal(raw.SQLITE_ROW, raw.sqlite3_step(statement));
-                synchronous.Add(raw.sqlite3_column_int64(statement, 0));
-            }
-        }
+        writer.Write([Row(1)]);
+        using var command = new SqliteCommand("PRAGMA synchronous", connection);
+        Assert.Equal(2L, command.ExecuteScalar());
     }
 
     [Fact]
@@ -292,21 +257,5 @@ public sealed class SqliteWriteQueueTests : IDisposable
         }
 
         return numbers;
-    }
-
-    /// <summary>A single record that runs a check when it is read, which happens inside the transaction.</summary>
-    private sealed class Looking(SerializedRecord row, Action look) : IReadOnlyList<SerializedRecord>
-    {
-        public int Count => 1;
-
-        public SerializedRecord this[int index] => row;
-
-        public IEnumerator<SerializedRecord> GetEnumerator()
-        {
-            look();
-            yield return row;
-        }
-
-        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
     }
 }

@@ -30,7 +30,8 @@ internal static class SettingsChangeRules
         {
             return Decision.Rejected(
                 CommandError.Invalid, $"oauth.{missing}",
-                "OAuth requires all of token_url, client_id and client_secret. To remove OAuth, set oauth to null.");
+                "An OAuth field is missing. OAuth requires token_url, client_id and client_secret. "
+                    + "To remove OAuth, set oauth to null.");
         }
 
         if (!state.IsActive)

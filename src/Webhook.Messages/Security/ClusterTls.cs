@@ -72,7 +72,7 @@ public sealed class ClusterTls
                 + "password is correct.");
         }
 
-        return Read(certificatePath, password, authorityPath) is var tls && tls.IsIssuedByClusterCa(tls.Certificate)
+        return Read(certificatePath, password, authorityPath) is var tls && tls.IsOfAuthority(tls.Certificate)
             ? default
             : (false, "was not issued by the cluster's CA, or is not currently valid. Issue a new certificate from that CA.");
     }
@@ -81,7 +81,7 @@ public sealed class ClusterTls
     /// Whether the cluster's CA issued <paramref name="certificate"/>, and the certificate is valid or expired within the last 30
     /// days.
     /// </summary>
-    public bool IsIssuedByClusterCa(X509Certificate2? certificate) => GetExpiry(certificate, DateTimeOffset.UtcNow) is not null;
+    public bool IsOfAuthority(X509Certificate2? certificate) => GetExpiry(certificate, DateTimeOffset.UtcNow) is not null;
 
     /// <summary>
     /// When <paramref name="certificate"/> or its CA certificate expires, whichever is first; null if the certificate is not

@@ -50,7 +50,9 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="NearlyFull">Subscriptions that are close to their queue limit.</param>
 /// <param name="Overdue">Subscriptions with work that is more than a minute overdue.</param>
 /// <param name="Failing">Subscriptions with no delivery since a failed attempt.</param>
-/// <param name="FailingPastRetries">Subscriptions with queued events that have been failing for longer than the retry schedule.</param>
+/// <param name="FailingPastRetries">
+/// Subscriptions with queued events that have been failing for longer than the retry schedule.
+/// </param>
 public sealed record PhaseCount(
     int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0,
     int FailingPastRetries = 0);

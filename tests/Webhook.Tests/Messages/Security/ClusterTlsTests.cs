@@ -34,13 +34,13 @@ public sealed class ClusterTlsTests : IDisposable
         using var next = ShortKeys.Open(Path.Combine(_folder.Path, "next"));
         var tls = ClusterTls.Load(old.Issue("node"), null, old.CertificatePath);
         using var renewed = X509CertificateLoader.LoadPkcs12FromFile(next.Issue("node"), null);
-        Assert.False(tls.IsIssuedByClusterCa(renewed));
+        Assert.False(tls.IsOfAuthority(renewed));
 
         File.AppendAllText(old.CertificatePath, "\n" + File.ReadAllText(next.CertificatePath));
-        Assert.True(tls.IsIssuedByClusterCa(renewed));
-        Assert.True(tls.IsIssuedByClusterCa(tls.Certificate));
+        Assert.True(tls.IsOfAuthority(renewed));
+        Assert.True(tls.IsOfAuthority(tls.Certificate));
 
         File.Copy(next.CertificatePath, old.CertificatePath, overwrite: true);
-        Assert.True(tls.IsIssuedByClusterCa(tls.Certificate));
+        Assert.True(tls.IsOfAuthority(tls.Certificate));
     }
 }

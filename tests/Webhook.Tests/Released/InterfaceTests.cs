@@ -35,10 +35,11 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
             var options = commands.SelectMany(c => c.Options).SelectMany(o => o.Aliases.Append(o.Name));
             Assert.Empty(released[1].Split(' ').Except(options));
             // "event send <file> [options]"; what stands behind the options is no argument of the command's own.
-            var arguments = released[2].Split(" [options]")[0].Split(' ').Where(word => word.StartsWith('<')).Select(word => word.Trim('<', '>')).ToList();
-            // With --subscription, which released event commands required, the leading subscription argument is left out.
-            var current = commands[^1].Arguments.SkipWhile(a => a.Name == "subscription" && released[1].Split(' ').Contains("--subscription")).ToList();
-            Assert.Equal(arguments, current.Take(arguments.Count).Select(a => a.Name));
+            var arguments = released[2].Split(" [options]")[0].Split(' ').Where(word => word.Contains('<', StringComparison.Ordinal)).ToList();
+            // Before 0.6.0, event commands required --subscription, which takes the place of the leading argument.
+            var current = commands[^1].Arguments.SkipWhile(a => a.Name == "subscription" && !released[2].Contains("<subscription>", StringComparison.Ordinal)).ToList();
+            Assert.Equal(arguments.Select(word => word.Trim('[', '<', '>', '.', ']')), current.Take(arguments.Count).Select(a => a.Name));
+            Assert.All(current.Take(arguments.Count).Where((_, i) => arguments[i].StartsWith('[')), optional => Assert.Equal(0, optional.Arity.MinimumNumberOfValues));
             Assert.All(current.Skip(arguments.Count), added => Assert.Equal(0, added.Arity.MinimumNumberOfValues));
         });
     }

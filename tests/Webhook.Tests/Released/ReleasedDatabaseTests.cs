@@ -1,5 +1,7 @@
+using System.Net;
 using System.Text;
 using System.Text.Json;
+using System.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Webhook.Cluster.Subscriptions.Listing;
@@ -112,7 +114,11 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             if (usesOAuth)
             {
                 var client = Encoding.UTF8.GetBytes($"{oauth.GetProperty("client_id")}:{about.GetProperty($"client_secret_of_{id}")}");
-                Assert.Equal($"Basic {Convert.ToBase64String(client)}", tokenServer.All.First(post => post.Subscription == id).Headers["Authorization"]);
+                var tokenRequest = tokenServer.All.First(post => post.Subscription == id);
+                Assert.Equal($"Basic {Convert.ToBase64String(client)}", tokenRequest.Headers["Authorization"]);
+                Assert.Equal(
+                    oauth.TryGetProperty("audience", out var audience) ? audience.GetString() : null,
+                    HttpUtility.ParseQueryString(Encoding.UTF8.GetString(tokenRequest.Body))["audience"]);
                 authorization = "Bearer token-1";
             }
 
@@ -142,6 +148,36 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         }
 
         posts.Release();
+    }
+
+    [Theory]
+    [EachReleased("sqlite", Since = "0.6.0")]
+    [EachReleased("postgresql", Since = "0.6.0")]
+    public async Task Rejections_and_contacts_are_kept_and_a_dropped_event_stays_dropped(string version, string database)
+    {
+        var released = new ReleasedState(version);
+        var posts = new HeldPosts();
+        await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
+        foreach (var subscription in released.ContentsOf(database).GetProperty("subscriptions").EnumerateObject())
+        {
+            var (path, listed) = ($"/v1/subscriptions/{subscription.Name}", subscription.Value);
+            Assert.Equal(Fields(listed.GetProperty("contact"), "email", "status"), Fields(await node.GetAsync($"{path}/contact"), "email", "status"));
+            Assert.Equal(Rejections(listed.GetProperty("rejections")), Rejections(await node.GetAsync($"{path}/rejections")));
+        }
+
+        var queued = await node.GetAsync("/v1/subscriptions/paths/events/v-2");
+        Assert.Matches(@"""score"":0\.875,.*""via_path_id"":""20""", queued.GetRawText());
+        Assert.Equal(HttpStatusCode.NotFound, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/paths/events/v-3")).Status);
+
+        // The dropped event had the sequence number 3, which is not reused.
+        await node.SendAsync("paths", "v-4");
+        Assert.Contains("\n4,\"=\"\"v-4", await node.Http.GetStringAsync(new Uri("/v1/subscriptions/paths/statement?since=2026-01-01T00:00:00Z", UriKind.Relative)), StringComparison.Ordinal);
+        posts.Release();
+
+        static string Fields(JsonElement item, params string[] names) => string.Join(' ', names.Select(name => item.GetProperty(name)));
+
+        static List<string> Rejections(JsonElement response) =>
+            [.. response.GetProperty("rejections").EnumerateArray().Select(rejection => Fields(rejection, "event_id", "reason", "field", "retryable", "at"))];
     }
 
     /// <summary>
@@ -179,7 +215,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             // The retry that it waited for is due by now.
             var isSame = field.Name == "phase" && field.Value.GetString() == "Waiting" ? today.GetString() == "Delivering"
                 : isNull ? field.Value.ValueKind == JsonValueKind.Null
-                : JsonElement.DeepEquals(field.Value, JsonElement.Parse(
+                : JsonElement.DeepEquals(field.Value, today) || JsonElement.DeepEquals(field.Value, JsonElement.Parse(
                     // The last error has the current wording if it was recovered from the journal, and the old wording if from a snapshot.
                     today.GetRawText().Replace("HTTP 500 Internal Server Error.", "The endpoint answered 500.", StringComparison.Ordinal)));
             Assert.True(isSame, $"{id}: {field.Name} was {field.Value}, and is {today}.");

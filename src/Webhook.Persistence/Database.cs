@@ -1,14 +1,11 @@
 using System.Collections.Concurrent;
-using System.Data;
 using System.Data.Common;
 using System.Net.Sockets;
 using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
 using Microsoft.Data.Sqlite;
-using MySqlConnector;
 using Npgsql;
-using Webhook.Persistence.MySql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
 
@@ -17,48 +14,43 @@ namespace Webhook.Persistence;
 /// <summary>Provides database connections for the journal and for the application's own tables.</summary>
 public sealed class Database
 {
-    /// <summary>How long a statement waits for a lock, in seconds. Must be below the journal's <c>call-timeout</c>.</summary>
-    private const int LockTimeout = 10;
-
     /// <summary>How long the SQLite writer keeps its thread and connection open without a write.</summary>
     private static readonly TimeSpan WriterIdleTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, bool> _tables = new(StringComparer.Ordinal);
     private readonly TimeSpan _timeout;
     private readonly WriteThrottle? _writeThrottle;
-    private readonly IsolationLevel _isolation;
     private readonly Action _guard;
     private readonly SqliteWriteQueue? _sqliteWrites;
     private readonly SqliteConnections? _sqliteFile;
     private readonly PostgreSqlStatements? _postgreSql;
     private readonly SqliteWipe? _sqliteWipe;
 
-    private Database(string provider, DataOptions options, SqliteConnections? sqliteFile, Action guard)
+    private Database(DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard)
     {
-        _guard = guard;
-        _sqliteFile = sqliteFile;
-        // MySQL defaults to REPEATABLE READ, which hides later commits from a transaction. The other defaults are fine.
-        _isolation = provider == DatabaseProvider.MySql ? IsolationLevel.ReadCommitted : IsolationLevel.Unspecified;
-        _writeThrottle = provider == DatabaseProvider.Sqlite ? new WriteThrottle() : null;
-        _sqliteWrites = provider == DatabaseProvider.Sqlite ? new SqliteWriteQueue(this, WriterIdleTimeout) : null;
-        _sqliteWipe = _sqliteWrites is null ? null : new SqliteWipe(_sqliteWrites);
-        Provider = provider;
+        var connectionString = options.ConnectionOptions.ConnectionString!;
+        Engine = engine;
         Options = options;
-        _timeout = provider switch
+        _guard = guard;
+        _timeout = engine.GetTimeout(connectionString);
+        if (sqliteFile is not null)
         {
-            DatabaseProvider.PostgreSql => PostgreSqlConnections.GetTimeout(options.ConnectionOptions.ConnectionString!),
-            DatabaseProvider.MySql => MySqlConnections.GetTimeout(options.ConnectionOptions.ConnectionString!),
-            _ => TimeSpan.FromSeconds(PostgreSqlConnections.CommandTimeout),
-        };
-        _postgreSql =
-            provider == DatabaseProvider.PostgreSql
-                ? new PostgreSqlStatements(
-                    OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(options.ConnectionOptions.ConnectionString!))
-                : null;
+            _sqliteFile = sqliteFile;
+            _writeThrottle = new WriteThrottle();
+            _sqliteWrites = new SqliteWriteQueue(this, WriterIdleTimeout);
+            _sqliteWipe = new SqliteWipe(_sqliteWrites);
+        }
+        else if (engine is PostgreSqlEngine)
+        {
+            _postgreSql = new PostgreSqlStatements(
+                OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString));
+        }
     }
 
+    public DatabaseEngine Engine { get; }
+
     /// <summary>One of <see cref="DatabaseProvider.All"/>.</summary>
-    public string Provider { get; }
+    public string Provider => Engine.Provider;
 
     /// <summary>The linq2db connection options.</summary>
     public DataOptions Options { get; }
@@ -82,19 +74,7 @@ public sealed class Database
     /// <summary>
     /// Whether a value in a single row caused <paramref name="failure"/>, so that the other rows can still be written.
     /// </summary>
-    public static bool IsCausedByRow(Exception failure) =>
-        failure switch
-        {
-            // Data exceptions, constraint violations, and values too large for an index.
-            PostgresException error => error.SqlState.StartsWith("22", StringComparison.Ordinal)
-                || error.SqlState.StartsWith("23", StringComparison.Ordinal)
-                || error.SqlState == PostgresErrorCodes.ProgramLimitExceeded,
-            MySqlException error => error.SqlState is { } state
-                && (state.StartsWith("22", StringComparison.Ordinal) || state.StartsWith("23", StringComparison.Ordinal)),
-            // SQLITE_TOOBIG, SQLITE_CONSTRAINT and SQLITE_MISMATCH.
-            SqliteException error => error.SqliteErrorCode is 18 or 19 or 20,
-            _ => false,
-        };
+    public static bool IsCausedByRow(Exception failure) => DatabaseEngine.All.Any(engine => engine.IsCausedByRow(failure));
 
     /// <summary>Sets up access to the database. For SQLite, creates the directory and the file, in WAL mode.</summary>
     /// <param name="provider">One of <see cref="DatabaseProvider.All"/>.</param>
@@ -104,22 +84,11 @@ public sealed class Database
     /// <exception cref="IOException">The directory cannot be created.</exception>
     public static Database Open(string provider, string connectionString, Action? guard = null)
     {
-        var sqliteFile = provider == DatabaseProvider.Sqlite ? new SqliteConnections() : null;
-        var options = provider switch
-        {
-            DatabaseProvider.Sqlite => new DataOptions().UseConnectionString(provider, PrepareSqlite(connectionString))
-                .UseInterceptor(sqliteFile!),
-            DatabaseProvider.PostgreSql => new DataOptions()
-                .UseConnectionString(provider, PostgreSqlConnections.ApplyDefaults(connectionString))
-                .UseInterceptor(new PostgreSqlConnections()),
-            // Use the MySQL 5.7 dialect, because MariaDB lacks some MySQL 8 syntax.
-            DatabaseProvider.MySql => new DataOptions().UseConnectionString(
-                    ProviderName.MySql57MySqlConnector, MySqlConnections.ApplyDefaults(connectionString))
-                .UseInterceptor(new MySqlConnections()),
-            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
-        };
+        var engine = DatabaseEngine.Get(provider);
+        var interceptor = engine.CreateInterceptor();
+        var options = engine.Prepare(connectionString).UseInterceptor(interceptor);
         return new Database(
-            provider, guard is null ? options : options.UseInterceptor(new StatementGuard(guard)), sqliteFile,
+            engine, guard is null ? options : options.UseInterceptor(new StatementGuard(guard)), interceptor as SqliteConnections,
             guard ?? (static () => { }));
     }
 
@@ -202,11 +171,9 @@ public sealed class Database
             {
                 await using var connection = Connect();
                 await connection.OpenDbConnectionAsync(cancellationToken);
-                // MySQL proxies route reads outside a transaction to a replica, which may lag.
-                await using var transaction =
-                    Provider == DatabaseProvider.MySql
-                        ? await connection.BeginTransactionAsync(_isolation, cancellationToken)
-                        : null;
+                await using var transaction = Engine.ReadsInTransaction
+                    ? await connection.BeginTransactionAsync(Engine.Isolation, cancellationToken)
+                    : null;
                 return await read(connection);
             },
             timeout,
@@ -240,7 +207,7 @@ public sealed class Database
                     connection.CommandTimeout = (int)Math.Ceiling(remaining.TotalSeconds);
                     return await connection.ExecuteAsync(statement, cancellationToken, values);
                 }
-                catch (DbException e) when (IsReadOnlyError(e))
+                catch (DbException e) when (Engine.IsReadOnlyError(e))
                 {
                     ClearPool();
                     throw;
@@ -256,67 +223,34 @@ public sealed class Database
     /// <exception cref="DbException">The database is unavailable.</exception>
     public Task WipeDeletedAsync() => _sqliteWipe?.RunAsync() ?? Task.CompletedTask;
 
+    /// <summary>
+    /// Returns a server setting that lets a crash lose committed data and that a session cannot override, as <c>name=value</c>;
+    /// null if there is none.
+    /// </summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public async Task<string?> FindDurabilityRiskAsync(CancellationToken cancellationToken) =>
+        Engine.DurabilityRiskQuery is { } query
+            ? await ReadAsync(connection => connection.ExecuteAsync<string?>(query, cancellationToken), cancellationToken)
+            : null;
+
     private async Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken)
     {
         try
         {
             await using var connection = Connect();
-            await using var transaction = await connection.BeginTransactionAsync(_isolation, cancellationToken);
+            await using var transaction = await connection.BeginTransactionAsync(Engine.Isolation, cancellationToken);
             await work(connection);
             await transaction.CommitAsync(cancellationToken);
             return true;
         }
-        catch (DbException e) when (IsReadOnlyError(e))
+        catch (DbException e) when (Engine.IsReadOnlyError(e))
         {
             ClearPool();
             throw;
         }
     }
 
-    /// <summary>Whether the server is read-only, as a former primary is after a failover.</summary>
-    private static bool IsReadOnlyError(DbException failure) =>
-        failure
-            is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction }
-                or MySqlException { ErrorCode: MySqlErrorCode.OptionPreventsStatement }
-                or MySqlException { ErrorCode: MySqlErrorCode.CannotExecuteInReadOnlyTransaction };
-
-    private void ClearPool()
-    {
-        var settings = Options.ConnectionOptions.ConnectionString!;
-        if (Provider == DatabaseProvider.MySql)
-        {
-            MySqlConnections.ClearPool(settings);
-        }
-        else
-        {
-            PostgreSqlConnections.ClearPool(settings);
-        }
-    }
-
-    /// <summary>Creates the directory and the file, and returns the final connection string.</summary>
-    private static string PrepareSqlite(string connectionString)
-    {
-        var settings = new SqliteConnectionStringBuilder(connectionString) { DefaultTimeout = LockTimeout, Pooling = true };
-        if (Path.GetDirectoryName(Path.GetFullPath(settings.DataSource)) is { } directory)
-        {
-            Directory.CreateDirectory(directory);
-        }
-
-        UseWriteAheadLog(settings.ToString());
-        // Never recreate the file from here on: an empty database would hide that the original was deleted.
-        settings.Mode = SqliteOpenMode.ReadWrite;
-        return settings.ToString();
-    }
-
-    private static void UseWriteAheadLog(string connectionString)
-    {
-        using var connection = new SqliteConnection(connectionString);
-        connection.Open();
-        using var command = connection.CreateCommand();
-        // WAL mode is stored in the file. It keeps readers and the writer from blocking each other.
-        command.CommandText = "PRAGMA journal_mode=WAL";
-        command.ExecuteNonQuery();
-    }
+    private void ClearPool() => Engine.ClearPool(Options.ConnectionOptions.ConnectionString!);
 
     private sealed class StatementGuard(Action guard) : CommandInterceptor
     {

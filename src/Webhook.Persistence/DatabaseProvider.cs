@@ -11,5 +11,5 @@ public static class DatabaseProvider
     /// <summary>MySQL 8 or later, or MariaDB.</summary>
     public const string MySql = "MySql.8.0";
 
-    public static readonly IReadOnlyList<string> All = [Sqlite, PostgreSql, MySql];
+    public static IEnumerable<string> All => DatabaseEngine.All.Select(engine => engine.Provider);
 }

@@ -1,10 +1,6 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.Data.Sqlite;
-using MySqlConnector;
-using Npgsql;
-using Webhook.Persistence.MySql;
-using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence;
 
@@ -17,10 +13,9 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
     /// <summary>In seconds. Longer than a node's timeout, because some queries scan a whole table.</summary>
     private const int CommandTimeout = 300;
 
-    private const int SqliteError = 1;
     private const int SqliteCorrupt = 11;
 
-    private readonly string _provider;
+    private readonly DatabaseEngine _engine;
     private readonly DbConnection _connection;
 
     /// <summary>A SQLite file that is read without locks, and when it was last written; otherwise null.</summary>
@@ -29,16 +24,13 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
     /// <summary>Prepares the connection without opening it.</summary>
     public ReadOnlyDatabase(string provider, string connectionString)
     {
-        _provider = provider;
-        if (provider != DatabaseProvider.Sqlite)
+        _engine = DatabaseEngine.Get(provider);
+        if (_engine.GetFilePath(connectionString) is not { } path)
         {
-            _connection = provider == DatabaseProvider.PostgreSql
-                ? new NpgsqlConnection($"{PostgreSqlConnections.ApplyDefaults(connectionString)};Pooling=false")
-                : new MySqlConnection($"{MySqlConnections.ApplyDefaults(connectionString)};Pooling=false");
+            _connection = _engine.CreateUnpooledConnection(connectionString);
             return;
         }
 
-        var path = Path.GetFullPath(new SqliteConnectionStringBuilder(connectionString).DataSource);
         // SQLite keeps its log next to a symbolic link's target.
         path = File.Exists(path) ? File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path : path;
         // Without a log, no process has the file open. A normal reader would create the -wal and -shm files and leave them
@@ -48,9 +40,8 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         {
             DataSource = _unlocked is null ? path : $"{ToSqliteUri(path)}?immutable=1",
             Mode = SqliteOpenMode.ReadOnly,
-            Pooling = false,
         };
-        _connection = new SqliteConnection(settings.ToString());
+        _connection = _engine.CreateUnpooledConnection(settings.ToString());
     }
 
     /// <summary>Whether <paramref name="failure"/> means that the pages just read are corrupt. Others may be readable.</summary>
@@ -67,12 +58,9 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         }
 
         await _connection.OpenAsync(cancellationToken);
-        if (_provider == DatabaseProvider.MySql)
+        if (_engine.ReadOnlySessionSettings is { } settings)
         {
-            await ExecuteAsync(
-                "SET autocommit = 1, completion_type = 0, sql_big_selects = 1; "
-                    + "SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ",
-                cancellationToken);
+            await ExecuteAsync(settings, cancellationToken);
         }
     }
 
@@ -85,9 +73,7 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
             await ExecuteAsync($"SELECT 1 FROM {table} LIMIT 1", cancellationToken);
             return true;
         }
-        catch (DbException e) when (e is SqliteException { SqliteErrorCode: SqliteError }
-            or PostgresException { SqlState: PostgresErrorCodes.UndefinedTable }
-            or MySqlException { ErrorCode: MySqlErrorCode.NoSuchTable })
+        catch (DbException e) when (_engine.IsMissingTable(e))
         {
             return false;
         }
@@ -98,14 +84,7 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
     /// <exception cref="IOException">A process started writing to a SQLite file that was not in use before.</exception>
     public async Task ReadConsistentlyAsync(Func<Task> read, CancellationToken cancellationToken)
     {
-        await ExecuteAsync(
-            _provider switch
-            {
-                DatabaseProvider.PostgreSql => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY",
-                DatabaseProvider.MySql => "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY",
-                _ => "BEGIN",
-            },
-            cancellationToken);
+        await ExecuteAsync(_engine.BeginConsistentRead, cancellationToken);
         await read();
         await ExecuteAsync("ROLLBACK", cancellationToken);
         if (_unlocked is var (path, writtenAt) && File.GetLastWriteTimeUtc(path) != writtenAt)

@@ -12,24 +12,14 @@ public interface ITableCreator
 
 /// <summary>An application table in the journal's database.</summary>
 /// <param name="name">The table name.</param>
-/// <param name="getColumns">Returns the column definitions for a provider in <see cref="DatabaseProvider.All"/>.</param>
+/// <param name="getColumns">Returns the column definitions for a database engine.</param>
 /// <param name="migrate">Runs after the table is created or found, to add initial rows or missing columns.</param>
 public sealed class TableDefinition(
-    string name, Func<string, string> getColumns, Func<DataConnection, string, CancellationToken, Task>? migrate = null)
+    string name,
+    Func<DatabaseEngine, string> getColumns,
+    Func<DataConnection, DatabaseEngine, CancellationToken, Task>? migrate = null)
 {
     public string Name => name;
-
-    /// <summary>
-    /// The column type for subscription ids. It uses a binary collation, because ids are case-sensitive and paging needs the
-    /// same order on every database.
-    /// </summary>
-    public static string IdTypeFor(string provider) => provider switch
-    {
-        DatabaseProvider.Sqlite => "TEXT",
-        DatabaseProvider.PostgreSql => "varchar(128) COLLATE \"C\"",
-        DatabaseProvider.MySql => "varchar(128)",
-        _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
-    };
 
     /// <summary>Adds a column if it is missing. <paramref name="type"/> includes any default and constraints.</summary>
     public static async Task AddColumnAsync(
@@ -49,13 +39,9 @@ public sealed class TableDefinition(
     }
 
     /// <summary>Returns the <c>CREATE TABLE IF NOT EXISTS</c> statement, which is not safe to run concurrently.</summary>
-    internal string GetCreateStatement(string provider) =>
-        $"CREATE TABLE IF NOT EXISTS {name} ({getColumns(provider)})"
-            // Ids are case-sensitive regardless of the database's collation. Older row formats cannot index our long keys.
-            + (provider == DatabaseProvider.MySql
-                ? " ENGINE=InnoDB ROW_FORMAT=DYNAMIC CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"
-                : "");
+    internal string GetCreateStatement(DatabaseEngine engine) =>
+        $"CREATE TABLE IF NOT EXISTS {name} ({getColumns(engine)}){engine.TableOptions}";
 
-    internal Task MigrateAsync(DataConnection connection, string provider, CancellationToken cancellationToken) =>
-        migrate?.Invoke(connection, provider, cancellationToken) ?? Task.CompletedTask;
+    internal Task MigrateAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken) =>
+        migrate?.Invoke(connection, engine, cancellationToken) ?? Task.CompletedTask;
 }

@@ -133,7 +133,7 @@ public sealed class MemberTable(Database database)
     /// <summary>
     /// Adds the <c>process</c> column, which version 0.3 lacks. Nodes of that version keep writing their rows without it.
     /// </summary>
-    private static Task AddProcessAsync(DataConnection connection, string provider, CancellationToken cancellationToken) =>
+    private static Task AddProcessAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken) =>
         TableDefinition.AddColumnAsync(connection, Name, "process", ProcessType, cancellationToken);
 
     /// <summary>

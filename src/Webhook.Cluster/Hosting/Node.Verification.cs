@@ -1,5 +1,3 @@
-using MySqlConnector;
-using Npgsql;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security.Encryption;
@@ -24,9 +22,10 @@ public static partial class Node
             using var configuration = WebApplication.CreateBuilder(host).Configuration;
             var (options, _) = ReadOptions(args, configuration, argumentsOnly: false);
             var persistence = options.Persistence;
+            var connectionString = ConnectionStrings.Resolve(persistence);
             return new DatabaseVerifier(
-                DescribeLocation(persistence),
-                () => new ReadOnlyDatabase(persistence.Provider, ConnectionStrings.Resolve(persistence)),
+                DatabaseEngine.Get(persistence.Provider).DescribeLocation(connectionString),
+                () => new ReadOnlyDatabase(persistence.Provider, connectionString),
                 database => new ReadOnlyKeyRing(options.Secrets, ConnectionStrings.FolderPath(persistence), database),
                 persistence.Statement,
                 TimeProvider.System);
@@ -34,21 +33,6 @@ public static partial class Node
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
             throw new InvalidSettingsException(error);
-        }
-    }
-
-    private static string DescribeLocation(PersistenceOptions options)
-    {
-        switch (options.Provider)
-        {
-            case DatabaseProvider.PostgreSql:
-                var postgres = new NpgsqlConnectionStringBuilder(options.ConnectionString);
-                return $"database {postgres.Database ?? postgres.Username} on {postgres.Host}";
-            case DatabaseProvider.MySql:
-                var mySql = new MySqlConnectionStringBuilder(options.ConnectionString!);
-                return $"database {mySql.Database} on {mySql.Server}";
-            default:
-                return ConnectionStrings.FilePath(options)!;
         }
     }
 }

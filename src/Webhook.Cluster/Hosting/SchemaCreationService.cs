@@ -4,7 +4,6 @@ using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
-using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
 
@@ -50,7 +49,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     public async Task CreateAsync(CancellationToken cancellationToken)
     {
         await CreateAsync(database, cancellationToken);
-        if (database.Provider != DatabaseProvider.Sqlite)
+        if (!database.Engine.IsEmbedded)
         {
             await database.EnsureAsync(DatabaseKeyRepository.Table, cancellationToken);
         }
@@ -60,7 +59,9 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     /// <exception cref="System.Data.Common.DbException">The database is unavailable, or the user lacks permission.</exception>
     internal static async Task CreateAsync(Database database, CancellationToken cancellationToken)
     {
-        await RetentionSearch.VacuumLegacyFileAsync(database, cancellationToken);
+        // compat: 0.3
+        // Version 0.3.0 did not overwrite deleted data. Its files are recognized by the absence of the sweep table.
+        await database.Engine.VacuumIfMissingAsync(database, SweepTable.Name, cancellationToken);
         await DatabaseSchema.CreateAsync(database, Tables, cancellationToken);
     }
 
@@ -72,7 +73,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             try
             {
                 await CreateAsync(database, stoppingToken);
-                if (await DurabilityCheck.FindRiskAsync(database, stoppingToken) is { } setting)
+                if (await database.FindDurabilityRiskAsync(stoppingToken) is { } setting)
                 {
                     LogRisk(setting);
                 }

@@ -21,7 +21,7 @@ public sealed class ContactTable(Database database)
     /// <summary>The table's schema. Rows are created on demand, so many subscriptions have none.</summary>
     public static readonly TableDefinition Definition = new(
         Name,
-        provider => $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
+        engine => $"id {engine.IdType} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
             + $"declined {AddressType}, told {AddressType}, parked_told_at {NumberType}, verification_sent_to {AddressType}, "
             + $"verification_sent_at {NumberType}, verification_count {NumberType}",
         AddColumnsAsync);
@@ -128,7 +128,8 @@ public sealed class ContactTable(Database database)
     }
 
     // compat: 0.5 created the table without the columns for rate-limiting verification emails.
-    private static async Task AddColumnsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
+    private static async Task AddColumnsAsync(
+        DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_to", AddressType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_at", NumberType, cancellationToken);

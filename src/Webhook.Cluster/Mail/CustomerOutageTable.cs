@@ -15,8 +15,8 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
 {
     public const string Name = "webhook_outages";
 
-    public static readonly TableDefinition Definition = new(Name, provider =>
-        $"id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, told_at bigint NOT NULL, messages int NOT NULL, "
+    public static readonly TableDefinition Definition = new(Name, engine =>
+        $"id {engine.IdType} NOT NULL PRIMARY KEY, told_at bigint NOT NULL, messages int NOT NULL, "
             + "flows_since bigint NOT NULL, ended_at bigint NOT NULL, recoveries int NOT NULL");
 
     /// <summary>Returns one page of subscriptions that may need an email or an updated outage record, ordered by id.</summary>

@@ -16,8 +16,8 @@ namespace Webhook.Cluster.Security;
 public sealed class LinkRevocations(Database database, TimeProvider clock) : IDisposable
 {
     /// <summary>The table has rows only for ids that have been invited or whose links have been revoked.</summary>
-    public static readonly TableDefinition Definition = new(Name, provider =>
-        $"subscription {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, revoked int NOT NULL");
+    public static readonly TableDefinition Definition = new(Name, engine =>
+        $"subscription {engine.IdType} NOT NULL PRIMARY KEY, revoked int NOT NULL");
 
     private const string Name = "webhook_links";
 

@@ -42,7 +42,7 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
     {
         var persistenceId = $"CONCAT('{SubscriptionActor.PersistenceIdOf("")}', id)";
         // Override the list's "C" collation, which would prevent the use of the journal's index (default collation).
-        var collation = database.Provider == DatabaseProvider.PostgreSql ? " COLLATE \"default\"" : "";
+        var collation = database.Engine.CollateDefault;
         return $"""
             SELECT s.id, s.phase, s.undelivered, s.due_at, s.updated_at,
               (SELECT j.created FROM journal j WHERE j.persistence_id = s.persistence_id AND j.sequence_number > s.sequence_number

@@ -75,7 +75,7 @@ public sealed class SweepTable(Database database)
         return moved > 0;
     }
 
-    private static async Task AddRowsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
+    private static async Task AddRowsAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         var known = await connection.GetTable<SweepRow>().Select(r => r.Id).ToListAsync(cancellationToken);
         foreach (var id in Enum.GetValues<Sweep>().Select(sweep => (int)sweep).Except(known))

@@ -95,7 +95,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
         await using (var connection = database.Connect())
         {
             await connection.ExecuteAsync(
-                $"CREATE TABLE webhook_contacts (id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY, confirmed varchar(32) DEFAULT '' NOT NULL, "
+                $"CREATE TABLE webhook_contacts (id {DatabaseEngine.Get(provider).IdType} NOT NULL PRIMARY KEY, confirmed varchar(32) DEFAULT '' NOT NULL, "
                 + "declined varchar(32) DEFAULT '' NOT NULL, told varchar(32) DEFAULT '' NOT NULL, parked_told_at bigint DEFAULT 0 NOT NULL)");
             await connection.ExecuteAsync($"INSERT INTO webhook_contacts (id, confirmed) VALUES ('customer-1', '{CustomerLinks.HashContact(view)}')");
         }

@@ -139,14 +139,14 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
             Assert.Equal(bytes, await database.ReadAsync(connection => connection.ExecuteAsync<byte[]>("SELECT bytes FROM kept")));
 
             // A session cannot override this setting.
-            Assert.Equal("innodb_flush_log_at_trx_commit=2", await DurabilityCheck.FindRiskAsync(database, CancellationToken.None));
+            Assert.Equal("innodb_flush_log_at_trx_commit=2", await database.FindDurabilityRiskAsync(CancellationToken.None));
         }
         finally
         {
             await SetAsync(settings.Select(setting => $"{setting.Split(' ')[0]} = DEFAULT"));
         }
 
-        Assert.Null(await DurabilityCheck.FindRiskAsync(Open(_own.ConnectionString), CancellationToken.None));
+        Assert.Null(await Open(_own.ConnectionString).FindDurabilityRiskAsync(CancellationToken.None));
 
         async Task SetAsync(IEnumerable<string> to)
         {

@@ -95,7 +95,7 @@ public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable
 
     /// <summary>Creates the tables as Akka.Persistence.Sql would.</summary>
     private static Task CreateUntunedAsync(Database database) =>
-        database.WriteAsync(connection => DatabaseSchema.CreateLibraryTablesAsync(connection, database.Provider, CancellationToken.None));
+        database.WriteAsync(connection => DatabaseSchema.CreateLibraryTablesAsync(connection, database.Engine, CancellationToken.None));
 
     private static async Task<string> IndexesAsync(Database database)
     {

@@ -64,7 +64,7 @@ internal static class OptionsValidator
 
     private static IEnumerable<string> Persistence(PersistenceOptions options)
     {
-        if (!DatabaseProvider.All.Contains(options.Provider, StringComparer.Ordinal))
+        if (DatabaseEngine.Find(options.Provider) is null)
         {
             var isSqlServer = options.Provider.StartsWith("SqlServer", StringComparison.OrdinalIgnoreCase);
             yield return $"Webhook:Persistence:Provider is {(isSqlServer ? "SQL Server, which is not supported" : "invalid")}. "
@@ -97,18 +97,17 @@ internal static class OptionsValidator
     /// </summary>
     private static IEnumerable<string> SingleMachineSqlite(WebhookOptions options)
     {
+        var isEmbedded = DatabaseEngine.Find(options.Persistence.Provider) is { IsEmbedded: true };
         var remoteSeed = Array.FindIndex(options.Cluster.SeedNodes, seed => Addresses.IsRemoteHost(seed, options.Remoting));
-        if (options.Persistence.Provider == DatabaseProvider.Sqlite && remoteSeed >= 0)
+        if (isEmbedded && remoteSeed >= 0)
         {
-            yield return $"Webhook:Persistence:Provider is {DatabaseProvider.Sqlite}, which uses a local file, but "
+            yield return $"Webhook:Persistence:Provider is {options.Persistence.Provider}, which uses a local file, but "
                 + $"Webhook:Cluster:SeedNodes:{remoteSeed} is on another machine. "
                 + $"All nodes must share one database: use {DatabaseProvider.PostgreSql} and set its connection string.";
         }
-        else if (options.Persistence.Provider == DatabaseProvider.Sqlite
-            && options.Cluster.Discovery == Discovery.Database
-            && !LoopbackHost.Is(options.Remoting.HostName))
+        else if (isEmbedded && options.Cluster.Discovery == Discovery.Database && !LoopbackHost.Is(options.Remoting.HostName))
         {
-            yield return $"Webhook:Persistence:Provider is {DatabaseProvider.Sqlite}, which uses a local file, but "
+            yield return $"Webhook:Persistence:Provider is {options.Persistence.Provider}, which uses a local file, but "
                 + "Webhook:Cluster:Discovery needs a database that all nodes share. "
                 + $"Use {DatabaseProvider.PostgreSql} and set its connection string.";
         }

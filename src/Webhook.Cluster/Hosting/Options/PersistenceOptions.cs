@@ -8,7 +8,7 @@ public sealed class PersistenceOptions
     /// <summary>
     /// The database type: one of <see cref="DatabaseProvider.All"/>, or a common alias such as <c>postgres</c>.
     /// </summary>
-    public string Provider { get; set => field = Normalize(value); } = DatabaseProvider.Sqlite;
+    public string Provider { get; set => field = DatabaseEngine.Normalize(value); } = DatabaseProvider.Sqlite;
 
     /// <summary>The connection string. For SQLite, the default is a file in <c>./data</c>.</summary>
     public string? ConnectionString { get; set; }
@@ -21,12 +21,4 @@ public sealed class PersistenceOptions
 
     /// <summary>How long the audit log is kept.</summary>
     public TimeSpan Audit { get; set; } = TimeSpan.FromDays(90);
-
-    private static string Normalize(string provider) => provider.ToUpperInvariant() switch
-    {
-        "SQLITE" or "SQLITE3" => DatabaseProvider.Sqlite,
-        "POSTGRES" or "POSTGRESQL" or "NPGSQL" => DatabaseProvider.PostgreSql,
-        "MYSQL" or "MARIADB" => DatabaseProvider.MySql,
-        _ => DatabaseProvider.All.FirstOrDefault(p => p.Equals(provider, StringComparison.OrdinalIgnoreCase)) ?? provider,
-    };
 }

@@ -82,17 +82,8 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
         return database.Connect();
     }
 
-    private static string ColumnsFor(string provider)
-    {
-        var (name, xml) = provider switch
-        {
-            DatabaseProvider.Sqlite => ("TEXT", "TEXT"),
-            DatabaseProvider.PostgreSql => ("varchar(200)", "text"),
-            DatabaseProvider.MySql => ("varchar(200)", "mediumtext"),
-            _ => throw new ArgumentOutOfRangeException(nameof(provider), provider, "Unsupported database provider."),
-        };
-        return $"name {name} NOT NULL PRIMARY KEY, xml {xml} NOT NULL, added_at bigint NOT NULL";
-    }
+    private static string ColumnsFor(DatabaseEngine engine) =>
+        $"name varchar(200) NOT NULL PRIMARY KEY, xml {engine.LongTextType} NOT NULL, added_at bigint NOT NULL";
 
     [Table(DatabaseKeyRepository.Name)]
     private sealed class KeyRecord

@@ -31,7 +31,7 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<SubscriptionTotals?> GetAsync(CancellationToken cancellationToken)
     {
-        if (database.Provider == DatabaseProvider.Sqlite)
+        if (database.Engine.IsEmbedded)
         {
             // SQLite serves a single node, so sharing would only add writes.
             return await counter.CountAsync(cancellationToken);
@@ -72,7 +72,7 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
         return updated > 0;
     }
 
-    private static async Task AddRowAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
+    private static async Task AddRowAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
         if (!await connection.GetTable<TotalsRecord>().AnyAsync(cancellationToken))
         {

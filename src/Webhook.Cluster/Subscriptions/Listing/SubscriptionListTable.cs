@@ -51,7 +51,7 @@ public sealed class SubscriptionListTable(Database database)
         var (text, values) = SqlRows.Build(
             rows.OrderBy(r => r.Id, StringComparer.Ordinal).Select(r => Array.ConvertAll(Columns, c => c.ValueOf(r))));
         var names = string.Join(", ", Columns.Select(c => c.Name));
-        var statement = $"INSERT INTO {Name} ({names}) VALUES {text} {UpdateFor(database.Provider)}";
+        var statement = $"INSERT INTO {Name} ({names}) VALUES {text} {UpdateFor(database.Engine)}";
         await database.WriteAsync(
             connection => connection.ExecuteAsync(statement, cancellationToken, values), cancellationToken);
     }
@@ -64,53 +64,36 @@ public sealed class SubscriptionListTable(Database database)
     }
 
     /// <summary>Builds the upsert's conflict clause.</summary>
-    private static string UpdateFor(string provider)
+    private static string UpdateFor(DatabaseEngine engine)
     {
-        var isMySql = provider == DatabaseProvider.MySql;
-        var updated = Columns.Skip(1).Select(c => c.Name);
         var isReplaced =
-            $"({Name}.generation, {Name}.sequence_number) <= ({New("generation")}, {New("sequence_number")}) "
+            $"({Name}.generation, {Name}.sequence_number) "
+                + $"<= ({engine.Inserted("generation")}, {engine.Inserted("sequence_number")}) "
                 + $"OR {Name}.sequence_number > (SELECT MAX(j.sequence_number) FROM journal j "
                 + $"WHERE j.persistence_id = CONCAT('{SubscriptionActor.PersistenceIdOf("")}', {Name}.id))";
-        return isMySql
-            ? $"ON DUPLICATE KEY UPDATE {string.Join(", ", updated.Select(c => $"{c} = IF({isReplaced}, {New(c)}, {Name}.{c})"))}"
-            : $"ON CONFLICT (id) DO UPDATE SET {string.Join(", ", updated.Select(c => $"{c} = {New(c)}"))} WHERE {isReplaced}";
-
-        string New(string column) => isMySql ? $"VALUES({column})" : $"excluded.{column}";
+        return engine.OnConflictUpdate(Name, "id", Columns.Skip(1).Select(c => c.Name), isReplaced);
     }
 
     /// <summary>Adds the columns that older versions lack. Nodes on those versions keep writing rows without them.</summary>
-    private static async Task AddColumnsAsync(DataConnection connection, string provider, CancellationToken cancellationToken)
+    private static async Task AddColumnsAsync(
+        DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
-        var time = $"{TimeFor(provider)} NULL";
+        var time = $"{engine.TimeType} NULL";
         // compat: 0.3
         await TableDefinition.AddColumnAsync(connection, Name, "failing_since", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "has_contact", HasContactType, cancellationToken);
-        await TableDefinition.AddColumnAsync(connection, Name, "last_error", $"{TextFor(provider)} NULL", cancellationToken);
+        await TableDefinition.AddColumnAsync(connection, Name, "last_error", $"{engine.ShortTextType} NULL", cancellationToken);
         // compat: 0.5
         await TableDefinition.AddColumnAsync(connection, Name, "last_delivered_at", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "oldest_queued_at", time, cancellationToken);
     }
 
-    private static string TimeFor(string provider) => provider switch
+    private static string ColumnsFor(DatabaseEngine engine)
     {
-        DatabaseProvider.Sqlite => "TEXT",
-        DatabaseProvider.PostgreSql => "timestamp with time zone",
-        _ => "datetime(6)",
-    };
-
-    private static string TextFor(string provider) => provider switch
-    {
-        DatabaseProvider.Sqlite or DatabaseProvider.PostgreSql => "text",
-        _ => "varchar(256)",
-    };
-
-    private static string ColumnsFor(string provider)
-    {
-        var text = TextFor(provider);
-        var time = TimeFor(provider);
+        var text = engine.ShortTextType;
+        var time = engine.TimeType;
         return $"""
-            id {TableDefinition.IdTypeFor(provider)} NOT NULL PRIMARY KEY,
+            id {engine.IdType} NOT NULL PRIMARY KEY,
             host {text} NOT NULL,
             phase {text} NOT NULL,
             undelivered integer NOT NULL,

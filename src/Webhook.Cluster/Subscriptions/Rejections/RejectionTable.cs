@@ -26,10 +26,10 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     private const int BatchSize = 200;
     private const string KeyColumns = "subscription, reason, event_id";
 
-    public static readonly TableDefinition Definition = new(Name, provider => $"""
-        subscription {TableDefinition.IdTypeFor(provider)} NOT NULL,
+    public static readonly TableDefinition Definition = new(Name, engine => $"""
+        subscription {engine.IdType} NOT NULL,
         reason varchar(32) NOT NULL,
-        event_id {TableDefinition.IdTypeFor(provider)} NOT NULL,
+        event_id {engine.IdType} NOT NULL,
         field varchar({RejectedEvent.MaxFieldLength}) NOT NULL,
         retryable int NOT NULL,
         generation int NOT NULL,
@@ -76,7 +76,8 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
                 r.Subscription, r.Event.Reason.ToString(), r.Event.EventId ?? "", r.Event.Field ?? "", r.Event.Retryable ? 1 : 0,
                 generations.GetValueOrDefault(r.Subscription, 1), r.Event.At.UtcTicks,
             }));
-            var statement = $"INSERT INTO {Name} ({KeyColumns}, {string.Join(", ", UpdatedColumns)}) VALUES {text} {Upsert}";
+            var statement = $"INSERT INTO {Name} ({KeyColumns}, {string.Join(", ", UpdatedColumns)}) VALUES {text} "
+                + database.Engine.OnConflictUpdate(Name, KeyColumns, UpdatedColumns);
             await database.WriteAsync(
                 async connection =>
                 {
@@ -96,10 +97,6 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
             connection => connection.GetTable<RejectionRecord>().DeleteAsync(r => r.RejectedAt < ticks, cancellationToken),
             cancellationToken);
     }
-
-    private string Upsert => database.Provider == DatabaseProvider.MySql
-        ? $"ON DUPLICATE KEY UPDATE {string.Join(", ", UpdatedColumns.Select(c => $"{c} = VALUES({c})"))}"
-        : $"ON CONFLICT ({KeyColumns}) DO UPDATE SET {string.Join(", ", UpdatedColumns.Select(c => $"{c} = excluded.{c}"))}";
 
     /// <summary>Reads generations from the list, since gateways reject events without asking the subscription.</summary>
     private async Task<Dictionary<string, int>> GenerationsAsync(List<string> ids, CancellationToken cancellationToken)

@@ -28,7 +28,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     /// Limits concurrent deletions per node, which leaves connections for journal writes. With fewer, a busy node accepts events
     /// faster than it deletes them. SQLite gets fewer anyway, because its reads block a thread.
     /// </summary>
-    private readonly SemaphoreSlim _slots = new(database.Provider == DatabaseProvider.Sqlite ? 2 : 8);
+    private readonly SemaphoreSlim _slots = new(database.Engine.IsEmbedded ? 2 : 8);
 
     private readonly JournalReader _journal = new(database);
 

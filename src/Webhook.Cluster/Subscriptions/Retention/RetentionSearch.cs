@@ -1,9 +1,7 @@
 using LinqToDB;
 using LinqToDB.Async;
-using LinqToDB.Data;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
-using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
@@ -22,30 +20,6 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     private const int MaxQueries = 64;
 
     private static readonly string IdPrefix = SubscriptionActor.PersistenceIdOf("");
-
-    // compat: 0.3
-    /// <summary>
-    /// Vacuums a SQLite file from version 0.3.0, which did not overwrite deleted data. Such a file is recognized by the absence
-    /// of <see cref="SweepTable"/>, so call this before creating that table.
-    /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The file cannot be written.</exception>
-    public static async Task VacuumLegacyFileAsync(Database database, CancellationToken cancellationToken)
-    {
-        if (database.Provider != DatabaseProvider.Sqlite)
-        {
-            return;
-        }
-
-        await using var connection = database.Connect();
-        var tables = await connection
-            .QueryToListAsync<string>(
-                $"SELECT name FROM sqlite_master WHERE type = 'table' AND name IN ('journal', '{SweepTable.Name}')",
-                cancellationToken);
-        if (tables is ["journal"])
-        {
-            await connection.ExecuteAsync("VACUUM", cancellationToken);
-        }
-    }
 
     /// <summary>Finds the next subscriptions with records older than <paramref name="writtenBefore"/>.</summary>
     /// <param name="after">The persistence id to resume after.</param>

@@ -1,0 +1,105 @@
+using System.Data;
+using System.Data.Common;
+using LinqToDB;
+using LinqToDB.Data;
+using LinqToDB.Interceptors;
+using MySqlConnector;
+
+namespace Webhook.Persistence.MySql;
+
+internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "mysql", "mariadb")
+{
+    public override string IdType => "varchar(128)";
+
+    public override string TimeType => "datetime(6)";
+
+    public override string ShortTextType => "varchar(256)";
+
+    public override string LongTextType => "mediumtext";
+
+    // Ids are case-sensitive regardless of the database's collation. Older row formats cannot index our long keys.
+    internal override string TableOptions => " ENGINE=InnoDB ROW_FORMAT=DYNAMIC CHARACTER SET utf8mb4 COLLATE utf8mb4_bin";
+
+    internal override (Type Journal, Type SnapshotStore) Plugins => (typeof(MySqlJournal), typeof(MySqlSnapshotStore));
+
+    // The default isolation level takes gap locks, which block other actors' inserts.
+    internal override string PluginSettings => "read-isolation-level = read-committed\nwrite-isolation-level = read-committed";
+
+    // MySQL defaults to REPEATABLE READ, which hides later commits from a transaction.
+    internal override IsolationLevel Isolation => IsolationLevel.ReadCommitted;
+
+    // MySQL proxies route reads outside a transaction to a replica, which may lag.
+    internal override bool ReadsInTransaction => true;
+
+    internal override string DurabilityRiskQuery => """
+        SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@GLOBAL.innodb_flush_log_at_trx_commit) FROM DUAL
+        WHERE @@GLOBAL.innodb_flush_log_at_trx_commit <> 1
+        """;
+
+    internal override string ReadOnlySessionSettings =>
+        "SET autocommit = 1, completion_type = 0, sql_big_selects = 1; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ";
+
+    internal override string BeginConsistentRead => "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY";
+
+    public override string? Validate(string connectionString) =>
+        new MySqlConnectionStringBuilder(connectionString) is { Server.Length: 0 } or { Database.Length: 0 }
+            ? "has no server or no database. Include at least Server=…;Database=…;User ID=…."
+            : null;
+
+    public override string DescribeLocation(string connectionString)
+    {
+        var settings = new MySqlConnectionStringBuilder(connectionString);
+        return $"database {settings.Database} on {settings.Server}";
+    }
+
+    public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
+        new MySqlConnectionStringBuilder(connectionString) is { SslMode: < MySqlSslMode.VerifyCA } settings
+            ? (settings.Server, "SSL Mode=VerifyFull (and SSL CA=PATH for a private CA)")
+            : null;
+
+    public override string OnConflictUpdate(string table, string key, IEnumerable<string> columns, string? condition = null) =>
+        "ON DUPLICATE KEY UPDATE " + string.Join(", ", columns.Select(c =>
+            condition is null ? $"{c} = {Inserted(c)}" : $"{c} = IF({condition}, {Inserted(c)}, {table}.{c})"));
+
+    public override string Inserted(string column) => $"VALUES({column})";
+
+    // Use the MySQL 5.7 dialect, because MariaDB lacks some MySQL 8 syntax.
+    internal override DataOptions Prepare(string connectionString) =>
+        new DataOptions().UseConnectionString(
+            ProviderName.MySql57MySqlConnector, MySqlConnections.ApplyDefaults(connectionString));
+
+    internal override IInterceptor CreateInterceptor() => new MySqlConnections();
+
+    internal override DbConnection CreateUnpooledConnection(string connectionString) =>
+        new MySqlConnection($"{MySqlConnections.ApplyDefaults(connectionString)};Pooling=false");
+
+    internal override TimeSpan GetTimeout(string connectionString) => MySqlConnections.GetTimeout(connectionString);
+
+    internal override void ClearPool(string connectionString) => MySqlConnections.ClearPool(connectionString);
+
+    internal override bool IsReadOnlyError(DbException failure) =>
+        (failure as MySqlException)?.ErrorCode
+            is MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.CannotExecuteInReadOnlyTransaction;
+
+    internal override bool IsMissingTable(DbException failure) =>
+        failure is MySqlException { ErrorCode: MySqlErrorCode.NoSuchTable };
+
+    // Data exceptions and constraint violations.
+    internal override bool IsCausedByRow(Exception failure) => failure is MySqlException { SqlState: ['2', '2' or '3', ..] };
+
+    internal override async Task<bool> TableExistsAsync(
+        DataConnection connection, string table, CancellationToken cancellationToken) =>
+        await connection.ExecuteAsync<long>(
+            $"SELECT COUNT(*) FROM information_schema.tables WHERE table_schema = DATABASE() AND table_name = '{table}'",
+            cancellationToken) > 0;
+
+    internal override Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken) =>
+        DatabaseSchema.CreateMissingAsync(connection, this, MySqlTables.All, cancellationToken);
+
+    internal override async Task RunWithSchemaLockAsync(
+        Database database, Func<DataConnection, Task> create, CancellationToken cancellationToken)
+    {
+        await using var connection = database.Connect();
+        await MySqlTables.RunLockedAsync(connection, create, SchemaLockTimeout, cancellationToken);
+    }
+}

@@ -1,0 +1,122 @@
+using System.Data.Common;
+using LinqToDB;
+using LinqToDB.Data;
+using LinqToDB.Interceptors;
+using Npgsql;
+
+namespace Webhook.Persistence.PostgreSql;
+
+internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.PostgreSql, "postgres", "postgresql", "npgsql")
+{
+    /// <summary>The advisory lock key. The value is arbitrary, but must be unique in this database.</summary>
+    private const long AdvisoryLockKey = 0x776562686f6f6b;
+
+    /// <summary>
+    /// Whether the tables can be tuned. Tuning rewrites them and blocks writers, so only empty tables are tuned automatically;
+    /// the rest is left to the operator. The role must own the tables.
+    /// </summary>
+    private const string IsNewAndUntuned = """
+        SELECT to_regclass('journal_uq') IS NOT NULL AND NOT EXISTS (SELECT FROM journal)
+            AND (SELECT pg_has_role(relowner, 'USAGE') FROM pg_class WHERE oid = 'journal'::regclass)
+        """;
+
+    /// <summary>
+    /// Reduces the server's cost per record: one key instead of two; the "C" collation, since locale-aware comparison costs 50%
+    /// more; a sequence cache for <c>ordering</c>, which is never read; and lz4 where available, since the default compression
+    /// took 10% of the server's time. Payload statistics are disabled, because no query needs them and they would expose sample
+    /// payloads to anyone who can read the tables.
+    /// </summary>
+    private static readonly string Tuning = $"""
+        DROP INDEX IF EXISTS {string.Join(", ", DatabaseSchema.UnusedIndexes)};
+        ALTER TABLE journal ALTER COLUMN persistence_id TYPE text COLLATE "C";
+        ALTER TABLE snapshot ALTER COLUMN persistence_id TYPE text COLLATE "C";
+        ALTER TABLE journal DROP CONSTRAINT "PK_journal", DROP CONSTRAINT journal_uq,
+          ADD CONSTRAINT "PK_journal" PRIMARY KEY (persistence_id, sequence_number);
+        ALTER SEQUENCE journal_ordering_seq CACHE 100;
+        ALTER TABLE journal ALTER COLUMN message SET STATISTICS 0;
+        ALTER TABLE snapshot ALTER COLUMN snapshot SET STATISTICS 0;
+        DO $$ BEGIN
+            EXECUTE 'ALTER TABLE journal ALTER COLUMN message SET COMPRESSION lz4';
+            EXECUTE 'ALTER TABLE snapshot ALTER COLUMN snapshot SET COMPRESSION lz4';
+        EXCEPTION WHEN feature_not_supported THEN NULL;
+        END $$
+        """;
+
+    public override string IdType => "varchar(128) COLLATE \"C\"";
+
+    public override string TimeType => "timestamp with time zone";
+
+    public override string CollateDefault => " COLLATE \"default\"";
+
+    internal override (Type Journal, Type SnapshotStore) Plugins => (typeof(PostgreSqlJournal), typeof(PostgreSqlSnapshotStore));
+
+    internal override int MaxConcurrentRecoveries => RecoveryPrefetcher.ConcurrencyLimit;
+
+    internal override string DurabilityRiskQuery => "SELECT 'fsync=off' WHERE current_setting('fsync') = 'off'";
+
+    internal override string BeginConsistentRead => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
+
+    public override string? Validate(string connectionString) =>
+        new NpgsqlConnectionStringBuilder(connectionString).Host is null
+            ? "has no host. Include at least Host=…;Database=…;Username=…."
+            : null;
+
+    public override string DescribeLocation(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString);
+        return $"database {settings.Database ?? settings.Username} on {settings.Host}";
+    }
+
+    public override (string Hosts, string Fix)? FindUnverifiedHosts(string connectionString) =>
+        new NpgsqlConnectionStringBuilder(connectionString) is { SslMode: < SslMode.VerifyCA } settings
+            ? (settings.Host!, "SSL Mode=VerifyFull (and Root Certificate=PATH for a private CA)")
+            : null;
+
+    internal override DataOptions Prepare(string connectionString) =>
+        new DataOptions().UseConnectionString(Provider, PostgreSqlConnections.ApplyDefaults(connectionString));
+
+    internal override IInterceptor CreateInterceptor() => new PostgreSqlConnections();
+
+    internal override DbConnection CreateUnpooledConnection(string connectionString) =>
+        new NpgsqlConnection($"{PostgreSqlConnections.ApplyDefaults(connectionString)};Pooling=false");
+
+    internal override TimeSpan GetTimeout(string connectionString) => PostgreSqlConnections.GetTimeout(connectionString);
+
+    internal override void ClearPool(string connectionString) => PostgreSqlConnections.ClearPool(connectionString);
+
+    internal override bool IsReadOnlyError(DbException failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction };
+
+    internal override bool IsMissingTable(DbException failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.UndefinedTable };
+
+    // Data exceptions, constraint violations, and values too large for an index.
+    internal override bool IsCausedByRow(Exception failure) =>
+        failure is PostgresException { SqlState: ['2', '2' or '3', ..] or PostgresErrorCodes.ProgramLimitExceeded };
+
+    internal override Task<bool> TableExistsAsync(DataConnection connection, string table, CancellationToken cancellationToken) =>
+        connection.ExecuteAsync<bool>($"SELECT to_regclass('{table}') IS NOT NULL", cancellationToken);
+
+    internal override async Task CreateJournalAsync(DataConnection connection, CancellationToken cancellationToken)
+    {
+        await DatabaseSchema.CreateLibraryTablesAsync(connection, this, cancellationToken);
+        if (await connection.ExecuteAsync<bool>(IsNewAndUntuned, cancellationToken))
+        {
+            await connection.ExecuteAsync(Tuning, cancellationToken);
+        }
+    }
+
+    internal override async Task RunWithSchemaLockAsync(
+        Database database, Func<DataConnection, Task> create, CancellationToken cancellationToken)
+    {
+        await using var connection = database.Connect();
+        connection.CommandTimeout = SchemaLockTimeout;
+        await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
+        // Disable the role's timeouts, which are meant for ordinary statements, while waiting for the lock.
+        await connection.ExecuteAsync(
+            $"SET LOCAL lock_timeout = 0; SET LOCAL statement_timeout = 0; SELECT pg_advisory_xact_lock({AdvisoryLockKey})",
+            cancellationToken);
+        await create(connection);
+        await transaction.CommitAsync(cancellationToken);
+    }
+}

@@ -3,7 +3,16 @@ using Xunit.Abstractions;
 using Xunit.Sdk;
 using Collection = System.Tuple<Xunit.Abstractions.ITestCollection, System.Collections.Generic.List<Xunit.Sdk.IXunitTestCase>>;
 
+[assembly: TestFramework("Webhook.Tests.LongestFirstRun", "Webhook.Tests")]
+
 namespace Webhook.Tests;
+
+public sealed class LongestFirstRun(IMessageSink diagnostics) : TestRun(diagnostics)
+{
+    protected override XunitTestAssemblyRunner CreateRunner(
+        ITestAssembly assembly, IEnumerable<IXunitTestCase> cases, IMessageSink results, ITestFrameworkExecutionOptions options) =>
+        new LongestFirst(assembly, cases, DiagnosticMessageSink, results, options);
+}
 
 /// <summary>
 /// Runs the longest collections first. By itself xunit begins with some of them and ends with the others, while the processors are idle.
@@ -23,16 +32,15 @@ internal sealed class LongestFirst(
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
-        nameof(Browsers), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.LessonOutboxTests),
-        nameof(Outbox.ClusterDataLossTests), nameof(Outbox.KeptEventsTests),
+        nameof(Browsers), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.ClusterDataLossTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
-        nameof(Messages.SenderTests), nameof(Messages.SenderLifetimeTests), nameof(Consoles), nameof(Telemetry.NodeLogTests),
+        nameof(Consoles), nameof(Telemetry.NodeLogTests),
         nameof(Cli.DemoCommandTests), nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
         nameof(Cli.SubscriptionCommandTests), nameof(Api.ClusterApiTests), nameof(Hosting.StartupErrorTests),
         nameof(Messages.BurstTests), nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
         nameof(Security.RedactionTests), nameof(Security.SecretsAtRestTests), nameof(Persistence.MySqlTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
-        nameof(Delivery.OutcomeTests), nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
+        nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
     ];
 
     protected override async Task<RunSummary> RunTestCollectionsAsync(IMessageBus messages, CancellationTokenSource cancellation)

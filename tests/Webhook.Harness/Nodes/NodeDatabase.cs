@@ -1,5 +1,3 @@
-using Webhook.Persistence;
-
 namespace Webhook.Harness.Nodes;
 
 /// <summary>The database of a node or of a cluster.</summary>
@@ -8,11 +6,11 @@ namespace Webhook.Harness.Nodes;
 public sealed record NodeDatabase(string Provider, string ConnectionString)
 {
     /// <summary>A SQLite file.</summary>
-    public static NodeDatabase Sqlite(string file) => new(DatabaseProvider.Sqlite, $"Data Source={file}");
+    public static NodeDatabase Sqlite(string file) => new("SQLite.MS", $"Data Source={file}");
 
     /// <summary>A MySQL or MariaDB server.</summary>
-    public static NodeDatabase MySql(string connectionString) => new(DatabaseProvider.MySql, connectionString);
+    public static NodeDatabase MySql(string connectionString) => new("MySql.8.0", connectionString);
 
     /// <summary>A PostgreSQL server.</summary>
-    public static NodeDatabase PostgreSql(string connectionString) => new(DatabaseProvider.PostgreSql, connectionString);
+    public static NodeDatabase PostgreSql(string connectionString) => new("PostgreSQL.15", connectionString);
 }

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using Webhook.Cluster.Hosting;
 
 namespace Webhook.Harness.Nodes;
 
@@ -32,7 +31,7 @@ public sealed record NodeSetup
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
     /// <summary>The node's program; this build's unless an earlier one is tried.</summary>
-    public string Program { get; init; } = typeof(Node).Assembly.Location;
+    public string Program { get; init; } = Path.Combine(AppContext.BaseDirectory, "Webhook.Cluster.dll");
 
     /// <summary>Words put before the command, such as those that run it in a network namespace; they must end in an exec.</summary>
     public IReadOnlyList<string> Launcher { get; init; } = [];

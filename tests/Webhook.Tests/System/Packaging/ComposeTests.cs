@@ -19,7 +19,7 @@ public sealed class ComposeTests
         foreach (var (name, node) in Nodes)
         {
             Assert.All(node.Environment.Keys, key => Assert.StartsWith("Webhook__", key, StringComparison.Ordinal));
-            var options = Repository.OptionsOf(node.Environment);
+            var options = NodeEnvironment.OptionsOf(node.Environment);
             Assert.Equal(name, options.Remoting.PublicHostName);
             Assert.Equal(Nodes.Select(n => $"akka.tcp://{NetworkSetup.SystemName}@{n.Key}:{options.Remoting.Port}"), options.Cluster.SeedNodes);
             Assert.Equal("PostgreSQL.15", options.Persistence.Provider);

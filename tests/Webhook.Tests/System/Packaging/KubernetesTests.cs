@@ -26,7 +26,7 @@ public sealed class KubernetesTests : IDisposable
     {
         for (var ordinal = 0; ordinal < Nodes.Spec.Replicas; ordinal++)
         {
-            var options = Repository.OptionsOf(EnvironmentOf($"{Nodes.Metadata.Name}-{ordinal}"));
+            var options = NodeEnvironment.OptionsOf(EnvironmentOf($"{Nodes.Metadata.Name}-{ordinal}"));
             Assert.Equal($"webhook-{ordinal}.{Nodes.Spec.ServiceName}.{Namespace}.svc.cluster.local", options.Remoting.PublicHostName);
             Assert.Equal(Nodes.Spec.Replicas, options.Cluster.SeedNodes.Length);
             Assert.Equal(

@@ -128,7 +128,7 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     private static PostRequest Request(string url, string tokenUrl, string clientId = "a", string secret = OpenIdProvider.ClientSecret, string? scope = null)
     {
         var request = Posting.Request(new Uri(url));
-        return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, Vaults.Shared.Encrypt(new Secret(secret)), scope) } };
+        return request with { Settings = request.Settings with { OAuth = new OAuthClient(tokenUrl, clientId, TestVault.Shared.Encrypt(new Secret(secret)), scope) } };
     }
 
     /// <summary>An OAuth provider shared by all tests in the class.</summary>

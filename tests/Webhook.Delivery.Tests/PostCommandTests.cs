@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Webhook.Delivery;
 using Webhook.Domain;
+using Webhook.Harness.Databases;
 
 namespace Webhook.Tests.Delivery;
 
@@ -29,8 +30,7 @@ public sealed partial class PostCommandTests
         const string payload = "{\"name\":\"Zoë O'Neil $HOME `id` \\\\ \u202E\"}";
         var command = new PostCommand(url, ["Authorization"], [Secret], "event-1", (8, 6), payload, Posting.Now).Curl.Replace(PostCommand.Placeholder, "Bearer a b", StringComparison.Ordinal);
         Assert.DoesNotContain('\u202E', command);
-        var (code, output, error) = await CommandRunner.RunProgramAsync("sh", Environment.CurrentDirectory, "-c", command);
-        Assert.True(code == 0, error);
+        var output = await ToolRun.OfAsync("sh", "-c", command).WaitAsync(TimeSpan.FromMinutes(2));
         Assert.StartsWith("HTTP/1.1 200 OK", output, StringComparison.Ordinal);
 
         var (own, byHand) = (Lines(endpoint.Requests[0]), Lines(endpoint.Requests[1]));

@@ -118,7 +118,7 @@ public sealed class ReusedConnectionTests
     }
 
     private static WebhookHttpClient Client(DeliveryOptions options, INameResolver names, TimeProvider clock) =>
-        new(options, new EgressPolicy(["127.0.0.0/8"]), names, Vaults.Shared, clock);
+        new(options, new EgressPolicy(["127.0.0.0/8"]), names, TestVault.Shared, clock);
 
     private static Task AnswerAsync(NetworkStream stream, string answer, CancellationToken stop)
     {

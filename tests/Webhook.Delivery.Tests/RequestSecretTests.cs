@@ -1,5 +1,4 @@
 using System.Text;
-using Webhook.Cluster.Security.Encryption;
 using Webhook.Delivery;
 using Webhook.Domain;
 
@@ -13,7 +12,7 @@ public sealed class RequestSecretTests
     [Fact]
     public async Task POST_is_sent_with_decrypted_secrets()
     {
-        var (result, sent) = await PostAsync(Sealed(Vaults.Shared));
+        var (result, sent) = await PostAsync(Sealed(TestVault.Shared));
         Assert.Equal(Outcome.Delivered, result.Outcome);
         Assert.Contains("\r\nAuthorization: Bearer a\r\n", sent, StringComparison.Ordinal);
         Assert.Contains($"\r\nwebhook-signature: {SignatureBy(Signing)}\r\n", sent, StringComparison.Ordinal);
@@ -22,7 +21,7 @@ public sealed class RequestSecretTests
     [Fact]
     public async Task Undecryptable_secret_fails_the_attempt_without_a_POST()
     {
-        var (result, sent) = await PostAsync(Sealed(Vaults.InMemory()));
+        var (result, sent) = await PostAsync(Sealed(new TestVault()));
         Assert.Equal((Outcome.Failed, null, false, ErrorKind.UndecryptableSecret), (result.Outcome, result.Status, result.TimedOut, result.ErrorKind));
         Assert.Contains("cannot be decrypted", result.Error, StringComparison.Ordinal);
         Assert.Null(sent);
@@ -31,7 +30,7 @@ public sealed class RequestSecretTests
     [Fact]
     public async Task New_secret_signs_even_if_the_previous_secret_is_undecryptable()
     {
-        var settings = Sealed(Vaults.Shared) with { PreviousSecret = Vaults.InMemory().Encrypt(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
+        var settings = Sealed(TestVault.Shared) with { PreviousSecret = new TestVault().Encrypt(new Secret("whsec_lost")), PreviousSecretUntil = DateTimeOffset.MaxValue };
         var (result, sent) = await PostAsync(settings);
         Assert.Equal(Outcome.Delivered, result.Outcome);
         Assert.Contains($"\r\nwebhook-signature: {SignatureBy(Signing)}\r\n", sent, StringComparison.Ordinal);
@@ -51,6 +50,6 @@ public sealed class RequestSecretTests
         return WebhookSignature.Sign([new Secret(secret)], request.WebhookId, Posting.Now.ToUnixTimeSeconds(), PostBody.Encode(request.Payload).Span);
     }
 
-    private static SubscriptionSettings Sealed(SecretVault vault) =>
+    private static SubscriptionSettings Sealed(TestVault vault) =>
         new("https://host.test/", vault.Encrypt(new Secret("Bearer a")), 1, vault.Encrypt(new Secret(Signing)), null, null);
 }

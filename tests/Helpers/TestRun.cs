@@ -4,12 +4,10 @@ using System.Text.RegularExpressions;
 using Xunit.Abstractions;
 using Xunit.Sdk;
 
-[assembly: TestFramework("Webhook.Tests.TestRun", "Webhook.Tests")]
-
 namespace Webhook.Tests;
 
 /// <summary>Ends what all tests share, and leaves out tests whose programs are missing, but not where <c>CI=true</c>.</summary>
-public sealed partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
+public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
     private static readonly ConcurrentBag<Func<Task>> Shared = [];
 
@@ -31,7 +29,11 @@ public sealed partial class TestRun(IMessageSink diagnostics) : XunitTestFramewo
 
     /// <inheritdoc />
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
-        new Executor(assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+        new Executor(this, assemblyName, SourceInformationProvider, DiagnosticMessageSink);
+
+    protected virtual XunitTestAssemblyRunner CreateRunner(
+        ITestAssembly assembly, IEnumerable<IXunitTestCase> cases, IMessageSink results, ITestFrameworkExecutionOptions options) =>
+        new(assembly, cases, DiagnosticMessageSink, results, options);
 
     /// <summary>The program, or the right to use it, that this error says is missing.</summary>
     [GeneratedRegex(
@@ -40,13 +42,13 @@ public sealed partial class TestRun(IMessageSink diagnostics) : XunitTestFramewo
         """)]
     private static partial Regex Missing();
 
-    private sealed class Executor(AssemblyName assembly, ISourceInformationProvider sources, IMessageSink diagnostics)
+    private sealed class Executor(TestRun framework, AssemblyName assembly, ISourceInformationProvider sources, IMessageSink diagnostics)
         : XunitTestFrameworkExecutor(assembly, sources, diagnostics)
     {
         protected override async void RunTestCases(
             IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink, ITestFrameworkExecutionOptions executionOptions)
         {
-            using var run = new LongestFirst(TestAssembly, testCases, DiagnosticMessageSink, new Results(executionMessageSink), executionOptions);
+            using var run = framework.CreateRunner(TestAssembly, testCases, new Results(executionMessageSink), executionOptions);
             await run.RunAsync();
         }
     }

@@ -1,5 +1,3 @@
-using Webhook.Persistence;
-
 namespace Webhook.Tests;
 
 /// <summary>A folder that goes away with the test.</summary>
@@ -8,8 +6,6 @@ public sealed class TempFolder : IDisposable
     public string Path { get; } = Directory.CreateTempSubdirectory("webhook-hosting-").FullName;
 
     public string File => System.IO.Path.Combine(Path, "webhook.db");
-
-    public Database OpenDatabase() => Database.Open(DatabaseProvider.Sqlite, $"Data Source={File}");
 
     /// <summary>Deletes it. Pooled connections stay open: other tests need theirs, and the pool closes idle ones by itself.</summary>
     public void Dispose() => Directory.Delete(Path, recursive: true);

@@ -1,7 +1,7 @@
 using Webhook.Delivery;
 using Webhook.Domain;
 
-namespace Webhook.Tests.Domain;
+namespace Webhook.Tests.Delivery;
 
 public sealed class HostNameTests
 {

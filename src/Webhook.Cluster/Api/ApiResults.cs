@@ -1,22 +1,56 @@
+using System.Security.Claims;
 using Webhook.Cluster.Api.Events;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary>Converts a subscription's reply to an HTTP result.</summary>
+/// <summary>
+/// Converts results to HTTP responses. Each reply type that the API returns as it is has an overload, so any other type does not
+/// compile. Types that a <c>reader</c> may request go through <see cref="ReaderView"/>.
+/// </summary>
 internal static class ApiResults
 {
-    public static IResult From(object reply) => reply switch
-    {
-        CommandRejected rejected => Problem.From(rejected),
-        Rejected rejected => From(rejected),
-        Receipt receipt => Results.Json(
-            new ReceiptBody(receipt.EventId, receipt is Accepted ? "accepted" : "duplicate"),
-            statusCode: StatusCodes.Status202Accepted),
-        _ => Results.Ok(reply),
-    };
+    public static IResult From(Result<SubscriptionView> result, ClaimsPrincipal user) =>
+        Ok(result.Map(view => ReaderView.Filter(view, user)));
+
+    public static IResult From(Result<AttemptList> result, ClaimsPrincipal user) =>
+        Ok(result.Map(list => ReaderView.Filter(list, user)));
+
+    public static IResult From(Result<EventList> result) => Ok(result);
+
+    public static IResult From(Result<EventView> result) => Ok(result);
+
+    public static IResult From(Result<EventDetail> result) => Ok(result);
+
+    public static IResult From(Result<EventsCompared> result) => Ok(result);
+
+    public static IResult From(Result<EventsDropped> result) => Ok(result);
+
+    public static IResult From(Result<Replayed> result) => Ok(result);
+
+    public static IResult From(Result<EndpointChecked> result) => Ok(result);
+
+    public static IResult From(Result<SigningSecretCreated> result) => Ok(result);
+
+    public static IResult From(Result<Preview> result) => Ok(result);
+
+    /// <summary>For a route that builds its own response from the reply.</summary>
+    public static IResult From<T>(Result<T> result, Func<T, IResult> respond)
+        where T : class => result.IsRejected ? Problem.From(result.Rejection) : respond(result.Value);
+
+    public static IResult From(Receipt receipt) =>
+        receipt is Rejected rejected
+            ? From(rejected)
+            : Results.Json(
+                new ReceiptBody(receipt.EventId, receipt is Accepted ? "accepted" : "duplicate"),
+                statusCode: StatusCodes.Status202Accepted);
+
+    private static IResult Ok<T>(Result<T> result)
+        where T : class => From(result, value => Results.Ok(value));
 
     /// <summary>
     /// Names fields as HTTP clients see them: the event id is a header, and the subscription id is in the path.

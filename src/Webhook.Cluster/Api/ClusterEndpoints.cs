@@ -3,6 +3,7 @@ using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api;
 
@@ -21,7 +22,8 @@ internal static class ClusterEndpoints
         MapRemoval("/leave", "LeaveCluster", "leave", "Remove a member gracefully", (cluster, address) => cluster.Leave(address));
         MapRemoval("/down", "DownMember", "down", "Mark a member as down", (cluster, address) => cluster.Down(address));
 
-        void MapRemoval(string path, string name, string change, string summary, Func<ClusterInspector, string, object> remove) =>
+        void MapRemoval(
+            string path, string name, string change, string summary, Func<ClusterInspector, string, Result<Address>> remove) =>
             routes.MapPost(path, (HttpContext context, ClusterInspector cluster) => RemoveAsync(context, cluster, remove))
                 .WithName(name).Audited(change).WithSummary(summary).Accepts<AddressBody>("application/json")
                 .Produces<AddressBody>(StatusCodes.Status202Accepted).ProducesProblem(StatusCodes.Status404NotFound)
@@ -39,7 +41,7 @@ internal static class ClusterEndpoints
     }
 
     private static async Task<IResult> RemoveAsync(
-        HttpContext context, ClusterInspector cluster, Func<ClusterInspector, string, object> remove)
+        HttpContext context, ClusterInspector cluster, Func<ClusterInspector, string, Result<Address>> remove)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, "address");
         if (problem is not null)
@@ -54,9 +56,9 @@ internal static class ClusterEndpoints
         }
 
         var reply = remove(cluster, address);
-        if (reply is not Address member)
+        if (reply.Value is not { } member)
         {
-            return ApiResults.From(reply);
+            return Problem.From(reply.Rejection!);
         }
 
         AuditLog.Describe(context, member.ToString());

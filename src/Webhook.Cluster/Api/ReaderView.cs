@@ -7,28 +7,40 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Api;
 
 /// <summary>
-/// Filters responses for the <c>reader</c> role. Removes endpoints' response bodies, which may echo learners' data.
+/// Lists what the <c>reader</c> role may see. Endpoints' response bodies are left out, because they may echo learners' data.
 /// </summary>
 internal static class ReaderView
 {
-    /// <summary>Returns the part of <paramref name="reply"/> that <paramref name="user"/> may see.</summary>
-    public static object Filter(object reply, ClaimsPrincipal user) =>
+    public static SubscriptionView Filter(SubscriptionView view, ClaimsPrincipal user) =>
         Policies.CanViewAll(user)
-            ? reply
-            : reply switch
+            ? view
+            : new SubscriptionView(
+                view.Id, view.Generation, view.CallbackUrl, view.AuthorizationSet, view.SecretSet, view.MaxInFlight, view.Phase,
+                view.Undelivered, view.Parked, view.Delivered, view.NextDueAt, view.Retry is { } retry ? Strip(retry) : null,
+                view.Node)
             {
-                SubscriptionView view => view with
-                {
-                    Retry = view.Retry is { } retry
-                        ? retry with { LastError = ResponseReader.StripDetails(retry.LastError) }
-                        : null,
-                    DeferredReason = view.DeferredReason is { } deferred ? Strip(deferred) : null,
-                    ParkedReason = view.ParkedReason is { } parked ? Strip(parked) : null,
-                },
-                SubscriptionListRow row => row with { LastError = ResponseReader.StripDetails(row.LastError) },
-                AttemptList latest => new AttemptList([.. latest.Attempts.Select(Strip)]),
-                _ => reply,
+                FailingSince = view.FailingSince,
+                HeadersSet = view.HeadersSet,
+                Transformation = view.Transformation,
+                ContactEmail = view.ContactEmail,
+                OAuth = view.OAuth,
+                PreviousSecretUntil = view.PreviousSecretUntil,
+                Deferred = view.Deferred,
+                DeferredReason = view.DeferredReason is { } deferred ? Strip(deferred) : null,
+                ParkedReason = view.ParkedReason is { } parked ? Strip(parked) : null,
+                LastDeliveredAt = view.LastDeliveredAt,
+                OldestQueuedAt = view.OldestQueuedAt,
+                Behind = view.Behind,
+                Full = view.Full,
             };
+
+    public static SubscriptionListRow Filter(SubscriptionListRow row, ClaimsPrincipal user) =>
+        Policies.CanViewAll(user) ? row : row with { LastError = ResponseReader.StripDetails(row.LastError) };
+
+    public static AttemptList Filter(AttemptList list, ClaimsPrincipal user) =>
+        Policies.CanViewAll(user) ? list : new AttemptList([.. list.Attempts.Select(Strip)]);
+
+    private static RetryView Strip(RetryView retry) => retry with { LastError = ResponseReader.StripDetails(retry.LastError) };
 
     private static AttemptRecord Strip(AttemptRecord attempt) =>
         attempt with { Excerpt = null, Error = ResponseReader.StripDetails(attempt.Error) };

@@ -34,18 +34,16 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
         .Where(m => m.Status is MemberStatus.Up or MemberStatus.Leaving or MemberStatus.Exiting)
         .Aggregate(default(Member), (oldest, m) => oldest is null || m.IsOlderThan(oldest) ? m : oldest)?.Address;
 
-    /// <summary>
-    /// Asks a member to leave gracefully. Returns its <see cref="Address"/>, or a <see cref="CommandRejected"/>.
-    /// </summary>
+    /// <summary>Asks a member to leave gracefully, and returns its full address.</summary>
     /// <param name="address">The member's full address or <c>host:port</c>.</param>
-    public object Leave(string address) => Move(address, CheckLeave, Cluster.Leave);
+    public Result<Address> Leave(string address) => Move(address, CheckLeave, Cluster.Leave);
 
-    /// <summary>Marks a member as down. Returns its <see cref="Address"/>, or a <see cref="CommandRejected"/>.</summary>
-    public object Down(string address) => Move(address, CheckDown, Cluster.Down);
+    /// <summary>Marks a member as down, and returns its full address.</summary>
+    public Result<Address> Down(string address) => Move(address, CheckDown, Cluster.Down);
 
     private static CommandRejected Rejected(CommandError reason, string detail) => new(reason, "address", detail);
 
-    private object Move(string address, Func<Member, string?> check, Action<Address> move)
+    private Result<Address> Move(string address, Func<Member, string?> check, Action<Address> move)
     {
         if (Find(address) is not { } member)
         {

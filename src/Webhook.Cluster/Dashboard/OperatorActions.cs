@@ -22,11 +22,15 @@ internal sealed class OperatorActions(
     /// <param name="change">Performs the change and returns its reply.</param>
     /// <param name="detail">Additional text for the audit log entry.</param>
     /// <returns>The change's reply, or a <see cref="CommandRejected"/> if the session has expired or lacks the role.</returns>
-    public Task<object> ChangeAsync(string action, string target, Func<Task<object>> change, string? detail = null) =>
+    public Task<Result<T>> ChangeAsync<T>(
+        string action, string target, Func<Task<Result<T>>> change, string? detail = null)
+        where T : class =>
         ChangeAsync(action, target, null, Policies.Operate, change, detail);
 
     /// <summary>Runs a change that both operators and the subscription's customer may make.</summary>
-    public Task<object> ChangeAsync(string action, SubscriptionView view, Func<Task<object>> change, string? detail = null) =>
+    public Task<Result<T>> ChangeAsync<T>(
+        string action, SubscriptionView view, Func<Task<Result<T>>> change, string? detail = null)
+        where T : class =>
         ChangeAsync(action, view.Id, view, Policies.ChangeOwn, change, detail);
 
     /// <summary>Whether the user may view the subscription: staff, or the customer of its current generation.</summary>
@@ -44,8 +48,9 @@ internal sealed class OperatorActions(
     private async Task<bool> IsAuthorizedAsync(SubscriptionView? view, string policy) =>
         (await authorizer.AuthorizeAsync((await session.GetAuthenticationStateAsync()).User, view, policy)).Succeeded;
 
-    private async Task<object> ChangeAsync(
-        string action, string target, object? resource, string policy, Func<Task<object>> change, string? detail)
+    private async Task<Result<T>> ChangeAsync<T>(
+        string action, string target, object? resource, string policy, Func<Task<Result<T>>> change, string? detail)
+        where T : class
     {
         var user = (await session.GetAuthenticationStateAsync()).User;
         var allowed = (await authorizer.AuthorizeAsync(user, resource, policy)).Succeeded;
@@ -56,8 +61,8 @@ internal sealed class OperatorActions(
                 ? await change()
                 : new CommandRejected(CommandError.Conflict, null, "Your session has expired or lacks permission. Sign in "
                     + "again.");
-            result = reply is CommandRejected rejected ? rejected.Reason.ToString() : Done;
-            detail ??= AuditLog.GetDetail(reply);
+            result = reply.Rejection?.Reason.ToString() ?? Done;
+            detail ??= AuditLog.GetDetail(reply.Value);
             return reply;
         }
         finally

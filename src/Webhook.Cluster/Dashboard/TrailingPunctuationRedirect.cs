@@ -57,7 +57,7 @@ internal static partial class TrailingPunctuationRedirect
         return Policies.CanViewAll(context.User)
             ? await context.RequestServices.GetRequiredService<SubscriptionClient>()
                 .AskAsync(new GetSubscription(id), context.RequestAborted)
-                is not CommandRejected { Reason: CommandError.NotFound }
+                is not { Rejection.Reason: CommandError.NotFound }
             : CustomerSession.Find(context.User, id.TrimEnd('.')) is null || CustomerSession.Find(context.User, id) is not null;
     }
 }

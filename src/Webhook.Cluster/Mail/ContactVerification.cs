@@ -22,9 +22,8 @@ internal sealed partial class ContactVerification(
         options.IsOn && view.ContactEmail is not null && await contacts.GetStatusAsync(view, default) != ContactStatus.Confirmed;
 
     /// <summary>Sends the email immediately, so that the user learns if the mail server rejects the address.</summary>
-    /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<object> SendEmailAsync(SubscriptionView view)
+    public async Task<Result<VerificationEmailSent>> SendEmailAsync(SubscriptionView view)
     {
         if (!await IsNeededAsync(view) || MailRules.ParseAddress(view.ContactEmail!) is not { } address)
         {
@@ -44,9 +43,9 @@ internal sealed partial class ContactVerification(
         }
 
         var issued = await links.IssueToContactAsync(view, MailWriter.LinkLifetime);
-        if (issued is not IssuedLink link)
+        if (issued.IsRejected)
         {
-            return issued;
+            return issued.Rejection;
         }
 
         var after = before.Add(contact, now);
@@ -55,7 +54,7 @@ internal sealed partial class ContactVerification(
             return Conflict("Another verification email was just requested. Check your inbox.");
         }
 
-        using var mail = writer.WriteVerification(view, address, link, now);
+        using var mail = writer.WriteVerification(view, address, issued.Value, now);
         var failure = await TrySendAsync(mail);
         if (failure is null)
         {
@@ -80,9 +79,8 @@ internal sealed partial class ContactVerification(
     /// <param name="view">The subscription's current state.</param>
     /// <param name="email">The address that the operator checked; the customer may have changed the contact since.</param>
     /// <param name="force">Whether to override the owner's opt-out.</param>
-    /// <returns>Null on success.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<CommandRejected?> MarkVerifiedAsync(SubscriptionView view, string email, bool force)
+    public async Task<Result<SubscriptionView>> MarkVerifiedAsync(SubscriptionView view, string email, bool force)
     {
         if (view.Phase == Phase.Cancelled)
         {
@@ -107,7 +105,7 @@ internal sealed partial class ContactVerification(
         }
 
         await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, default);
-        return null;
+        return view;
     }
 
     private static CommandRejected Conflict(string detail) => new(CommandError.Conflict, null, detail);

@@ -151,8 +151,8 @@ internal sealed partial class MailSweep(
         }
 
         // Ask the subscription itself: the list may be stale, and does not contain the email address.
-        if (await subscriptions.AskAsync(new GetSubscription(row.Id), cancellationToken) is not SubscriptionView view
-            || await subscriptions.AskAsync(new GetAttempts(row.Id), cancellationToken) is not AttemptList attempts)
+        if (await subscriptions.AskAsync(new GetSubscription(row.Id), cancellationToken) is not { Value: { } view }
+            || await subscriptions.AskAsync(new GetAttempts(row.Id), cancellationToken) is not { Value: { } attempts })
         {
             return false;
         }
@@ -169,7 +169,7 @@ internal sealed partial class MailSweep(
         var address = status == ContactStatus.Declined ? null : MailRules.ParseAddress(view.ContactEmail!);
         if (address is not null)
         {
-            if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not IssuedLink link)
+            if (await links.IssueToContactAsync(view, MailWriter.LinkLifetime) is not { Value: { } link })
             {
                 // The key ring is temporarily unavailable.
                 return false;

@@ -25,26 +25,23 @@ public sealed class LinkIssuer(
     /// <param name="issuedBy">The name of the API key that is accountable for the link.</param>
     /// <param name="requestOrigin">The request's scheme, host and port, used if no public URL is configured.</param>
     /// <param name="cancellation">Cancels the request.</param>
-    /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
-    public async Task<object> IssueAsync(
+    public async Task<Result<IssuedLink>> IssueAsync(
         string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
-        return reply is SubscriptionView view ? await CreateLinkAsync(view, null, validFor, issuedBy, requestOrigin) : reply;
+        return reply.IsRejected ? reply.Rejection : await CreateLinkAsync(reply.Value, null, validFor, issuedBy, requestOrigin);
     }
 
     /// <summary>
     /// Issues a link to email to the subscription's contact. The link shows only the delivery status until the email address is
     /// verified.
     /// </summary>
-    /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
+    public Task<Result<IssuedLink>> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
         CreateLinkAsync(view, CustomerLinks.HashContact(view), validFor, "mail", "");
 
     /// <summary>Issues an invitation: a link to a form where the customer creates the subscription.</summary>
     /// <inheritdoc cref="IssueAsync" path="/param" />
-    /// <returns>An <see cref="IssuedLink"/> or a <see cref="CommandRejected"/>.</returns>
-    public async Task<object> InviteAsync(
+    public async Task<Result<IssuedLink>> InviteAsync(
         string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
     {
         if (Ids.CheckSubscriptionId(id) is { } error)
@@ -54,38 +51,37 @@ public sealed class LinkIssuer(
 
         return await client.AskAsync(new GetSubscription(id), cancellation) switch
         {
-            CommandRejected { Reason: CommandError.NotFound } => await CreateAsync(
+            { Rejection.Reason: CommandError.NotFound } => await CreateAsync(
                 CustomerLinks.InvitationPage, validFor, requestOrigin, async until =>
                 {
                     await revocations.RecordInvitationAsync(id, cancellation);
                     return links.EncryptInvitation(new Invitation(id, issuedBy, await revocations.ReadAsync(id)), until);
                 }),
-            SubscriptionView { Phase: Phase.Cancelled } => new CommandRejected(
+            { Rejection: { } rejected } => rejected,
+            { Value.Phase: Phase.Cancelled } => new CommandRejected(
                 CommandError.Conflict, null,
                 "This id belongs to a cancelled subscription, and invitations are only for new ids. Reactivate the subscription, "
                     + "or choose another id."),
-            SubscriptionView => new CommandRejected(
+            _ => new CommandRejected(
                 CommandError.Conflict, null,
                 "A subscription with this id already exists. Create a customer portal link instead, or choose another id."),
-            var reply => reply,
         };
     }
 
     /// <summary>
     /// Revokes all existing links, invitations and their sessions: immediately on this node, and within seconds on other nodes.
     /// </summary>
-    /// <returns><see cref="LinksRevoked"/> or a <see cref="CommandRejected"/>.</returns>
-    public async Task<object> RevokeAsync(string id, CancellationToken cancellation)
+    public async Task<Result<LinksRevoked>> RevokeAsync(string id, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
         try
         {
-            var isInvited = reply is CommandRejected { Reason: CommandError.NotFound }
+            var isInvited = reply.Rejection is { Reason: CommandError.NotFound }
                 && Ids.CheckSubscriptionId(id) is null
                 && await revocations.WasInvitedAsync(id, cancellation);
-            if (reply is not SubscriptionView && !isInvited)
+            if (reply.IsRejected && !isInvited)
             {
-                return reply;
+                return reply.Rejection;
             }
 
             await revocations.RevokeAsync(id, cancellation);
@@ -97,13 +93,13 @@ public sealed class LinkIssuer(
         }
     }
 
-    private Task<object> CreateLinkAsync(
+    private Task<Result<IssuedLink>> CreateLinkAsync(
         SubscriptionView view, string? contact, TimeSpan validFor, string issuedBy, string requestOrigin) =>
         CreateAsync(CustomerLinks.Page, validFor, requestOrigin, async until => links.Encrypt(
             new CustomerLink(view.Id, view.Generation, issuedBy, await revocations.ReadAsync(view.Id)) { Contact = contact },
             until));
 
-    private async Task<object> CreateAsync(
+    private async Task<Result<IssuedLink>> CreateAsync(
         string page, TimeSpan validFor, string requestOrigin, Func<DateTimeOffset, Task<string>> createToken)
     {
         var until = clock.GetUtcNow() + validFor;

@@ -8,7 +8,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Creates subscriptions and updates their settings. Used by the API and the dashboard.</summary>
+/// <summary>Creates subscriptions and updates their settings, with a warning if the settings are unlikely to work.</summary>
 /// <param name="client">Sends commands to subscriptions.</param>
 /// <param name="secrets">Encrypts secrets.</param>
 /// <param name="guard">Predicts which URLs will be blocked.</param>
@@ -23,27 +23,23 @@ public sealed class SettingsWriter(
     /// <summary>
     /// Applies a settings change. With <paramref name="onlyNew"/>, creates a subscription but never updates an existing one.
     /// </summary>
-    /// <returns>
-    /// A <see cref="SubscriptionStored"/>, with warnings about settings that are unlikely to work, or a
-    /// <see cref="CommandRejected"/>.
-    /// </returns>
-    public Task<object> PutAsync(
+    public Task<Result<SubscriptionStored>> PutAsync(
         string id, SettingsChange requested, bool? discard, bool onlyNew, CancellationToken cancellation) =>
         StoreAsync(
             onlyNew ? new CreateSubscription(id, requested, discard) : new PutSubscription(id, requested, discard), cancellation);
 
     /// <summary>Creates an invited customer's subscription, unless the id has ever existed.</summary>
-    /// <returns>A <see cref="SubscriptionStored"/> with any warnings, or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> AcceptInvitationAsync(string id, SettingsChange requested, CancellationToken cancellation) =>
+    public Task<Result<SubscriptionStored>> AcceptInvitationAsync(
+        string id, SettingsChange requested, CancellationToken cancellation) =>
         StoreAsync(new AcceptInvitation(id, requested), cancellation);
 
-    private async Task<object> StoreAsync(PutSubscription command, CancellationToken cancellation)
+    private async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
         var change = SettingsRules.Trim(command.Change);
         var (encrypted, rejection) = secrets.Encrypt(change);
         rejection ??= CheckTransformation(change.Transformation.Value);
         var reply = rejection ?? await client.AskAsync(command with { Change = encrypted }, cancellation);
-        if (reply is not SubscriptionStored stored)
+        if (reply.Value is not { } stored)
         {
             return reply;
         }
@@ -73,31 +69,19 @@ public sealed class SettingsWriter(
     }
 
     /// <summary>Generates or rotates the signing secret. The previous secret keeps signing for a grace period.</summary>
-    /// <returns>
-    /// A <see cref="SigningSecretCreated"/>, which is the only chance to read the secret, or a <see cref="CommandRejected"/>.
-    /// </returns>
-    public async Task<object> CreateSecretAsync(string id, CancellationToken cancellation)
+    public async Task<Result<SigningSecretCreated>> CreateSecretAsync(string id, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
-        if (reply is not SubscriptionView { Phase: not Phase.Cancelled })
+        if (reply.Value is not { Phase: not Phase.Cancelled })
         {
-            return reply is CommandRejected
-                ? reply
-                : new CommandRejected(
-                    CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
+            return reply.Rejection
+                ?? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
         }
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
-        reply = await PutAsync(
-            id,
-            SettingsChange.None with
-            {
-                SigningSecret = new Secret(secret),
-            },
-            discard: null,
-            onlyNew: false,
-            cancellation);
-        return reply is SubscriptionStored stored ? new SigningSecretCreated(secret, stored.View.PreviousSecretUntil) : reply;
+        var change = SettingsChange.None with { SigningSecret = new Secret(secret) };
+        return (await PutAsync(id, change, discard: null, onlyNew: false, cancellation))
+            .Map(stored => new SigningSecretCreated(secret, stored.View.PreviousSecretUntil));
     }
 
     /// <summary>

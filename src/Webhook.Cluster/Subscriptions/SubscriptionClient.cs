@@ -31,11 +31,12 @@ public sealed class SubscriptionClient(
     public async Task<Receipt> SendAsync(AcceptEvent accept, CancellationToken cancellation)
     {
         var reply = await AskAsync(accept, cancellation);
-        if (reply is not CommandRejected rejection)
+        if (!reply.IsRejected)
         {
-            return (Receipt)reply;
+            return reply.Value;
         }
 
+        var rejection = reply.Rejection;
         var reason = rejection.Reason == CommandError.NotFound ? RejectReason.NoSubscription : RejectReason.Overloaded;
         var rejected = new Rejected(accept.SubscriptionId, accept.EventId, reason, null, rejection.Detail);
         if (accept.HappenedAt is null)
@@ -47,11 +48,13 @@ public sealed class SubscriptionClient(
         return rejected;
     }
 
-    /// <summary>Returns the subscription's reply or a <see cref="CommandRejected"/>.</summary>
+    /// <summary>Sends a message, and waits for the reply that its type names.</summary>
     /// <param name="message">A command or query.</param>
     /// <param name="cancellation">Stops waiting, but does not cancel the command.</param>
     /// <param name="timeout">Defaults to 10 seconds.</param>
-    public async Task<object> AskAsync(ISubscriptionMessage message, CancellationToken cancellation, TimeSpan? timeout = null)
+    public async Task<Result<TReply>> AskAsync<TReply>(
+        ISubscriptionMessage<TReply> message, CancellationToken cancellation, TimeSpan? timeout = null)
+        where TReply : class
     {
         if (shutdown.Begun.IsCancellationRequested)
         {
@@ -73,7 +76,7 @@ public sealed class SubscriptionClient(
                 directory.Remember(message.SubscriptionId);
             }
 
-            return reply;
+            return reply is CommandRejected rejected ? rejected : new Result<TReply>((TReply)reply);
         }
         catch (Exception e) when (e is AskTimeoutException || Database.IsFault(e))
         {
@@ -86,17 +89,14 @@ public sealed class SubscriptionClient(
         }
     }
 
-    /// <summary>
-    /// Pages through queued or parked events up to the query's limit. Returns an <see cref="EventList"/> or a
-    /// <see cref="CommandRejected"/>.
-    /// </summary>
-    public async Task<object> GetHeldEventsAsync(GetHeldEvents query, CancellationToken cancellation)
+    /// <summary>Pages through queued or parked events up to the query's limit.</summary>
+    public async Task<Result<EventList>> GetHeldEventsAsync(GetHeldEvents query, CancellationToken cancellation)
     {
         var (events, limit) = (new List<EventView>(), query.Limit);
         while (true)
         {
             var reply = await AskAsync(query with { Limit = limit - events.Count }, cancellation);
-            if (reply is not EventList page)
+            if (reply.Value is not { } page)
             {
                 return reply;
             }

@@ -13,24 +13,18 @@ public sealed class TransformationPreview(SubscriptionClient client, EventSearch
     /// <summary>
     /// Applies <paramref name="expression"/> to a stored event, or to the sample if <paramref name="eventId"/> is null.
     /// </summary>
-    /// <returns>A <see cref="Preview"/>, or a <see cref="CommandRejected"/> if the subscription or event is not found.</returns>
-    public async Task<object> ShowAsync(string id, string? expression, string? eventId, CancellationToken cancellation)
+    public async Task<Result<Preview>> ShowAsync(string id, string? expression, string? eventId, CancellationToken cancellation)
     {
         if (SettingsRules.CheckTransformation(expression) is { } tooLong)
         {
             return tooLong;
         }
 
-        var reply = eventId is null
-            ? await client.AskAsync(new GetSubscription(id), cancellation)
-            : await events.GetAsync(id, eventId, cancellation);
-        return reply is CommandRejected
-            ? reply
-            : Apply(
-                id,
-                expression,
-                reply is EventDetail detail ? Encoding.UTF8.GetBytes(detail.Payload.GetRawText()) : SampleLesson.Payload,
-                eventId);
+        return eventId is null
+            ? (await client.AskAsync(new GetSubscription(id), cancellation))
+                .Map(_ => Apply(id, expression, SampleLesson.Payload, eventId))
+            : (await events.GetAsync(id, eventId, cancellation))
+                .Map(detail => Apply(id, expression, Encoding.UTF8.GetBytes(detail.Payload.GetRawText()), eventId));
     }
 
     /// <summary>

@@ -1,10 +1,8 @@
 namespace Webhook.Domain.Commands;
 
-/// <summary>
-/// Sends valid and forged test events to the endpoint. Replies with <see cref="EndpointChecked"/> or
-/// <see cref="CommandRejected"/>.
-/// </summary>
-public sealed record CheckEndpoint(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
+/// <summary>Sends valid and forged test events to the endpoint.</summary>
+public sealed record CheckEndpoint(string SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<EndpointChecked>;
 
 /// <summary>The result of an endpoint check.</summary>
 /// <param name="Checks">The checks that apply to the subscription's credentials.</param>

@@ -5,15 +5,16 @@ namespace Webhook.Domain.Commands;
 /// <summary>A read-only message, served from the durable state.</summary>
 public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionMessage;
 
-/// <summary>Replies with <see cref="SubscriptionView"/> or <see cref="CommandRejected"/>.</summary>
-public sealed record GetSubscription(string SubscriptionId) : SubscriptionQuery(SubscriptionId);
+public sealed record GetSubscription(string SubscriptionId)
+    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
 
-/// <summary>Lists queued or parked events. Replies with <see cref="EventList"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Lists queued or parked events.</summary>
 /// <param name="SubscriptionId">The subscription's id.</param>
 /// <param name="Parked">Whether to list parked events instead of queued events.</param>
 /// <param name="After">The cursor: only events after this position are listed.</param>
 /// <param name="Limit">The maximum number of events.</param>
-public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit) : SubscriptionQuery(SubscriptionId)
+public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit)
+    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<EventList>
 {
     /// <summary>Whether to list only deferred events.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -34,11 +35,10 @@ public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long Afte
     public LearnerKey? Learner { get; init; }
 }
 
-/// <summary>Replies with <see cref="EventFound"/> or <see cref="CommandRejected"/>.</summary>
-public sealed record GetEvent(string SubscriptionId, string EventId) : SubscriptionQuery(SubscriptionId);
+public sealed record GetEvent(string SubscriptionId, string EventId)
+    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<EventFound>;
 
-/// <summary>Replies with <see cref="GenerationStart"/> or <see cref="CommandRejected"/>.</summary>
-public sealed record GetGenerationStart(string SubscriptionId) : SubscriptionQuery(SubscriptionId);
+public sealed record GetGenerationStart(string SubscriptionId)
+    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<GenerationStart>;
 
-/// <summary>Replies with <see cref="AttemptList"/> or <see cref="CommandRejected"/>.</summary>
-public sealed record GetAttempts(string SubscriptionId) : SubscriptionQuery(SubscriptionId);
+public sealed record GetAttempts(string SubscriptionId) : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<AttemptList>;

@@ -8,12 +8,16 @@ public interface ISubscriptionMessage
     string SubscriptionId { get; }
 }
 
+/// <summary>A message whose reply is a <typeparamref name="TReply"/> or a <see cref="CommandRejected"/>.</summary>
+public interface ISubscriptionMessage<TReply> : ISubscriptionMessage
+    where TReply : class;
+
 /// <summary>A message that may change a subscription.</summary>
 public abstract record SubscriptionCommand(string SubscriptionId) : ISubscriptionMessage;
 
-/// <summary>Submits an event for delivery. Replies with a <see cref="Messages.Receipt"/>.</summary>
+/// <summary>Submits an event for delivery.</summary>
 public sealed record AcceptEvent(string SubscriptionId, string EventId, ReadOnlyMemory<byte> Payload)
-    : SubscriptionCommand(SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Messages.Receipt>
 {
     /// <summary>The <c>traceparent</c> of the event's trace; null if it is not traced.</summary>
     public string? TraceParent { get; init; }
@@ -22,17 +26,15 @@ public sealed record AcceptEvent(string SubscriptionId, string EventId, ReadOnly
     public DateTimeOffset? HappenedAt { get; init; }
 }
 
-/// <summary>
-/// Creates a subscription or changes its settings. Replies with <see cref="SubscriptionStored"/> or
-/// <see cref="CommandRejected"/>.
-/// </summary>
+/// <summary>Creates a subscription or changes its settings.</summary>
 /// <param name="SubscriptionId">The subscription's id.</param>
 /// <param name="Change">The settings to change.</param>
 /// <param name="Discard">
 /// Whether re-creating a cancelled subscription discards its events. Null is rejected if the events could reach someone else's
 /// endpoint.
 /// </param>
-public record PutSubscription(string SubscriptionId, SettingsChange Change, bool? Discard) : SubscriptionCommand(SubscriptionId);
+public record PutSubscription(string SubscriptionId, SettingsChange Change, bool? Discard)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionStored>;
 
 /// <summary>A create-only <see cref="PutSubscription"/>, which is rejected if the subscription is active.</summary>
 public sealed record CreateSubscription(string SubscriptionId, SettingsChange Change, bool? Discard)
@@ -45,36 +47,31 @@ public sealed record CreateSubscription(string SubscriptionId, SettingsChange Ch
 public sealed record AcceptInvitation(string SubscriptionId, SettingsChange Change)
     : PutSubscription(SubscriptionId, Change, Discard: null);
 
-/// <summary>Replies with <see cref="SubscriptionView"/> or <see cref="CommandRejected"/>.</summary>
-public sealed record CancelSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
+public sealed record CancelSubscription(string SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
 
-/// <summary>
-/// Stops delivery but keeps accepting events. Replies with <see cref="SubscriptionView"/> or <see cref="CommandRejected"/>.
-/// </summary>
-public sealed record PauseSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
+/// <summary>Stops delivery but keeps accepting events.</summary>
+public sealed record PauseSubscription(string SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
 
-/// <summary>
-/// Ends a pause, retry wait or suspension, and resets the retry count. Replies with <see cref="SubscriptionView"/> or
-/// <see cref="CommandRejected"/>.
-/// </summary>
-public sealed record ResumeSubscription(string SubscriptionId) : SubscriptionCommand(SubscriptionId)
+/// <summary>Ends a pause, retry wait or suspension, and resets the retry count.</summary>
+public sealed record ResumeSubscription(string SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<SubscriptionView>
 {
     /// <summary>Set for requests from the customer portal, which are rejected during a pause: only operators pause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool ByCustomer { get; init; }
 }
 
-/// <summary>
-/// Moves parked events to the end of the queue. Replies with <see cref="Replayed"/> or <see cref="CommandRejected"/>.
-/// </summary>
+/// <summary>Moves parked events to the end of the queue.</summary>
 /// <param name="SubscriptionId">The subscription's id.</param>
 /// <param name="EventIds">The events to replay; null for all parked events.</param>
 public sealed record ReplayParkedEvents(string SubscriptionId, IReadOnlyList<string>? EventIds)
-    : SubscriptionCommand(SubscriptionId);
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Replayed>;
 
-/// <summary>Queues a delivered event again. Replies with <see cref="Replayed"/> or <see cref="CommandRejected"/>.</summary>
+/// <summary>Queues a delivered event again.</summary>
 public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId, ReadOnlyMemory<byte> Payload)
-    : SubscriptionCommand(SubscriptionId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Replayed>
 {
     /// <summary>
     /// The journal's last sequence number when the payload lookup started; null if unknown. The replay is rejected if a learner
@@ -92,19 +89,16 @@ public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId,
     public long Number { get; init; }
 }
 
-/// <summary>
-/// Permanently drops a queued or parked event. Replies with the event's last <see cref="EventView"/> or with
-/// <see cref="CommandRejected"/>.
-/// </summary>
-public sealed record DropEvent(string SubscriptionId, string EventId) : SubscriptionCommand(SubscriptionId);
+/// <summary>Permanently drops a queued or parked event. The reply is the event's last state.</summary>
+public sealed record DropEvent(string SubscriptionId, string EventId)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<EventView>;
 
 /// <summary>
-/// Erases events in any state, including all copies of their payloads and the endpoint's responses. Replies with
-/// <see cref="ExpiredDeleted"/> when finished, or with <see cref="CommandRejected"/>.
+/// Erases events in any state, including all copies of their payloads and the endpoint's responses. The reply follows the
+/// deletion.
 /// </summary>
-public sealed record EraseEvents(string SubscriptionId, IReadOnlyList<string> EventIds) : SubscriptionCommand(SubscriptionId);
+public sealed record EraseEvents(string SubscriptionId, IReadOnlyList<string> EventIds)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<ExpiredDeleted>;
 
-/// <summary>
-/// Sends a sample payload to the endpoint. Replies with <see cref="TestSent"/> or <see cref="CommandRejected"/>.
-/// </summary>
-public sealed record SendTest(string SubscriptionId) : SubscriptionCommand(SubscriptionId);
+/// <summary>Sends a sample payload to the endpoint.</summary>
+public sealed record SendTest(string SubscriptionId) : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<TestSent>;

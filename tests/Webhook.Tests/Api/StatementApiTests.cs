@@ -125,7 +125,7 @@ public sealed class StatementApiTests(SharedNode shared) : IClassFixture<SharedN
         var view = await Node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription(_id), CancellationToken.None);
         await using var scope = Node.Services.CreateAsyncScope();
         await using var renderer = new HtmlRenderer(scope.ServiceProvider, NullLoggerFactory.Instance);
-        var parameters = ParameterView.FromDictionary(new Dictionary<string, object?> { [nameof(Statement.View)] = view });
+        var parameters = ParameterView.FromDictionary(new Dictionary<string, object?> { [nameof(Statement.View)] = view.Value });
         var page = await renderer.Dispatcher.InvokeAsync(async () => (await renderer.RenderComponentAsync<Statement>(parameters)).ToHtmlString());
         Assert.InRange(Regex.Count(page, @"/statement/\d{4}/"), expected, DateTimeOffset.UtcNow.Month == start.Month ? expected : expected + 1);
     }

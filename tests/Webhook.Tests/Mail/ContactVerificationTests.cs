@@ -23,20 +23,20 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
         var view = await SetContactAsync(node, "ann@example.com");
 
         await server.StopAsync();
-        var unavailable = Assert.IsType<CommandRejected>(await verification.SendEmailAsync(view));
+        var unavailable = Assert.IsType<CommandRejected>((await verification.SendEmailAsync(view)).Rejection);
         Assert.Equal(CommandError.Unavailable, unavailable.Reason);
         Assert.DoesNotContain("127.0.0.1", unavailable.Detail, StringComparison.Ordinal);
         await server.RunAsync();
 
         var results = await Task.WhenAll(Enumerable.Range(0, 8).Select(_ => Task.Run(() => verification.SendEmailAsync(view))));
-        Assert.Single(results.OfType<VerificationEmailSent>());
+        Assert.Single(results, result => !result.IsRejected);
         var mail = Assert.Single(await server.MailsAsync());
         Assert.DoesNotContain("secret-path", mail.TextBody + mail.HtmlBody, StringComparison.Ordinal);
         clock.Later = VerificationLimit.ResendDelay;
-        Assert.IsType<VerificationEmailSent>(await verification.SendEmailAsync(view));
+        Assert.IsType<VerificationEmailSent>((await verification.SendEmailAsync(view)).Value);
 
         var rejected = await verification.SendEmailAsync(await SetContactAsync(node, "unknown@example.com"));
-        Assert.Contains("typos", Assert.IsType<CommandRejected>(rejected).Detail, StringComparison.Ordinal);
+        Assert.Contains("typos", Assert.IsType<CommandRejected>(rejected.Rejection).Detail, StringComparison.Ordinal);
         for (var i = 0; i < VerificationLimit.MaxEmails; i++)
         {
             await verification.SendEmailAsync(await SetContactAsync(node, $"ann-{i}@example.com"));
@@ -64,7 +64,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
         var view = await SetContactAsync(node, "bob@example.com");
         Assert.Equal("unverified", await StatusAsync());
         await node.Services.GetRequiredService<ContactTable>().SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: false, default);
-        Assert.IsType<CommandRejected>(await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view));
+        Assert.IsType<CommandRejected>((await node.Services.GetRequiredService<ContactVerification>().SendEmailAsync(view)).Rejection);
         Assert.Equal((HttpStatusCode.Conflict, "declined"), (await VerifyAsync("""{"email":"bob@example.com"}"""), await StatusAsync()));
         Assert.Equal((HttpStatusCode.OK, "verified"), (await VerifyAsync("""{"email":"bob@example.com","force":true}"""), await StatusAsync()));
 
@@ -116,6 +116,6 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
     private static async Task<SubscriptionView> SetContactAsync(ApiNode node, string? email)
     {
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(new { callback_url = "https://127.0.0.1/secret-path", contact_email = email }));
-        return Assert.IsType<SubscriptionView>(await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription("customer-1"), default));
+        return Assert.IsType<SubscriptionView>((await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetSubscription("customer-1"), default)).Value);
     }
 }

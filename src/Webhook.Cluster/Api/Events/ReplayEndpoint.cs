@@ -62,7 +62,8 @@ internal static class ReplayEndpoint
 
     private static async Task<IResult> ReplayRangeAsync(
         string id, JsonElement from, JsonElement? to,
-        Func<string, DateTimeOffset, DateTimeOffset, CancellationToken, Task<object>> replay, CancellationToken cancellation)
+        Func<string, DateTimeOffset, DateTimeOffset, CancellationToken, Task<Result<Replayed>>> replay,
+        CancellationToken cancellation)
     {
         if (ReadTime(from) is not { } since)
         {

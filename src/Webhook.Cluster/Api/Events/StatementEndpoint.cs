@@ -41,13 +41,11 @@ internal static class StatementEndpoint
     {
         context.Response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
         return TimeField.ReadRange(since, until, out var from, out var to)
-            ?? await statements.OpenAsync(id, from, to, context.RequestAborted) switch
-            {
-                IAsyncEnumerable<StatementLine> lines when PrefersJson(context.Request) =>
-                    Results.Ok(new DeliveryStatement(id, ToEventsAsync(lines))),
-                IAsyncEnumerable<StatementLine> lines => StatementCsv.ToFile(id, lines),
-                var reply => ApiResults.From(reply),
-            };
+            ?? ApiResults.From(
+                await statements.OpenAsync(id, from, to, context.RequestAborted),
+                lines => PrefersJson(context.Request)
+                    ? Results.Ok(new DeliveryStatement(id, ToEventsAsync(lines)))
+                    : StatementCsv.ToFile(id, lines));
     }
 
     /// <summary>A tie means CSV, because some HTTP libraries send <c>application/json, */*</c> by default.</summary>

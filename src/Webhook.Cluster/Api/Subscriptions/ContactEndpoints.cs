@@ -31,11 +31,13 @@ internal static class ContactEndpoints
     }
 
     private static async Task<IResult> GetAsync(
-        string id, SubscriptionClient client, ContactTable contacts, CancellationToken cancellation
-    ) =>
-        await client.AskAsync(new GetSubscription(id), cancellation) is var reply && reply is SubscriptionView view
-            ? Results.Ok(ContactView.From(view, await contacts.GetStatusAsync(view, cancellation)))
-            : ApiResults.From(reply);
+        string id, SubscriptionClient client, ContactTable contacts, CancellationToken cancellation)
+    {
+        var view = await client.AskAsync(new GetSubscription(id), cancellation);
+        return view.IsRejected
+            ? Problem.From(view.Rejection)
+            : Results.Ok(ContactView.From(view.Value, await contacts.GetStatusAsync(view.Value, cancellation)));
+    }
 
     private static async Task<IResult> VerifyAsync(
         string id, HttpContext context, SubscriptionClient client, ContactVerification verification)
@@ -57,9 +59,9 @@ internal static class ContactEndpoints
         }
 
         var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        return reply is not SubscriptionView view ? ApiResults.From(reply)
-            : await verification.MarkVerifiedAsync(view, email, force) is { } rejected ? Problem.From(rejected)
-            : Results.Ok(ContactView.From(view, ContactStatus.Confirmed));
+        return ApiResults.From(
+            reply.IsRejected ? reply : await verification.MarkVerifiedAsync(reply.Value, email, force),
+            view => Results.Ok(ContactView.From(view, ContactStatus.Confirmed)));
     }
 
     private sealed record VerifyContactBody(string Email, bool? Force = null);

@@ -6,7 +6,6 @@ using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
@@ -56,11 +55,11 @@ internal static class LinkEndpoint
         var reply = isInvitation
             ? await links.InviteAsync(id, validFor, issuedBy, origin, context.RequestAborted)
             : await links.IssueAsync(id, validFor, issuedBy, origin, context.RequestAborted);
-        return reply is IssuedLink issued ? Results.Ok(new LinkView(issued.Link, issued.ValidUntil)) : ApiResults.From(reply);
+        return ApiResults.From(reply, issued => Results.Ok(new LinkView(issued.Link, issued.ValidUntil)));
     }
 
     private static async Task<IResult> RevokeAsync(string id, LinkIssuer links, CancellationToken cancellation) =>
-        await links.RevokeAsync(id, cancellation) is CommandRejected rejected ? Problem.From(rejected) : Results.NoContent();
+        ApiResults.From(await links.RevokeAsync(id, cancellation), _ => Results.NoContent());
 
     private static async Task<(TimeSpan ValidFor, bool IsInvitation, IResult? Problem)> ReadAsync(HttpContext context)
     {

@@ -46,11 +46,13 @@ internal static class SubscriptionActionEndpoints
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<IResult> PauseAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new PauseSubscription(id), cancellation));
+    private static async Task<IResult> PauseAsync(
+        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
+        ApiResults.From(await client.AskAsync(new PauseSubscription(id), cancellation), user);
 
-    private static async Task<IResult> ResumeAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new ResumeSubscription(id), cancellation));
+    private static async Task<IResult> ResumeAsync(
+        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
+        ApiResults.From(await client.AskAsync(new ResumeSubscription(id), cancellation), user);
 
     private static async Task<IResult> TestAsync(
         string id,
@@ -58,9 +60,9 @@ internal static class SubscriptionActionEndpoints
         DeliveryOptions delivery,
         CancellationToken cancellation
     ) =>
-        await client.AskAsync(new SendTest(id), cancellation, delivery.TestTimeout) is var reply && reply is TestSent sent
-            ? Results.Ok(TestReport.From(sent))
-            : ApiResults.From(reply);
+        ApiResults.From(
+            await client.AskAsync(new SendTest(id), cancellation, delivery.TestTimeout),
+            sent => Results.Ok(TestReport.From(sent)));
 
     private static async Task<IResult> CheckAsync(
         string id, SubscriptionClient client, DeliveryOptions delivery, CancellationToken cancellation) =>
@@ -71,7 +73,7 @@ internal static class SubscriptionActionEndpoints
         SubscriptionClient client,
         ClaimsPrincipal user,
         CancellationToken cancellation
-    ) => ApiResults.From(ReaderView.Filter(await client.AskAsync(new GetAttempts(id), cancellation), user));
+    ) => ApiResults.From(await client.AskAsync(new GetAttempts(id), cancellation), user);
 
     /// <summary>The result of a test delivery.</summary>
     private sealed record TestReport(

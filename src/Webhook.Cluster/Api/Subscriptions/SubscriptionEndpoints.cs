@@ -71,18 +71,14 @@ internal static class SubscriptionEndpoints
         }
 
         var reply = await settings.PutAsync(id, change, discard, onlyNew: ifNoneMatch?.Trim() == "*", context.RequestAborted);
-        if (reply is SubscriptionStored { Created: false })
+        if (reply.Value is { Created: false })
         {
             AuditLog.Describe(context, change.Given);
         }
 
-        return reply switch
-        {
-            SubscriptionStored { Created: true } stored => Results.Created(
-                $"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", stored.View),
-            SubscriptionStored stored => Results.Ok(stored.View),
-            var other => ApiResults.From(other),
-        };
+        return ApiResults.From(reply, stored => stored.Created
+            ? Results.Created($"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", stored.View)
+            : Results.Ok(stored.View));
     }
 
     private static async Task<IResult> GetAsync(
@@ -90,10 +86,11 @@ internal static class SubscriptionEndpoints
         SubscriptionClient client,
         ClaimsPrincipal user,
         CancellationToken cancellation
-    ) => ApiResults.From(ReaderView.Filter(await client.AskAsync(new GetSubscription(id), cancellation), user));
+    ) => ApiResults.From(await client.AskAsync(new GetSubscription(id), cancellation), user);
 
-    private static async Task<IResult> CancelAsync(string id, SubscriptionClient client, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new CancelSubscription(id), cancellation));
+    private static async Task<IResult> CancelAsync(
+        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
+        ApiResults.From(await client.AskAsync(new CancelSubscription(id), cancellation), user);
 
     private static async Task<IResult> ListAsync(
         SubscriptionListSearch search, ClaimsPrincipal user, CancellationToken cancellation, string? phase = null,
@@ -116,7 +113,7 @@ internal static class SubscriptionEndpoints
         }
 
         var rows = await search.PageAsync(new SubscriptionListFilter(wanted), after, before: null, limit + 1, cancellation);
-        var page = rows.Take(limit).Select(row => (SubscriptionListRow)ReaderView.Filter(row, user)).ToList();
+        var page = rows.Take(limit).Select(row => ReaderView.Filter(row, user)).ToList();
         return Results.Ok(new SubscriptionPage(page, rows.Count > limit ? page[^1].Id : null));
     }
 

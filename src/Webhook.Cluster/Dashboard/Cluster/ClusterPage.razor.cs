@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Layout;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
@@ -96,7 +95,7 @@ public sealed partial class ClusterPage
         }
 
         if (await OperatorActions.ChangeAsync(move.Name, address, () => Task.FromResult(move.Apply(Inspector, address)))
-            is CommandRejected rejected)
+            is { Rejection: { } rejected })
         {
             _outcomes.Add(new Outcome(Severity.Error, $"{HostPort(address)}: {rejected.Detail}"));
             return;

@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Webhook.Cluster.Clustering;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
@@ -8,16 +10,14 @@ namespace Webhook.Cluster.Dashboard.Cluster;
 /// <param name="Confirmation">The text of the confirmation dialog.</param>
 /// <param name="Begun">The status message once the action has started.</param>
 /// <param name="Ended">The status message once the member has been removed.</param>
-/// <param name="Apply">
-/// Applies the action to the member at an address. May return a <see cref="Webhook.Domain.Commands.CommandRejected"/>.
-/// </param>
+/// <param name="Apply">Applies the action to the member at an address.</param>
 internal sealed record MemberAction(
     string Name,
     string Verb,
     string Confirmation,
     string Begun,
     string Ended,
-    Func<ClusterInspector, string, object> Apply)
+    Func<ClusterInspector, string, Result<Address>> Apply)
 {
     public static readonly MemberAction Leave = new(
         "leave",

@@ -133,12 +133,12 @@ internal static class CustomerLinkEndpoints
     private static async Task<IResult> StateAsync(
         HttpContext context, LinkReader reader, OpenedLink opened, string token, bool isDenied = false)
     {
-        var attempts = await reader.Client.AskAsync(new GetAttempts(opened.View.Id), context.RequestAborted) as AttemptList;
+        var attempts = await reader.Client.AskAsync(new GetAttempts(opened.View.Id), context.RequestAborted);
         return new RazorComponentResult<StatePage>(
             new Dictionary<string, object?>
             {
                 [nameof(StatePage.View)] = opened.View,
-                [nameof(StatePage.Attempts)] = attempts?.Attempts ?? [],
+                [nameof(StatePage.Attempts)] = attempts.Value?.Attempts ?? [],
                 [nameof(StatePage.Token)] = token,
                 [nameof(StatePage.IsDenied)] = isDenied,
                 [nameof(StatePage.HasPortalAccess)] = await HasPortalAccessAsync(context, opened.View),
@@ -161,7 +161,7 @@ internal static class CustomerLinkEndpoints
         [FromForm] string? from)
     {
         if (CustomerSession.Find(context.User, subscription) is { } session
-            && await client.AskAsync(new GetSubscription(subscription!), context.RequestAborted) is SubscriptionView view
+            && await client.AskAsync(new GetSubscription(subscription!), context.RequestAborted) is { Value: { } view }
             && LinkReader.MatchesContact(CustomerSession.GetLink(session)!, view)
             && CustomerSession.Extend(session, clock.GetUtcNow()) is { } next)
         {

@@ -47,8 +47,8 @@ internal static class InvitationEndpoints
             ? error!
             : await reader.Client.AskAsync(new GetSubscription(invitation.SubscriptionId), context.RequestAborted) switch
             {
-                CommandRejected { Reason: CommandError.NotFound } => Results.Ok(new Step(invitation.SubscriptionId, false)),
-                SubscriptionView view => await CustomerLinkEndpoints.HasPortalAccessAsync(context, view)
+                { Rejection.Reason: CommandError.NotFound } => Results.Ok(new Step(invitation.SubscriptionId, false)),
+                { Value: { } view } => await CustomerLinkEndpoints.HasPortalAccessAsync(context, view)
                     ? Results.Ok(new Step(view.Id, true))
                     : Used,
                 _ => Unavailable,
@@ -75,7 +75,7 @@ internal static class InvitationEndpoints
         // The request is not cancelled with the connection, so that a creation always reaches the audit log.
         switch (await settings.AcceptInvitationAsync(id, change, CancellationToken.None))
         {
-            case SubscriptionStored { View: var view }:
+            case { Value.View: { } view }:
                 Audit(context, "create", id, $"invitation issued by {issuedBy}", isConfirmed: true);
                 if (!context.User.IsInRole(nameof(ApiRole.Operator)))
                 {
@@ -84,9 +84,9 @@ internal static class InvitationEndpoints
                 }
 
                 return Results.Ok(new Step(id, true, view.Warning));
-            case CommandRejected { Reason: CommandError.Exists }:
+            case { Rejection.Reason: CommandError.Exists }:
                 return Used;
-            case CommandRejected { Reason: CommandError.Invalid } invalid:
+            case { Rejection: { Reason: CommandError.Invalid } invalid }:
                 return Problem.Create(StatusCodes.Status422UnprocessableEntity, invalid.Field, invalid.Detail);
             default:
                 Audit(context, "create", id, $"invitation issued by {issuedBy}", isConfirmed: false);
@@ -107,7 +107,7 @@ internal static class InvitationEndpoints
         }
 
         var id = invitation.SubscriptionId;
-        if (await reader.Client.AskAsync(new GetSubscription(id), context.RequestAborted) is not SubscriptionView view)
+        if (await reader.Client.AskAsync(new GetSubscription(id), context.RequestAborted) is not { Value: { } view })
         {
             return Unavailable;
         }
@@ -118,13 +118,13 @@ internal static class InvitationEndpoints
         }
 
         var reply = await reader.Client.AskAsync(new SendTest(id), context.RequestAborted, delivery.TestTimeout);
-        if (reply is not TestSent { Result: var result })
+        if (reply.IsRejected)
         {
-            return Results.Ok(new TestOutcome("warn", ((CommandRejected)reply).Detail));
+            return Results.Ok(new TestOutcome("warn", reply.Rejection.Detail));
         }
 
         Audit(context, "test", id, $"invitation issued by {invitation.IssuedBy}", isConfirmed: true);
-        var outcome = ChangeResult.From(reply);
+        var (outcome, result) = (ChangeResult.From(reply.Value), reply.Value.Result);
         return Results.Ok(outcome.Severity switch
         {
             Severity.Success => new TestOutcome("good", outcome.Text),

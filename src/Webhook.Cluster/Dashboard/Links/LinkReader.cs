@@ -23,12 +23,12 @@ internal sealed record LinkReader(
         }
 
         var reply = await Client.AskAsync(new GetSubscription(link.SubscriptionId), cancellation);
-        if (reply is CommandRejected { Reason: not CommandError.NotFound } rejected)
+        if (reply.Rejection is { Reason: not CommandError.NotFound } rejected)
         {
             return Error(StatusCodes.Status503ServiceUnavailable, rejected.Detail);
         }
 
-        if (reply is not SubscriptionView view || view.Generation != link.Generation)
+        if (reply.Value is not { } view || view.Generation != link.Generation)
         {
             return Error(StatusCodes.Status410Gone, "The subscription for this link no longer exists. Request a new link.");
         }

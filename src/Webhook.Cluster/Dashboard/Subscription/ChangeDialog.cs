@@ -22,23 +22,24 @@ public abstract class ChangeDialog : CancellableComponent
     [Inject]
     private protected SubscriptionPageService Service { get; set; } = null!;
 
-    /// <summary>Runs a change and returns its reply.</summary>
-    private protected async Task<object> RunAsync(Func<Task<object>> change)
+    /// <summary>Waits for a change, and sets <see cref="Error"/> if it is rejected.</summary>
+    private protected async Task<Result<T>> RunAsync<T>(Task<Result<T>> change)
+        where T : class
     {
         IsBusy = true;
-        var reply = await change();
+        var reply = await change;
         IsBusy = false;
-        Error = reply is CommandRejected ? ChangeResult.From(reply) : null;
+        Error = reply.IsRejected ? ChangeResult.From(reply.Rejection) : null;
         return reply;
     }
 
-    /// <summary>Runs a change and, unless it is rejected, closes the dialog with its reply.</summary>
-    private protected async Task RunAndCloseAsync(Func<Task<object>> change)
+    /// <summary>Waits for a change and, unless it is rejected, closes the dialog with a <see cref="ChangeResult"/>.</summary>
+    private protected async Task RunAndCloseAsync<T>(Task<Result<T>> change, Func<T, ChangeResult> describe)
+        where T : class
     {
-        var reply = await RunAsync(change);
-        if (Error is null)
+        if (await RunAsync(change) is { Value: { } reply })
         {
-            Dialog.Close(DialogResult.Ok(reply));
+            Dialog.Close(DialogResult.Ok(describe(reply)));
         }
     }
 }

@@ -26,19 +26,19 @@ internal static class StatementDownload
             return Results.NotFound();
         }
 
-        var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        if (reply is SubscriptionView view && (await rights.AuthorizeAsync(context.User, view, Policies.ViewOwn)).Succeeded)
+        var view = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
+        if (!view.IsRejected && !(await rights.AuthorizeAsync(context.User, view.Value, Policies.ViewOwn)).Succeeded)
         {
-            var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
-            reply = await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted);
+            return Results.NotFound();
         }
 
-        return reply switch
+        var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
+        return (view.Rejection ?? await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted)) switch
         {
-            IAsyncEnumerable<StatementLine> lines => StatementCsv.ToFile(id, lines),
-            CommandRejected { Reason: CommandError.Unavailable } rejected =>
+            { Value: { } lines } => StatementCsv.ToFile(id, lines),
+            { Rejection: { Reason: CommandError.Unavailable } rejected } =>
                 Results.Text(rejected.Detail, statusCode: StatusCodes.Status503ServiceUnavailable),
-            CommandRejected { Reason: CommandError.Invalid } => Results.Text(
+            { Rejection.Reason: CommandError.Invalid } => Results.Text(
                 $"This month has more than {StatementReader.MaxEvents} events. Ask support for statements of shorter periods.",
                 statusCode: StatusCodes.Status422UnprocessableEntity),
             _ => Results.NotFound(),

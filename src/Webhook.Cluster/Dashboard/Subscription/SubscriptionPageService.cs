@@ -21,25 +21,20 @@ internal sealed class SubscriptionPageService(
         CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
 
     /// <summary>Loads the subscription and its latest attempts as <see cref="SubscriptionPageData"/>.</summary>
-    public async Task<object> ReadAsync(string id, CancellationToken cancellation)
+    public async Task<Result<SubscriptionPageData>> ReadAsync(string id, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
-        if (reply is not SubscriptionView view)
-        {
-            return reply;
-        }
-
-        return !await session.CanViewAsync(view) ? AccessDenied
-            : await client.AskAsync(new GetAttempts(id), cancellation) is var latest && latest is AttemptList attempts
-                ? new SubscriptionPageData(view, attempts.Attempts)
-            : latest;
+        return reply.IsRejected ? reply.Rejection
+            : !await session.CanViewAsync(reply.Value) ? AccessDenied
+            : (await client.AskAsync(new GetAttempts(id), cancellation))
+                .Map(latest => new SubscriptionPageData(reply.Value, latest.Attempts));
     }
 
     /// <summary>Whether the session may change the subscription and replay its events.</summary>
     public Task<bool> CanChangeAsync(SubscriptionView view) => session.CanChangeAsync(view);
 
     /// <summary>Returns one page of events as an <see cref="EventList"/>.</summary>
-    public Task<object> EventsAsync(
+    public Task<Result<EventList>> EventsAsync(
         SubscriptionView view,
         EventFilter filter,
         long? after,
@@ -48,59 +43,58 @@ internal sealed class SubscriptionPageService(
     ) => IfSameGenerationAsync(view, _ => events.PageAsync(view.Id, filter, after, limit, cancellation), cancellation);
 
     /// <summary>Returns an event's <see cref="EventDetail"/>.</summary>
-    public Task<object> EventAsync(SubscriptionView view, string eventId, CancellationToken cancellation) =>
+    public Task<Result<EventDetail>> EventAsync(SubscriptionView view, string eventId, CancellationToken cancellation) =>
         IfSameGenerationAsync(view, _ => events.GetAsync(view.Id, eventId, cancellation), cancellation);
 
-    /// <summary>Compares refused events with accepted events, and returns <see cref="EventsCompared"/>.</summary>
-    public Task<object> CompareRefusedAsync(SubscriptionView view, CancellationToken cancellation) =>
+    /// <summary>Compares refused events with accepted events.</summary>
+    public Task<Result<EventsCompared>> CompareRefusedAsync(SubscriptionView view, CancellationToken cancellation) =>
         IfSameGenerationAsync(view, _ => refused.CompareAsync(view.Id, cancellation), cancellation);
 
     /// <summary>Returns the newest refused events as a list of <see cref="RefusedEvent"/>.</summary>
-    public Task<object> RefusedAsync(SubscriptionView view, int limit, CancellationToken cancellation) =>
+    public Task<Result<IReadOnlyList<RefusedEvent>>> RefusedAsync(SubscriptionView view, int limit, CancellationToken cancellation) =>
         IfSameGenerationAsync(view, _ => refused.NewestAsync(view.Id, limit, cancellation), cancellation);
 
     /// <summary>Creates or reactivates a subscription. Never overwrites an active subscription.</summary>
-    /// <returns>The new <see cref="SubscriptionView"/>.</returns>
-    public Task<object> CreateAsync(string id, SettingsChange change, bool? discard) =>
+    public Task<Result<SubscriptionView>> CreateAsync(string id, SettingsChange change, bool? discard) =>
         session.ChangeAsync("create", id, async () =>
             Ids.CheckAnySubscriptionId(id) is { } wrong
                 ? new CommandRejected(CommandError.Invalid, "id", wrong)
                 : await PutAsync(id, change, discard, onlyNew: true));
 
-    public Task<object> CancelAsync(SubscriptionView view) =>
+    public Task<Result<SubscriptionView>> CancelAsync(SubscriptionView view) =>
         session.ChangeAsync(
             "cancel", view.Id, () => IfActiveAsync(view, () => client.AskAsync(new CancelSubscription(view.Id), default)));
 
-    /// <summary>Creates a customer portal link, and returns an <see cref="IssuedLink"/>.</summary>
+    /// <summary>Creates a customer portal link.</summary>
     /// <param name="view">The subscription.</param>
     /// <param name="validFor">The link's lifetime.</param>
     /// <param name="baseUrl">The dashboard's base URL, used if no public URL is configured.</param>
-    public Task<object> LinkAsync(SubscriptionView view, TimeSpan validFor, string baseUrl) =>
+    public Task<Result<IssuedLink>> LinkAsync(SubscriptionView view, TimeSpan validFor, string baseUrl) =>
         session.ChangeAsync("new link", view.Id, () =>
             IfActiveAsync(
                 view, async () => await links.IssueAsync(view.Id, validFor, await session.NameAsync(), baseUrl, default)));
 
-    /// <summary>Creates an invitation for a new id, and returns an <see cref="IssuedLink"/>.</summary>
-    public Task<object> InviteAsync(string id, TimeSpan validFor, string baseUrl) =>
+    /// <summary>Creates an invitation for a new id.</summary>
+    public Task<Result<IssuedLink>> InviteAsync(string id, TimeSpan validFor, string baseUrl) =>
         session.ChangeAsync(
             "new link", id, async () => await links.InviteAsync(id, validFor, await session.NameAsync(), baseUrl, default),
             "invitation");
 
-    public Task<object> RevokeLinksAsync(string id) =>
+    public Task<Result<LinksRevoked>> RevokeLinksAsync(string id) =>
         session.ChangeAsync("revoke links", id, () => links.RevokeAsync(id, default));
 
-    public Task<object> PauseAsync(SubscriptionView view) =>
+    public Task<Result<SubscriptionView>> PauseAsync(SubscriptionView view) =>
         session.ChangeAsync("pause", view.Id, () => client.AskAsync(new PauseSubscription(view.Id), default));
 
     /// <summary>Retries now. Only operators can also end a pause.</summary>
-    public Task<object> ResumeAsync(SubscriptionView view) =>
-        ChangeOwnAsync("resume", view, async () =>
+    public Task<Result<SubscriptionView>> ResumeAsync(SubscriptionView view) =>
+        ChangeOwnAsync<SubscriptionView>("resume", view, async () =>
         {
             var byCustomer = !await session.IsOperatorAsync();
             // compat: 0.5
             // Check for a pause here too, because the actor may run on an older node that ignores ByCustomer.
             if (byCustomer
-                && await client.AskAsync(new GetSubscription(view.Id), default) is SubscriptionView { Phase: Phase.Paused })
+                && await client.AskAsync(new GetSubscription(view.Id), default) is { Value.Phase: Phase.Paused })
             {
                 return CommandRejected.PausedByOperator;
             }
@@ -108,123 +102,118 @@ internal sealed class SubscriptionPageService(
             return await client.AskAsync(new ResumeSubscription(view.Id) { ByCustomer = byCustomer }, default);
         });
 
-    public Task<object> TestAsync(SubscriptionView view) =>
+    public Task<Result<TestSent>> TestAsync(SubscriptionView view) =>
         ChangeOwnAsync("test", view, () => client.AskAsync(new SendTest(view.Id), default, delivery.TestTimeout));
 
-    /// <summary>Checks the endpoint with several test events, and returns <see cref="EndpointChecked"/>.</summary>
-    public Task<object> CheckAsync(SubscriptionView view) =>
+    /// <summary>Checks the endpoint with several test events.</summary>
+    public Task<Result<EndpointChecked>> CheckAsync(SubscriptionView view) =>
         ChangeOwnAsync("check", view, () => client.AskAsync(new CheckEndpoint(view.Id), default, CheckSender.Timeout(delivery)));
 
     /// <summary>Replays the given events, whether parked or delivered.</summary>
-    public Task<object> ReplayAsync(SubscriptionView view, IReadOnlyList<string> eventIds) =>
+    public Task<Result<Replayed>> ReplayAsync(SubscriptionView view, IReadOnlyList<string> eventIds) =>
         ChangeOwnAsync("replay", view, () => replayer.ByIdAsync(view.Id, eventIds, default));
 
     /// <summary>Whether the session may discard events. Only operators can, since a discarded event is lost for good.</summary>
     public Task<bool> CanDiscardAsync() => session.IsOperatorAsync();
 
     /// <summary>
-    /// Drops the given parked events, or all if null, and returns <see cref="EventsDropped"/>. An event that someone has replayed
+    /// Drops the given parked events, or all if null. An event that someone has replayed
     /// since it was selected is kept.
     /// </summary>
-    public Task<object> DiscardAsync(SubscriptionView view, IReadOnlyList<string>? eventIds) =>
+    public Task<Result<EventsDropped>> DiscardAsync(SubscriptionView view, IReadOnlyList<string>? eventIds) =>
         session.ChangeAsync(
             "drop", view.Id,
             () => IfSameGenerationAsync(view, _ => EventDropper.DropParkedAsync(client, view.Id, eventIds, default), default));
 
     /// <summary>Replays the events that were parked or delivered in a time range.</summary>
-    public Task<object> ReplayBetweenAsync(SubscriptionView view, DateTimeOffset since, DateTimeOffset until) =>
+    public Task<Result<Replayed>> ReplayBetweenAsync(SubscriptionView view, DateTimeOffset since, DateTimeOffset until) =>
         ChangeOwnAsync("replay of a time range", view, () => replayer.BetweenAsync(view.Id, since, until, default));
 
     /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>: returns the count as <see cref="Replayed"/>.</summary>
-    public Task<object> CountBetweenAsync(
+    public Task<Result<Replayed>> CountBetweenAsync(
         SubscriptionView view,
         DateTimeOffset since,
         DateTimeOffset until,
         CancellationToken cancellation
     ) => IfSameGenerationAsync(view, _ => replayer.CountBetweenAsync(view.Id, since, until, cancellation), cancellation);
 
-    public Task<object> ReplayAllAsync(SubscriptionView view) =>
+    public Task<Result<Replayed>> ReplayAllAsync(SubscriptionView view) =>
         ChangeOwnAsync("replay of all parked", view, () => replayer.AllParkedAsync(view.Id, default));
 
-    /// <summary>Creates or rotates the signing secret, and returns <see cref="SigningSecretCreated"/>.</summary>
-    public Task<object> CreateSecretAsync(SubscriptionView view) =>
+    /// <summary>Creates or rotates the signing secret.</summary>
+    public Task<Result<SigningSecretCreated>> CreateSecretAsync(SubscriptionView view) =>
         ChangeOwnAsync("new signing secret", view, () => settings.CreateSecretAsync(view.Id, default));
 
     /// <summary>Saves settings. Only operators may change the concurrency or supply their own signing secret.</summary>
-    /// <returns>A <see cref="SubscriptionView"/>, a <see cref="ContactSaved"/> or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> ChangeAsync(SubscriptionView view, SettingsChange change) =>
+    public Task<Result<SettingsSaved>> ChangeAsync(SubscriptionView view, SettingsChange change) =>
         change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven
             ? session.ChangeAsync("change of settings", view.Id, () => SaveAsync(view, change), change.Given)
             : session.ChangeAsync("change of settings", view, () => SaveAsync(view, change), change.Given);
 
     /// <summary>Sends a verification email to the contact address.</summary>
-    /// <returns><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</returns>
-    public Task<object> SendVerificationEmailAsync(SubscriptionView view) =>
+    public Task<Result<VerificationEmailSent>> SendVerificationEmailAsync(SubscriptionView view) =>
         session.ChangeAsync(
             "send verification email", view, () => IfSameGenerationAsync(view, verification.SendEmailAsync, default));
 
     /// <summary>Verifies the address in <paramref name="view"/>, unless the contact has changed since. Operators only.</summary>
-    public Task<object> MarkContactVerifiedAsync(SubscriptionView view, bool force) =>
+    public Task<Result<SubscriptionView>> MarkContactVerifiedAsync(SubscriptionView view, bool force) =>
         session.ChangeAsync("verify contact", view.Id, () => IfSameGenerationAsync(
             view,
-            async now => await verification.MarkVerifiedAsync(now, view.ContactEmail ?? "", force) ?? (object)now,
+            now => verification.MarkVerifiedAsync(now, view.ContactEmail ?? "", force),
             default));
 
-    private async Task<object> SaveAsync(SubscriptionView view, SettingsChange change)
+    private async Task<Result<SettingsSaved>> SaveAsync(SubscriptionView view, SettingsChange change)
     {
         var reply = await IfActiveAsync(view, () => PutAsync(view.Id, change));
-        if (reply is not SubscriptionView saved || !change.ContactEmail.IsGiven)
+        if (reply.Value is not { } saved || !change.ContactEmail.IsGiven)
         {
-            return reply;
+            return reply.Map(now => new SettingsSaved(now));
         }
 
         try
         {
-            return await verification.IsNeededAsync(saved)
-                ? new ContactSaved(saved, await verification.SendEmailAsync(saved))
-                : saved;
+            return new SettingsSaved(
+                saved, await verification.IsNeededAsync(saved) ? await verification.SendEmailAsync(saved) : null);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
             // The settings were saved anyway. The user can send the verification email from the page later.
-            return saved;
+            return new SettingsSaved(saved);
         }
     }
 
-    private async Task<object> PutAsync(string id, SettingsChange change, bool? discard = null, bool onlyNew = false) =>
-        await settings.PutAsync(id, change, discard, onlyNew, default) is var reply && reply is SubscriptionStored stored
-            ? stored.View
-            : reply;
+    private async Task<Result<SubscriptionView>> PutAsync(string id, SettingsChange change, bool? discard = null, bool onlyNew = false) =>
+        (await settings.PutAsync(id, change, discard, onlyNew, default)).Map(stored => stored.View);
 
-    private Task<object> ChangeOwnAsync(string action, SubscriptionView view, Func<Task<object>> change) =>
+    private Task<Result<T>> ChangeOwnAsync<T>(string action, SubscriptionView view, Func<Task<Result<T>>> change)
+        where T : class =>
         session.ChangeAsync(action, view, () => IfActiveAsync(view, change));
 
     /// <summary>
     /// Runs a change unless the subscription is cancelled, in which case the change would start a new generation.
     /// </summary>
-    private Task<object> IfActiveAsync(SubscriptionView view, Func<Task<object>> change) =>
+    private Task<Result<T>> IfActiveAsync<T>(SubscriptionView view, Func<Task<Result<T>>> change)
+        where T : class =>
         IfSameGenerationAsync(
             view,
             now =>
                 now.Phase == Phase.Cancelled
-                    ? Task.FromResult<object>(
+                    ? Task.FromResult<Result<T>>(
                         new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled."))
                     : change(),
             default);
 
     /// <summary>Runs <paramref name="work"/> if the subscription's generation is unchanged and the session may view it.</summary>
-    /// <returns>The reply, or a <see cref="CommandRejected"/> if a check fails or the database is unavailable.</returns>
-    private async Task<object> IfSameGenerationAsync(
-        SubscriptionView view, Func<SubscriptionView, Task<object>> work, CancellationToken cancellation)
+    private async Task<Result<T>> IfSameGenerationAsync<T>(
+        SubscriptionView view, Func<SubscriptionView, Task<Result<T>>> work, CancellationToken cancellation)
+        where T : class
     {
         try
         {
-            return await client.AskAsync(new GetSubscription(view.Id), cancellation) switch
-            {
-                SubscriptionView now when now.Generation != view.Generation || !await session.CanViewAsync(now) => AccessDenied,
-                SubscriptionView now => await work(now),
-                var reply => reply,
-            };
+            var now = await client.AskAsync(new GetSubscription(view.Id), cancellation);
+            return now.IsRejected ? now.Rejection
+                : now.Value.Generation != view.Generation || !await session.CanViewAsync(now.Value) ? AccessDenied
+                : await work(now.Value);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
@@ -233,10 +222,10 @@ internal sealed class SubscriptionPageService(
     }
 }
 
-/// <summary>Settings were saved with a new, unverified contact address.</summary>
+/// <summary>Saved settings.</summary>
 /// <param name="View">The subscription after the change.</param>
-/// <param name="Verification"><see cref="VerificationEmailSent"/>, or a <see cref="CommandRejected"/>.</param>
-internal sealed record ContactSaved(SubscriptionView View, object Verification);
+/// <param name="Verification">The outcome of the email to a new contact address; null if no email was due.</param>
+internal sealed record SettingsSaved(SubscriptionView View, Result<VerificationEmailSent>? Verification = null);
 
 /// <summary>The data that the subscription page polls for. Events are loaded separately.</summary>
 /// <param name="View">Settings, phase, counts and retry state.</param>

@@ -10,13 +10,13 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 /// <param name="Verb">The verb in menu and button labels.</param>
 /// <param name="Effect">The explanation in the confirmation dialog.</param>
 /// <param name="NarrowFilter">Narrows the filter to the subscriptions that the action applies to.</param>
-/// <param name="Apply">Applies the action to one subscription.</param>
+/// <param name="Apply">Applies the action to one subscription, and returns the rejection if there is one.</param>
 public sealed record BulkAction(
     string Name,
     string Verb,
     string Effect,
     Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter,
-    Func<IServiceProvider, string, CancellationToken, Task<object>> Apply)
+    Func<IServiceProvider, string, CancellationToken, Task<CommandRejected?>> Apply)
 {
     public static IReadOnlyList<BulkAction> All { get; } =
     [
@@ -25,22 +25,28 @@ public sealed record BulkAction(
             "Pause",
             "New events are queued, but nothing is delivered until you resume.",
             filter => filter,
-            Ask(id => new PauseSubscription(id))),
+            Ask("pause", id => new PauseSubscription(id))),
         new(
             "resume",
             "Resume",
             "Delivery is attempted immediately, and retry counts are reset.",
             filter => filter,
-            Ask(id => new ResumeSubscription(id))),
+            Ask("resume", id => new ResumeSubscription(id))),
         new(
             "replay",
             "Replay",
             "Each subscription's parked events are added to the end of its queue and delivered again.",
             filter => filter with { WithParked = true },
-            (services, id, cancellation) => services.GetRequiredService<Replayer>().AllParkedAsync(id, cancellation)),
+            (services, id, cancellation) =>
+                RunAsync(services, "replay", id, () => services.GetRequiredService<Replayer>().AllParkedAsync(id, cancellation))),
     ];
 
-    private static Func<IServiceProvider, string, CancellationToken, Task<object>> Ask(
-        Func<string, SubscriptionCommand> command
-    ) => (services, id, cancellation) => services.GetRequiredService<SubscriptionClient>().AskAsync(command(id), cancellation);
+    private static Func<IServiceProvider, string, CancellationToken, Task<CommandRejected?>> Ask(
+        string name, Func<string, ISubscriptionMessage<SubscriptionView>> command
+    ) => (services, id, cancellation) =>
+        RunAsync(services, name, id, () => services.GetRequiredService<SubscriptionClient>().AskAsync(command(id), cancellation));
+
+    private static async Task<CommandRejected?> RunAsync<T>(
+        IServiceProvider services, string name, string id, Func<Task<Result<T>>> change)
+        where T : class => (await services.GetRequiredService<OperatorActions>().ChangeAsync(name, id, change)).Rejection;
 }

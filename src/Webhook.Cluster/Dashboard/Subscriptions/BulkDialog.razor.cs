@@ -79,9 +79,8 @@ public sealed partial class BulkDialog
         };
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = false });
         // Audit each subscription separately, so that the change appears on that subscription's page.
-        _run = new BulkRun(Search, (id, token) =>
-            OperatorActions.ChangeAsync(Action.Name, id, () => Action.Apply(Services, id, token)));
-        var run = OperatorActions.ChangeAsync($"{Action.Name} all", FilterText, async () =>
+        _run = new BulkRun(Search, (id, token) => Action.Apply(Services, id, token));
+        var run = OperatorActions.ChangeAsync<BulkRun>($"{Action.Name} all", FilterText, async () =>
         {
             await _run.RunAsync(Filter, stop.Token);
             return _run;
@@ -93,7 +92,7 @@ public sealed partial class BulkDialog
 
         try
         {
-            _error = await run is Webhook.Domain.Commands.CommandRejected rejected ? rejected.Detail : null;
+            _error = (await run).Rejection?.Detail;
         }
         catch (OperationCanceledException)
         {

@@ -6,8 +6,8 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 
 /// <summary>Applies a change to every subscription that matches a filter, with bounded concurrency.</summary>
 /// <param name="search">Finds the matching subscriptions.</param>
-/// <param name="change">Applies the change to one subscription.</param>
-internal sealed class BulkRun(SubscriptionListSearch search, Func<string, CancellationToken, Task<object>> change)
+/// <param name="change">Applies the change to one subscription, and returns the rejection if there is one.</param>
+internal sealed class BulkRun(SubscriptionListSearch search, Func<string, CancellationToken, Task<CommandRejected?>> change)
 {
     /// <summary>
     /// Higher concurrency would only queue at the database, because most subscriptions must be recovered first.
@@ -45,9 +45,9 @@ internal sealed class BulkRun(SubscriptionListSearch search, Func<string, Cancel
         }
     }
 
-    private void Count(object reply)
+    private void Count(CommandRejected? rejected)
     {
-        if (reply is CommandRejected rejected)
+        if (rejected is not null)
         {
             Interlocked.Increment(ref _rejected);
             _errors.AddOrUpdate(rejected.Detail, 1, (_, times) => times + 1);

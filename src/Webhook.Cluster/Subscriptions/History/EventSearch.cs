@@ -15,13 +15,14 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
     /// <summary>The sections of an unfiltered list, in order.</summary>
     private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
 
-    /// <summary>Returns an <see cref="EventList"/> or a <see cref="CommandRejected"/>.</summary>
+    /// <summary>Returns one page of events.</summary>
     /// <param name="id">The subscription id.</param>
     /// <param name="filter">The search criteria.</param>
     /// <param name="after">The previous page's <see cref="EventList.Next"/>, or null for the first page.</param>
     /// <param name="limit">The page size. Delivered events may exceed it slightly.</param>
     /// <param name="cancellation">Cancels the search.</param>
-    public async Task<object> PageAsync(string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
+    public async Task<Result<EventList>> PageAsync(
+        string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
         if (filter.State != EventFilter.All)
         {
@@ -47,7 +48,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
                 cursor == 0 ? null : cursor,
                 limit - events.Count,
                 cancellation);
-            if (reply is not EventList page)
+            if (reply.Value is not { } page)
             {
                 return reply;
             }
@@ -64,18 +65,16 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         return new EventList(events, null);
     }
 
-    /// <summary>Returns an <see cref="EventDetail"/> or a <see cref="CommandRejected"/>.</summary>
-    /// <param name="id">The subscription id.</param>
-    /// <param name="reference">An event id, or a sequence number such as <c>#17</c>.</param>
-    /// <param name="cancellation">Cancels the lookup.</param>
-    internal async Task<object> GetAsync(string id, string reference, CancellationToken cancellation)
+    /// <summary>Returns an event by its id, or by a sequence number such as <c>#17</c>.</summary>
+    internal async Task<Result<EventDetail>> GetAsync(string id, string reference, CancellationToken cancellation)
     {
         var reply = await ReadEventAsync(id, reference, cancellation);
-        if (reply is not StoredEvent(var view, var payload, var attempts, var isIncomplete, var found))
+        if (reply.IsRejected)
         {
-            return reply;
+            return reply.Rejection;
         }
 
+        var (view, payload, attempts, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
         var (curl, powerShell) = BuildCommands(id, found, view.EventId, view.Number, json.GetRawText());
         return new EventDetail(
@@ -88,40 +87,39 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         };
     }
 
-    /// <summary>Returns a <see cref="StoredEvent"/> or a <see cref="CommandRejected"/>.</summary>
-    private async Task<object> ReadEventAsync(string id, string reference, CancellationToken cancellation)
+    private async Task<Result<StoredEvent>> ReadEventAsync(string id, string reference, CancellationToken cancellation)
     {
         var reply = await client.AskAsync(new GetGenerationStart(id), cancellation);
-        if (reply is not GenerationStart start)
+        if (reply.IsRejected)
         {
-            return reply;
+            return reply.Rejection;
         }
 
+        var start = reply.Value;
         var number = EventReference.ParseNumber(reference);
         var resolved = number is null ? null : await EventResolver.FindHeldAsync(client, id, reference, cancellation);
-        var lookup = await history.LookupAsync(id, start, cancellation);
-        var (eventId, location) = (reference, (EventLocation?)null);
-        if (number is not null)
+        if (resolved?.Rejection is { } rejected && rejected != EventResolver.NotHeld)
         {
-            resolved ??= await FindAsync();
-            location = resolved as EventLocation;
-            if ((location?.EventId ?? (resolved as EventView)?.EventId) is not { } resolvedId)
-            {
-                return resolved ?? NotFound();
-            }
-
-            eventId = resolvedId;
+            return rejected;
         }
 
-        reply = await client.AskAsync(new GetEvent(id, eventId), cancellation);
-        if (reply is not EventFound found)
+        var lookup = await history.LookupAsync(id, start, cancellation);
+        var location = resolved is { IsRejected: true } ? await FindAsync() : null;
+        if ((resolved is null ? reference : resolved.Value?.EventId ?? location?.EventId) is not { } eventId)
         {
-            return reply;
+            return NotFound();
+        }
+
+        var current = await client.AskAsync(new GetEvent(id, eventId), cancellation);
+        if (current.IsRejected)
+        {
+            return current.Rejection;
         }
 
         // The event may have been delivered since the lookup was created.
         await lookup.CatchUpAsync(cancellation);
 
+        var found = current.Value;
         // A newer event may have reused the id.
         var held = number is null || found.Held?.Number == number ? found.Held : null;
         var isAcceptance = found.PayloadRecord > start.Sequence;
@@ -208,7 +206,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         }
     }
 
-    private async Task<object> ReadSectionAsync(
+    private async Task<Result<EventList>> ReadSectionAsync(
         string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
         if (filter.State == EventFilter.Delivered)
@@ -220,10 +218,10 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
                 return result;
             }
 
-            return
-                await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is GenerationStart start
-                ? await history.DeliveredAsync(id, start, filter, after, limit, cancellation)
-                : reply;
+            var start = await client.AskAsync(new GetGenerationStart(id), cancellation);
+            return start.IsRejected
+                ? start.Rejection
+                : await history.DeliveredAsync(id, start.Value, filter, after, limit, cancellation);
         }
 
         return await client.GetHeldEventsAsync(
@@ -238,12 +236,14 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
     }
 
     /// <summary>Returns null if the lookup stopped early. The caller then runs a search, which can be continued.</summary>
-    private async Task<object?> FindDeliveredByNumberAsync(string id, EventFilter filter, CancellationToken cancellation) =>
+    private async Task<Result<EventList>?> FindDeliveredByNumberAsync(
+        string id, EventFilter filter, CancellationToken cancellation) =>
         await ReadEventAsync(id, filter.Search!, cancellation) switch
         {
-            StoredEvent { View: { DeliveredAt: { } at } view } when filter.Includes(at) => new EventList([view], null),
-            StoredEvent or CommandRejected { Reason: CommandError.NotFound, Field: "event" } => new EventList([], null),
-            var reply => ReferenceEquals(reply, EventLookup.Incomplete) ? null : reply,
+            { Value.View: { DeliveredAt: { } at } view } when filter.Includes(at) => new EventList([view], null),
+            { Rejection: { } rejected } when ReferenceEquals(rejected, EventLookup.Incomplete) => default(Result<EventList>),
+            { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,
+            _ => new EventList([], null),
         };
 
     private sealed record StoredEvent(

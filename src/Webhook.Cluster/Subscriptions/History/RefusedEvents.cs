@@ -4,33 +4,32 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Compares recently refused events with recently delivered events. Used by the API and the dashboard.</summary>
+/// <summary>Compares recently refused events with recently delivered events.</summary>
 public sealed class RefusedEvents(SubscriptionClient client, EventSearch events, EventHistory history)
 {
     /// <summary>The maximum number of events on each side of the comparison.</summary>
     public const int MaxCompared = 50;
 
-    /// <summary>
-    /// Finds what distinguishes the refused events. Returns <see cref="EventsCompared"/> or <see cref="CommandRejected"/>.
-    /// </summary>
-    public async Task<object> CompareAsync(string id, CancellationToken cancellation)
+    /// <summary>Finds what distinguishes the refused events.</summary>
+    public async Task<Result<EventsCompared>> CompareAsync(string id, CancellationToken cancellation)
     {
         var reply = await NewestAsync(id, MaxCompared, cancellation);
-        if (reply is not IReadOnlyList<RefusedEvent> refused)
+        if (reply.IsRejected)
         {
-            return reply;
+            return reply.Rejection;
         }
 
+        var refused = reply.Value;
         var latest = refused.Count == 0
             ? new EventList([], null)
             : await events.PageAsync(id, new EventFilter(EventFilter.Delivered), after: null, MaxCompared, cancellation);
-        if (latest is not EventList delivered)
+        if (latest.IsRejected)
         {
-            return latest;
+            return latest.Rejection;
         }
 
         var accepted = new List<JsonElement>();
-        var records = delivered.Events.DistinctBy(e => e.EventId).Take(MaxCompared)
+        var records = latest.Value.Events.DistinctBy(e => e.EventId).Take(MaxCompared)
             .ToDictionary(e => e.EventId, e => e.Place, StringComparer.Ordinal);
         if (records.Count > 0)
         {
@@ -46,28 +45,25 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
             refused.Count, accepted.Count, EventComparison.Find([.. refused.Select(e => e.Payload)], accepted, label));
     }
 
-    /// <summary>
-    /// Returns deferred and parked events, newest first, as a list of <see cref="RefusedEvent"/>, or a
-    /// <see cref="CommandRejected"/>.
-    /// </summary>
-    public async Task<object> NewestAsync(string id, int limit, CancellationToken cancellation)
+    /// <summary>Returns deferred and parked events, newest first.</summary>
+    public async Task<Result<IReadOnlyList<RefusedEvent>>> NewestAsync(string id, int limit, CancellationToken cancellation)
     {
         var held = new List<EventView>();
         foreach (var isParked in new[] { true, false })
         {
             var query = new GetHeldEvents(id, isParked, After: 0, int.MaxValue) { Deferred = !isParked };
             var reply = await client.GetHeldEventsAsync(query, cancellation);
-            if (reply is not EventList page)
+            if (reply.IsRejected)
             {
-                return reply;
+                return reply.Rejection;
             }
 
-            held.AddRange(page.Events);
+            held.AddRange(reply.Value.Events);
         }
 
         var newest = held.OrderByDescending(e => e.AcceptedAt).Take(limit).ToList();
         var found = await Task.WhenAll(newest.Select(e => client.AskAsync(new GetEvent(id, e.EventId), cancellation)));
-        if (Array.Find(found, reply => reply is CommandRejected) is { } rejected)
+        if (Array.Find(found, reply => reply.IsRejected)?.Rejection is { } rejected)
         {
             return rejected;
         }
@@ -76,7 +72,7 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
         foreach (var (i, e) in newest.Index())
         {
             // Skip events that were delivered or dropped in the meantime.
-            if (found[i] is EventFound { Payload: { IsEmpty: false } payload })
+            if (found[i].Value is { Payload: { IsEmpty: false } payload })
             {
                 refused.Add(new RefusedEvent(e, JsonElement.Parse(payload.Span)));
             }

@@ -32,7 +32,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
     public async Task<CommandRejected?> QueueAsync(
         string id, IAsyncEnumerable<EventAccepted> events, long? readAt, bool isBackground, Action<string> queued)
     {
-        var inFlight = new Queue<(ReplayDeliveredEvent Command, Task<object> Reply)>();
+        var inFlight = new Queue<(ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply)>();
         TimeSpan? timeout = isBackground ? BackgroundTimeout : null;
         // WaitForCapacityAsync keeps half the queue free. Events in flight or sent between checks use at most a quarter.
         var maxInFlight = Math.Clamp(policy.EventLimit / 8, 1, MaxInFlight);
@@ -68,13 +68,13 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
 
         return null;
 
-        async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<object> Reply) request)
+        async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply) request)
         {
             var reply = await request.Reply;
             for (var i = 0;
                 isBackground
                     && i < MaxRetries
-                    && reply is CommandRejected { Reason: CommandError.Unavailable }
+                    && reply.Rejection is { Reason: CommandError.Unavailable }
                     && !shutdown.Begun.IsCancellationRequested;
                 i++)
             {
@@ -82,7 +82,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
                 reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
             }
 
-            if (reply is CommandRejected rejected)
+            if (reply.Rejection is { } rejected)
             {
                 return rejected;
             }
@@ -97,7 +97,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
     {
         while (!shutdown.Begun.IsCancellationRequested
             && await client.AskAsync(new GetSubscription(id), CancellationToken.None)
-                is SubscriptionView { Phase: Phase.Delivering or Phase.Waiting } view
+                is { Value: { Phase: Phase.Delivering or Phase.Waiting } view }
             && view.Undelivered + view.Parked > policy.EventLimit / 2)
         {
             await Task.Delay(TimeSpan.FromSeconds(1), CancellationToken.None);

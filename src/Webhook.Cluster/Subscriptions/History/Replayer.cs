@@ -27,19 +27,19 @@ public sealed class Replayer(
     /// <summary>How long a request waits for a time range replay before the replay continues in the background.</summary>
     internal TimeSpan MaxWait { get; set; } = TimeSpan.FromSeconds(1);
 
-    public Task<object> AllParkedAsync(string id, CancellationToken cancellation) =>
+    public Task<Result<Replayed>> AllParkedAsync(string id, CancellationToken cancellation) =>
         client.AskAsync(new ReplayParkedEvents(id, null), cancellation);
 
     /// <summary>
     /// Replays parked or delivered events by id or sequence number. Unknown events are listed in
     /// <see cref="Replayed.NotFound"/>. Nothing is replayed if the search for an event stops early.
     /// </summary>
-    public async Task<object> ByIdAsync(string id, IReadOnlyList<string> references, CancellationToken cancellation)
+    public async Task<Result<Replayed>> ByIdAsync(string id, IReadOnlyList<string> references, CancellationToken cancellation)
     {
-        var reply = await client.AskAsync(new GetGenerationStart(id), cancellation);
-        if (reply is not GenerationStart start)
+        var start = await client.AskAsync(new GetGenerationStart(id), cancellation);
+        if (start.IsRejected)
         {
-            return reply;
+            return start.Rejection;
         }
 
         var (held, past) = (new List<string>(), new List<string>());
@@ -47,18 +47,18 @@ public sealed class Replayer(
         {
             switch (await EventResolver.FindHeldAsync(client, id, reference, cancellation))
             {
-                case EventView view:
+                case { Value: { } view }:
                     held.Add(view.EventId);
                     break;
-                case null:
+                case { Rejection: { } rejection } when rejection != EventResolver.NotHeld:
+                    return rejection;
+                default:
                     past.Add(reference);
                     break;
-                case var rejection:
-                    return rejection;
             }
         }
 
-        var lookup = await history.LookupAsync(id, start, cancellation);
+        var lookup = await history.LookupAsync(id, start.Value, cancellation);
         var located = await EventHistory.FindAsync(lookup, past, cancellation);
         if (lookup.StoppedEarly && located.Count < past.Count)
         {
@@ -67,15 +67,14 @@ public sealed class Replayer(
 
         // Events that are already queued count as replayed.
         var queued = held.ToHashSet(StringComparer.Ordinal);
-        reply = await client.AskAsync(new ReplayParkedEvents(id, held), cancellation);
-        if (reply is not Replayed)
+        if (await client.AskAsync(new ReplayParkedEvents(id, held), cancellation) is { IsRejected: true } reply)
         {
             return reply;
         }
 
         var payloads = lookup.ReadPayloadsAsync(
             [.. located.Values.OrderBy(e => e.Number).ThenBy(e => e.Record).DistinctBy(e => e.EventId)], cancellation);
-        if (await _sender.QueueAsync(id, payloads, start.Latest, isBackground: false, e => queued.Add(e)) is { } rejected)
+        if (await _sender.QueueAsync(id, payloads, start.Value.Latest, isBackground: false, e => queued.Add(e)) is { } rejected)
         {
             return rejected;
         }
@@ -89,7 +88,8 @@ public sealed class Replayer(
     /// <paramref name="until"/> is exclusive. A slow replay returns the count so far, and continues in the background for as long
     /// as this node runs.
     /// </summary>
-    public async Task<object> BetweenAsync(string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
+    public async Task<Result<Replayed>> BetweenAsync(
+        string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
         var progress = new ReplayProgress();
         if (_running.GetOrAdd(id, progress) is var other && !ReferenceEquals(other, progress))
@@ -104,13 +104,13 @@ public sealed class Replayer(
         {
             // Cap the range at now, so that the replay does not pick up its own deliveries.
             until = Earlier(until, clock.GetUtcNow());
-            var (parked, error) = await ReplayParkedAsync(id, since, until, progress, cancellation);
-            if (error is not null)
+            var parked = await ReplayParkedAsync(id, since, until, progress, cancellation);
+            if (parked.IsRejected)
             {
-                return error;
+                return parked.Rejection;
             }
 
-            if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not GenerationStart start)
+            if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not { Value: { } start })
             {
                 return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
@@ -119,7 +119,7 @@ public sealed class Replayer(
                 () =>
                     _sender.QueueAsync(
                         id,
-                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked, shutdown.Begun),
+                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked.Value, shutdown.Begun),
                         start.Latest,
                         isBackground: true,
                         _ => progress.Queued++),
@@ -127,7 +127,7 @@ public sealed class Replayer(
             continuesInBackground = await Task.WhenAny(delivered, Task.Delay(MaxWait, CancellationToken.None)) != delivered;
             if (!continuesInBackground)
             {
-                return (object?)await delivered ?? new Replayed(progress.Queued, []);
+                return await delivered is { } rejected ? rejected : new Replayed(progress.Queued, []);
             }
 
             _ = FinishAsync(id, progress, delivered);
@@ -147,26 +147,25 @@ public sealed class Replayer(
         }
     }
 
-    /// <summary>
-    /// Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events and returns a <see cref="Replayed"/>.
-    /// </summary>
-    public async Task<object> CountBetweenAsync(
+    /// <summary>Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events.</summary>
+    public async Task<Result<Replayed>> CountBetweenAsync(
         string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
         until = Earlier(until, clock.GetUtcNow());
-        var (parked, error) = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (error is not null)
+        var parked = await ParkedBetweenAsync(id, since, until, cancellation);
+        if (parked.IsRejected)
         {
-            return error;
+            return parked.Rejection;
         }
 
-        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
+        var start = await client.AskAsync(new GetGenerationStart(id), cancellation);
+        if (start.IsRejected)
         {
-            return reply;
+            return start.Rejection;
         }
 
-        var count = parked.Count;
-        await foreach (var _ in DistinctDeliveredAsync(id, ((GenerationStart)reply).Sequence, since, until, parked, cancellation))
+        var count = parked.Value.Count;
+        await foreach (var _ in DistinctDeliveredAsync(id, start.Value.Sequence, since, until, parked.Value, cancellation))
         {
             if (++count >= MaxCount)
             {
@@ -179,37 +178,36 @@ public sealed class Replayer(
 
     private static DateTimeOffset Earlier(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;
 
-    private async Task<(IReadOnlyCollection<string> EventIds, object? Error)> ReplayParkedAsync(
+    private async Task<Result<HashSet<string>>> ReplayParkedAsync(
         string id, DateTimeOffset since, DateTimeOffset until, ReplayProgress progress, CancellationToken cancellation)
     {
-        var (parked, error) = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (error is not null)
+        var parked = await ParkedBetweenAsync(id, since, until, cancellation);
+        if (parked.IsRejected)
         {
-            return (parked, error);
+            return parked;
         }
 
         // Send the command even for an empty list, because a replay ends a suspension.
-        foreach (var ids in parked.Count == 0 ? [[]] : parked.Chunk(ParkedBatchSize))
+        foreach (var ids in parked.Value.Count == 0 ? [[]] : parked.Value.Chunk(ParkedBatchSize))
         {
             var reply = await client.AskAsync(new ReplayParkedEvents(id, ids), cancellation);
-            if (reply is not Replayed replayed)
+            if (reply.IsRejected)
             {
-                return (parked, reply);
+                return reply.Rejection;
             }
 
-            progress.Queued += replayed.Queued;
+            progress.Queued += reply.Value.Queued;
         }
 
-        return (parked, null);
+        return parked;
     }
 
-    private async Task<(IReadOnlyCollection<string> EventIds, object? Error)> ParkedBetweenAsync(
+    private async Task<Result<HashSet<string>>> ParkedBetweenAsync(
         string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
     {
         var reply = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
-        return reply is EventList held
-            ? (held.Events.Where(e => e.AcceptedAt >= since && e.AcceptedAt < until).Select(e => e.EventId).ToHashSet(), null)
-            : ([], reply);
+        return reply.Map(held =>
+            held.Events.Where(e => e.AcceptedAt >= since && e.AcceptedAt < until).Select(e => e.EventId).ToHashSet());
     }
 
     /// <summary>Returns each event delivered in the range once, except for the <paramref name="parked"/> events.</summary>

@@ -13,14 +13,12 @@ public sealed class StatementReader(
 
     private static readonly TimeSpan DefaultRange = TimeSpan.FromDays(31);
 
-    /// <summary>
-    /// Returns an <see cref="IAsyncEnumerable{T}"/> of <see cref="StatementLine"/>, or a <see cref="CommandRejected"/>.
-    /// </summary>
+    /// <summary>Opens a statement, whose lines are read while they are enumerated.</summary>
     /// <param name="id">The subscription id.</param>
     /// <param name="since">The earliest acceptance time. Defaults to 31 days before <paramref name="until"/>.</param>
     /// <param name="until">The exclusive end of the range. Defaults to now.</param>
     /// <param name="cancellation">Cancels the read.</param>
-    public async Task<object> OpenAsync(
+    public async Task<Result<IAsyncEnumerable<StatementLine>>> OpenAsync(
         string id, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation)
     {
         var end = until ?? clock.GetUtcNow();
@@ -30,15 +28,17 @@ public sealed class StatementReader(
             return new CommandRejected(CommandError.Invalid, "until", "The end of the time range must be after its start.");
         }
 
-        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is var reply && reply is not GenerationStart)
+        var reply = await client.AskAsync(new GetGenerationStart(id), cancellation);
+        if (reply.IsRejected)
         {
-            return reply;
+            return reply.Rejection;
         }
 
         // Query an empty event id just to get CompleteUntil, which the reply contains even if the event does not exist.
-        if (await client.AskAsync(new GetEvent(id, EventId: ""), cancellation) is var found && found is not EventFound)
+        var found = await client.AskAsync(new GetEvent(id, EventId: ""), cancellation);
+        if (found.IsRejected)
         {
-            return found;
+            return found.Rejection;
         }
 
         var held = new Dictionary<long, EventView>();
@@ -47,12 +47,13 @@ public sealed class StatementReader(
         foreach (var isParked in new[] { false, true, false })
         {
             var query = new GetHeldEvents(id, isParked, After: isParked ? 0 : lastQueued, int.MaxValue);
-            if (await client.GetHeldEventsAsync(query, cancellation) is var page && page is not EventList)
+            var page = await client.GetHeldEventsAsync(query, cancellation);
+            if (page.IsRejected)
             {
-                return page;
+                return page.Rejection;
             }
 
-            foreach (var e in ((EventList)page).Events.Where(e => e.Number > 0))
+            foreach (var e in page.Value.Events.Where(e => e.Number > 0))
             {
                 held[e.Number] = e;
                 lastQueued = isParked ? lastQueued : e.Place;
@@ -60,8 +61,7 @@ public sealed class StatementReader(
         }
 
         var scope = new StatementScope(
-            id, start, end, clock.GetUtcNow() - policy.Statement, ((GenerationStart)reply).Sequence,
-            ((EventFound)found).CompleteUntil, held);
+            id, start, end, clock.GetUtcNow() - policy.Statement, reply.Value.Sequence, found.Value.CompleteUntil, held);
         var scan = new StatementScan(journal, history, scope);
         var first = await scan.FindStartAsync(cancellation);
         var count = scope.CompleteUntil > MaxEvents ? await scan.EstimateCountAsync(first, cancellation) : 0;
@@ -69,7 +69,7 @@ public sealed class StatementReader(
             ? new CommandRejected(
                 CommandError.Invalid, "since",
                 $"The time range has about {count} events; the limit is {MaxEvents}. Choose a shorter range.")
-            : scan.ReadAsync(first, cancellation);
+            : new Result<IAsyncEnumerable<StatementLine>>(scan.ReadAsync(first, cancellation));
     }
 
     /// <summary>
@@ -78,7 +78,7 @@ public sealed class StatementReader(
     /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<DateTimeOffset?> FindEarliestAsync(string id, CancellationToken cancellation) =>
-        await client.AskAsync(new GetGenerationStart(id), cancellation) is GenerationStart start
+        await client.AskAsync(new GetGenerationStart(id), cancellation) is { Value: { } start }
         && await journal.PageAsync(id, start.Sequence, long.MaxValue, manifests: null, descending: false, limit: 1, cancellation)
             is [{ Manifest: not JournalRecords.Deleted } oldest]
             ? HistoryRecords.ReadParts(oldest)[0].At

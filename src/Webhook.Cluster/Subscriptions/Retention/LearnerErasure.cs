@@ -127,7 +127,7 @@ public sealed class LearnerErasure(
         var remaining = _timeLimit - Stopwatch.GetElapsedTime(startedAt);
         var timeout = remaining > MinDeletionTimeout ? remaining : MinDeletionTimeout;
         var replies = await Task.WhenAll(batches.Select(ids => client.AskAsync(new EraseEvents(id, ids), cancellation, timeout)));
-        return !replies.OfType<CommandRejected>().Any();
+        return !replies.Any(reply => reply.IsRejected);
     }
 
     /// <summary>
@@ -188,7 +188,7 @@ public sealed class LearnerErasure(
             return false;
         }
 
-        if (await client.AskAsync(new GetEvent(id, attempt.EventId), cancellation) is EventFound known)
+        if (await client.AskAsync(new GetEvent(id, attempt.EventId), cancellation) is { Value: { } known })
         {
             return known.Held is null;
         }
@@ -205,12 +205,12 @@ public sealed class LearnerErasure(
         {
             var reply = await client.GetHeldEventsAsync(
                 new GetHeldEvents(id, isParked, After: 0, int.MaxValue) { Learner = learner }, cancellation);
-            if (reply is not EventList held)
+            if (reply.IsRejected)
             {
-                return (CommandRejected)reply;
+                return reply.Rejection;
             }
 
-            foreach (var e in held.Events)
+            foreach (var e in reply.Value.Events)
             {
                 found[e.EventId] = new ErasedEvent(id, e.EventId, e.State, e.AcceptedAt!.Value);
             }

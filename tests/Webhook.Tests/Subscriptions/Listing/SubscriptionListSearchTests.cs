@@ -119,7 +119,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         var run = new BulkRun(_search, (id, _) =>
         {
             reached.Add(id);
-            return Task.FromResult<object>(id.EndsWith('4') ? new CommandRejected(CommandError.Conflict, null, "Not this one.") : new object());
+            return Task.FromResult(id.EndsWith('4') ? new CommandRejected(CommandError.Conflict, null, "Not this one.") : null);
         });
         await run.RunAsync(new SubscriptionListFilter("Idle"), CancellationToken.None);
         Assert.Equal((600, 600), (reached.Count, reached.Distinct().Count()));
@@ -139,7 +139,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
             }
 
             ends.ThrowIfCancellationRequested();
-            return id;
+            return null;
         });
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => run.RunAsync(new SubscriptionListFilter(), stop.Token));
         Assert.InRange(run.Done, 0, 99);

@@ -23,7 +23,7 @@ public sealed class ConcurrencyTests : IDisposable
         var journal = Enumerable.Range(0, 50).Select(id => Repeat(40, _ => node.AddAsync($"{id}", 1)));
         var summaries = Repeat(10, i => table.UpsertAsync([.. Enumerable.Range(0, 200).Select(id => Row($"{id}", 1, i, "Idle"))]));
         var lookups = Repeat(200, async i => Assert.False(await directory.ExistsAsync($"unknown-{i}", CancellationToken.None)));
-        var reads = Repeat(200, async _ => await reader.ReadAsync("0").GetAsyncEnumerator().MoveNextAsync());
+        var reads = Repeat(200, async _ => await reader.ReadAsync(new("0", 1, long.MaxValue)).GetAsyncEnumerator().MoveNextAsync());
 
         await Task.WhenAll([.. journal, summaries, lookups, reads]);
         Assert.Equal(41 + 1, await node.AddAsync("0", 1));

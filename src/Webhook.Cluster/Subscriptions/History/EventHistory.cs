@@ -105,7 +105,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, long from, CancellationToken cancellation)
     {
         var dropped = new Dictionary<string, long>(StringComparer.Ordinal);
-        await foreach (var row in journal.ReadSparseAsync(subscriptionId, from, Drops, cancellation))
+        await foreach (var row in
+            journal.ReadAsync(new(subscriptionId, from, long.MaxValue, Drops) { IsSparse = true }, cancellation))
         {
             foreach (var eventId in GetDroppedIds(ReadParts(row)[0]))
             {
@@ -153,8 +154,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var first = since is { } time ? await journal.FindFirstSinceAsync(subscriptionId, start, time, cancellation) : start;
         // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
         (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
-        await foreach (var row in
-            journal.ReadAsync(subscriptionId, first, long.MaxValue, Deliveries, descending: false, cancellation))
+        await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Deliveries), cancellation))
         {
             var parts = ReadParts(row);
             if (parts[0].At - JournalReader.ClockMargin >= until)
@@ -193,16 +193,12 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Sequence, until, cancellation));
         }
 
-        var pageSize = filter.Search is null ? Math.Min(limit, PageSize) : PageSize;
-        for (var read = pageSize; ; read += pageSize)
+        // Records that do not match tend to come in runs (after a large replay, for example), so later pages are full size.
+        var paging = new Paging(filter.Search is null ? Math.Min(limit, PageSize) : PageSize, PageSize);
+        var query = new JournalQuery(subscriptionId, start.Sequence, to, Deliveries) { Descending = true, Paging = paging };
+        var read = 0;
+        await foreach (var (page, isFull) in journal.PagesAsync(query, cancellation))
         {
-            var page = await journal.PageAsync(
-                subscriptionId, start.Sequence, to, Deliveries, descending: true, pageSize, cancellation);
-            if (page.Count == 0)
-            {
-                return new EventList(events, null);
-            }
-
             var matches = await MatchAsync(subscriptionId, page, filter, cancellation);
             if (matches.Count > 0)
             {
@@ -217,27 +213,20 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 }
             }
 
-            if (page.Count < pageSize)
-            {
-                return new EventList(events, null);
-            }
-
-            to = page[^1].SequenceNumber - 1;
             var recordedAt = ReadParts(page[^1])[0].At;
-            if (recordedAt + JournalReader.ClockMargin < filter.Since)
+            if (!isFull || recordedAt + JournalReader.ClockMargin < filter.Since)
             {
-                return new EventList(events, null);
+                break;
             }
 
+            read += page.Count;
             if (read >= maxScannedRecords || Stopwatch.GetElapsedTime(startedAt) > SearchTimeout)
             {
                 return new EventList(events, page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
             }
-
-            // Records that do not match tend to come in runs (after a large replay, for example), so read full pages from here
-            // on.
-            pageSize = PageSize;
         }
+
+        return new EventList(events, null);
     }
 
     /// <summary>Returns the deliveries in a page that match <paramref name="filter"/>, newest first.</summary>
@@ -326,8 +315,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         long at,
         CancellationToken cancellation
     ) =>
-        (await journal.PageAsync(subscriptionId, at, at, JournalRecords.WithPayloads, descending: false, limit: 1, cancellation))
-            .Select(ReadParts).FirstOrDefault([]);
+        await journal.FirstAsync(new(subscriptionId, at, at, JournalRecords.WithPayloads), cancellation) is { } row
+            ? ReadParts(row)
+            : [];
 
     /// <summary>What the event list shows about an event. <c>At</c> is null if only the time of a replay is known.</summary>
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, EventFields Fields)

@@ -233,7 +233,8 @@ internal sealed class EventLookup
 
         async Task ReadAsync(RecordRange window)
         {
-            await foreach (var row in _journal.FilterAsync(_id, window, Mentions, bytes, descending: false, cancellation))
+            var query = new JournalQuery(_id, window.First, window.Last, Mentions) { Containing = bytes };
+            await foreach (var row in _journal.ReadAsync(query, cancellation))
             {
                 trail.Add(row);
             }

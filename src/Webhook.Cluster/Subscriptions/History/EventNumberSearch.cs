@@ -61,9 +61,8 @@ internal sealed class EventNumberSearch(JournalReader journal, JournalScan scan,
 
     private async Task<Probe?> ProbeWindowAsync(RecordRange window, CancellationToken cancellation)
     {
-        var (from, to) = window;
-        while (await journal.PageAsync(subscriptionId, from, to, Numbered, descending: false, limit: 1, cancellation)
-            is [var row])
+        var query = new JournalQuery(subscriptionId, window.First, window.Last, Numbered) { Paging = new(1, 1) };
+        await foreach (var row in journal.ReadAsync(query, cancellation))
         {
             var parts = ReadParts(row);
             var accepted = parts.OfType<EventAccepted>().Where(e => e.Number > 0).ToDictionary(e => e.Number, e => e.EventId);
@@ -72,8 +71,6 @@ internal sealed class EventNumberSearch(JournalReader journal, JournalScan scan,
             {
                 return new Probe(row.SequenceNumber, highest, accepted);
             }
-
-            from = row.SequenceNumber + 1;
         }
 
         return null;

@@ -23,36 +23,34 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     /// <summary>The tolerated clock skew between nodes that wrote consecutive records.</summary>
     internal static readonly TimeSpan ClockMargin = TimeSpan.FromHours(1);
 
-    /// <summary>
-    /// Streams a subscription's records in an inclusive sequence number range. If <paramref name="manifests"/> is not empty,
-    /// only records with those manifests are returned.
-    /// </summary>
-    public IAsyncEnumerable<JournalRow> ReadAsync(
-        string subscriptionId,
-        long from = 1,
-        long to = long.MaxValue,
-        IReadOnlyCollection<string>? manifests = null,
-        bool descending = false,
-        CancellationToken cancellationToken = default) =>
-        FilterAsync(subscriptionId, new RecordRange(from, to), manifests, bytes: null, descending, cancellationToken);
+    public IAsyncEnumerable<JournalRow> ReadAsync(JournalQuery query, CancellationToken cancellationToken = default) =>
+        PagesAsync(query, cancellationToken).SelectMany(page => page.Rows);
 
-    /// <summary>
-    /// Streams records with uncommon manifests, oldest first. Manifests are not indexed, so this scans one <see cref="Window"/>
-    /// at a time; a single scan of a busy subscription would time out.
-    /// </summary>
-    public async IAsyncEnumerable<JournalRow> ReadSparseAsync(
-        string subscriptionId,
-        long from,
-        IReadOnlyCollection<string> manifests,
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public async Task<JournalRow?> FirstAsync(JournalQuery query, CancellationToken cancellationToken = default) =>
+        await ReadAsync(query with { Paging = new(1, 1) }, cancellationToken).FirstOrDefaultAsync(cancellationToken);
+
+    /// <summary>Streams the non-empty pages of a query. More records may follow a full page.</summary>
+    internal async IAsyncEnumerable<(IReadOnlyList<JournalRow> Rows, bool IsFull)> PagesAsync(
+        JournalQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var (lowest, highest) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
-        for (from = lowest; from <= highest; from += Window)
+        IEnumerable<RecordRange> windows = [new(query.From, query.To)];
+        if (query.IsSparse)
         {
-            await foreach (var row in
-                ReadAsync(subscriptionId, from, from + Window - 1, manifests, descending: false, cancellationToken))
+            var (lowest, highest) = await GetBoundsAsync(query.SubscriptionId, query.From, cancellationToken);
+            windows = new RecordRange(lowest, Math.Min(highest, query.To)).Split(Window, query.Descending);
+        }
+
+        var paging = query.Paging ?? new Paging(pageSize, pageSize);
+        var limit = paging.First;
+        foreach (var window in windows)
+        {
+            var (rest, isFull) = (window, true);
+            while (isFull && rest.First <= rest.Last
+                && await QueryAsync(query, rest, limit, cancellationToken) is [.., var last] page)
             {
-                yield return row;
+                isFull = page.Count == limit;
+                yield return (page, isFull);
+                (rest, limit) = (rest.After(last.SequenceNumber, query.Descending), paging.LimitAfter(page));
             }
         }
     }
@@ -71,68 +69,30 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return next?.StartsWith(prefix, StringComparison.Ordinal) == true ? next[prefix.Length..] : null;
     }
 
-    /// <summary>Returns the first <paramref name="limit"/> records that <see cref="ReadAsync"/> would return.</summary>
-    public Task<IReadOnlyList<JournalRow>> PageAsync(
-        string subscriptionId,
-        long from,
-        long to,
-        IReadOnlyCollection<string>? manifests,
-        bool descending,
-        int limit,
-        CancellationToken cancellationToken = default) =>
-        QueryAsync(subscriptionId, new RecordRange(from, to), manifests, bytes: null, descending, limit, cancellationToken);
-
     private Task<IReadOnlyList<JournalRow>> QueryAsync(
-        string subscriptionId, RecordRange range, IReadOnlyCollection<string>? manifests, byte[]? bytes, bool descending,
-        int limit, CancellationToken cancellationToken) =>
+        JournalQuery query, RecordRange range, int limit, CancellationToken cancellationToken) =>
         database.ReadAsync<IReadOnlyList<JournalRow>>(
             async connection =>
             {
                 var (from, to) = range;
-                var rows = RecordsOf(connection, subscriptionId)
+                var rows = RecordsOf(connection, query.SubscriptionId)
                     .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && !r.Deleted);
-                if (manifests is { Count: > 0 })
+                if (query.Manifests is { Count: > 0 } manifests)
                 {
                     rows = rows.Where(r => manifests.Contains(r.Manifest));
                 }
 
-                if (bytes is not null)
+                if (query.Containing is { } bytes)
                 {
                     rows = rows.Where(r => PositionOf(r.Message, bytes) > 0);
                 }
 
-                rows = descending ? rows.OrderByDescending(r => r.SequenceNumber) : rows.OrderBy(r => r.SequenceNumber);
+                rows = query.Descending ? rows.OrderByDescending(r => r.SequenceNumber) : rows.OrderBy(r => r.SequenceNumber);
                 return await rows.Take(limit)
                     .Select(r => new JournalRow(r.SequenceNumber, r.Manifest, r.Message))
                     .ToListAsync(cancellationToken);
             },
             cancellationToken);
-
-    /// <summary>
-    /// Like <see cref="ReadAsync"/>, but returns only records that contain <paramref name="bytes"/>, if given. The database
-    /// filters them, which is many times faster than deserializing each record.
-    /// </summary>
-    internal async IAsyncEnumerable<JournalRow> FilterAsync(
-        string subscriptionId, RecordRange range, IReadOnlyCollection<string>? manifests, byte[]? bytes, bool descending,
-        [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        while (range.First <= range.Last)
-        {
-            var page = await QueryAsync(subscriptionId, range, manifests, bytes, descending, pageSize, cancellationToken);
-            foreach (var row in page)
-            {
-                yield return row;
-            }
-
-            if (page.Count < pageSize)
-            {
-                yield break;
-            }
-
-            var last = page[^1].SequenceNumber;
-            range = descending ? range with { Last = last - 1 } : range with { First = last + 1 };
-        }
-    }
 
     /// <summary>
     /// Returns the part of a range that has its first (or last) <paramref name="size"/> records. Deleted records do not count,
@@ -154,7 +114,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     }
 
     /// <summary>
-    /// Returns a sequence number after which all records were written later than <paramref name="until"/>, by binary search.
+    /// Returns a record number after which all records were written later than <paramref name="until"/>, by binary search.
     /// </summary>
     internal async Task<long> FindLastUntilAsync(
         string subscriptionId, long from, DateTimeOffset until, CancellationToken cancellationToken)
@@ -170,7 +130,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return high;
     }
 
-    /// <summary>Returns the existing records with the given sequence numbers. Pass at most one page of numbers.</summary>
+    /// <summary>Returns the existing records with the given record numbers. Pass at most one page of numbers.</summary>
     public Task<IReadOnlyList<JournalRow>> RowsAsync(
         string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellationToken = default) =>
         database.ReadAsync<IReadOnlyList<JournalRow>>(
@@ -218,7 +178,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             cancellationToken);
 
     /// <summary>
-    /// Returns the lowest and highest existing sequence numbers at or after <paramref name="from"/>, so that scans can skip
+    /// Returns the lowest and highest existing record numbers at or after <paramref name="from"/>, so that scans can skip
     /// deleted records. Returns <c>(from, 0)</c> if there are no records.
     /// </summary>
     internal Task<(long Lowest, long Highest)> GetBoundsAsync(

@@ -39,26 +39,17 @@ internal sealed class JournalScan(JournalReader journal, string subscriptionId, 
 
             var window = await journal.GetWindowAsync(subscriptionId, range, size, descending, cancellation);
             yield return window;
-            range = descending ? range with { Last = window.First - 1 } : range with { First = window.Last + 1 };
+            range = range.After(descending ? window.First : window.Last, descending);
             size = Math.Min(size * WindowGrowth, JournalReader.Window);
         }
     }
 
     /// <summary>Streams the records in <paramref name="ranges"/> that contain <paramref name="bytes"/>, newest first.</summary>
-    public async IAsyncEnumerable<JournalRow> ReadBackwardsAsync(
-        IEnumerable<RecordRange> ranges, IReadOnlyCollection<string> manifests, byte[]? bytes,
-        [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        foreach (var range in ranges.Reverse())
-        {
-            await foreach (var window in WindowsAsync(range, descending: true, cancellation))
-            {
-                await foreach (var row in
-                    journal.FilterAsync(subscriptionId, window, manifests, bytes, descending: true, cancellation))
-                {
-                    yield return row;
-                }
-            }
-        }
-    }
+    public IAsyncEnumerable<JournalRow> ReadBackwardsAsync(
+        IEnumerable<RecordRange> ranges, IReadOnlyCollection<string> manifests, byte[]? bytes, CancellationToken cancellation) =>
+        ranges.Reverse().ToAsyncEnumerable()
+            .SelectMany(range => WindowsAsync(range, descending: true, cancellation))
+            .SelectMany(window => journal.ReadAsync(
+                new(subscriptionId, window.First, window.Last, manifests) { Descending = true, Containing = bytes },
+                cancellation));
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Webhook.Cluster.Actors.Serialization;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
@@ -33,9 +34,9 @@ internal sealed class ReplayIndex(JournalReader journal)
     {
         var (_, latest) = await journal.GetBoundsAsync(subscriptionId, from, cancellation);
         var (range, first, last) = GetRange(subscriptionId, from, latest);
-        for (var next = last + 1; next <= latest; next += JournalReader.Window)
+        foreach (var (start, end) in new RecordRange(last + 1, latest).Split(JournalReader.Window, descending: false))
         {
-            await ReadAsync(range, next, Math.Min(latest, next + JournalReader.Window - 1), cancellation);
+            await ReadAsync(range, start, end, cancellation);
         }
 
         lock (_lock)
@@ -45,9 +46,8 @@ internal sealed class ReplayIndex(JournalReader journal)
 
         var followUps = EventLookup.GetFollowUps(generation, latest);
         // Scan backwards and save progress after each window, so that the next call can resume after a cancellation.
-        for (var end = first - 1; end >= from; end -= JournalReader.Window)
+        foreach (var (start, end) in new RecordRange(from, first - 1).Split(JournalReader.Window, descending: true))
         {
-            var start = Math.Max(from, end - JournalReader.Window + 1);
             if (followUps.Exists(r => r.First <= end && r.Last >= start))
             {
                 await ReadAsync(range, start, end, cancellation);
@@ -86,7 +86,7 @@ internal sealed class ReplayIndex(JournalReader journal)
 
     private async Task ReadAsync(CachedRange range, long from, long to, CancellationToken cancellation)
     {
-        await foreach (var row in journal.ReadAsync(range.SubscriptionId, from, to, Replays, descending: false, cancellation))
+        await foreach (var row in journal.ReadAsync(new(range.SubscriptionId, from, to, Replays), cancellation))
         {
             if (ReadParts(row) is [DeliveredEventReplayed replayed])
             {

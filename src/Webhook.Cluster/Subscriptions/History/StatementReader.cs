@@ -79,8 +79,8 @@ public sealed class StatementReader(
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<DateTimeOffset?> FindEarliestAsync(string id, CancellationToken cancellation) =>
         await client.AskAsync(new GetGenerationStart(id), cancellation) is { Value: { } start }
-        && await journal.PageAsync(id, start.Sequence, long.MaxValue, manifests: null, descending: false, limit: 1, cancellation)
-            is [{ Manifest: not JournalRecords.Deleted } oldest]
+        && await journal.FirstAsync(new(id, start.Sequence, long.MaxValue), cancellation)
+            is { Manifest: not JournalRecords.Deleted } oldest
             ? HistoryRecords.ReadParts(oldest)[0].At
             : null;
 }

@@ -43,8 +43,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         var first = await journal.FindFirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
         // An earlier summary can cover events in the range, so search backwards.
         var (summaries, summarized) = (0, 0);
-        await foreach (var row in journal.ReadBySizeAsync(
-                Id, scope.CreationRecord, first - 1, JournalRecords.WithSummaries, descending: true, cancellation))
+        await foreach (var row in RecordsAsync(scope.CreationRecord, first - 1, descending: true, cancellation))
         {
             var (at, events) = RecordSummaries.From(row, withLearners: false);
             var hasDeliveries = row.Manifest == JournalRecords.EventsDelivered || events.Any(e => e.DeliveredAt is not null);
@@ -92,9 +91,8 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     public async IAsyncEnumerable<StatementLine> ReadAsync(long first, [EnumeratorCancellation] CancellationToken cancellation)
     {
         // The history is complete unless the creation record's summary, which is always the first to expire, has been deleted.
-        var oldest = await journal.PageAsync(
-            Id, scope.CreationRecord, scope.CreationRecord, manifests: null, descending: false, limit: 1, cancellation);
-        var builder = new StatementBuilder(scope, hasFullHistory: oldest is [{ Manifest: not JournalRecords.Deleted }]);
+        var oldest = await journal.FirstAsync(new(Id, scope.CreationRecord, scope.CreationRecord), cancellation);
+        var builder = new StatementBuilder(scope, hasFullHistory: oldest is { Manifest: not JournalRecords.Deleted });
         if (await FindAsync(scope.CreationRecord, first - 1, descending: true, e => e.AcceptedAt < scope.Since, cancellation)
             is { } previous)
         {
@@ -105,8 +103,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         var erased = await history.DroppedAsync(Id, first, cancellation);
         var (last, recordsAfter) = (first, 0);
         HashSet<long>? awaited = null;
-        await foreach (var row in
-            journal.ReadBySizeAsync(Id, first, long.MaxValue, JournalRecords.WithSummaries, descending: false, cancellation))
+        await foreach (var row in RecordsAsync(first, long.MaxValue, descending: false, cancellation))
         {
             last = row.SequenceNumber;
             var record = RecordSummaries.From(row, erased, withLearners: false);
@@ -134,10 +131,10 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         // summary that this scan had already passed.
         if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
         {
-            var earlier = await journal.PageAsync(
-                Id, scope.CreationRecord, first, Summaries, descending: true, limit: 1, cancellation);
-            var from = earlier is [var summary] ? summary.SequenceNumber : first;
-            await foreach (var row in journal.ReadBySizeAsync(Id, from, last, Summaries, descending: false, cancellation))
+            var earlier = await journal.FirstAsync(
+                new(Id, scope.CreationRecord, first, Summaries) { Descending = true }, cancellation);
+            var query = new JournalQuery(Id, earlier?.SequenceNumber ?? first, last, Summaries) { Paging = Paging.BySize };
+            await foreach (var row in journal.ReadAsync(query, cancellation))
             {
                 foreach (var line in RecordSummaries.From(row).Events.Select(builder.Add).OfType<StatementLine>())
                 {
@@ -164,7 +161,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
         if (neverReplayed.Count > 0)
         {
-            await foreach (var row in journal.ReadSparseAsync(Id, first, Replays, cancellation))
+            await foreach (var row in journal.ReadAsync(new(Id, first, long.MaxValue, Replays) { IsSparse = true }, cancellation))
             {
                 foreach (var replayed in ReadParts(row).SelectMany(PayloadsIn))
                 {
@@ -183,7 +180,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     private async Task<EventSummary?> FindAsync(
         long from, long to, bool descending, Func<EventSummary, bool> matches, CancellationToken cancellation)
     {
-        await foreach (var row in journal.ReadBySizeAsync(Id, from, to, JournalRecords.WithSummaries, descending, cancellation))
+        await foreach (var row in RecordsAsync(from, to, descending, cancellation))
         {
             var events = RecordSummaries.From(row, withLearners: false).Events;
             if (events.Where(matches).MinBy(e => descending ? -e.Number : e.Number) is { } found)
@@ -194,4 +191,8 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
 
         return null;
     }
+
+    private IAsyncEnumerable<JournalRow> RecordsAsync(long from, long to, bool descending, CancellationToken cancellation) =>
+        journal.ReadAsync(
+            new(Id, from, to, JournalRecords.WithSummaries) { Descending = descending, Paging = Paging.BySize }, cancellation);
 }

@@ -39,7 +39,7 @@ internal sealed class EventSummarizer(
         var id = deletion.SubscriptionId;
         var entries = new List<EventSummary>();
         var times = new List<DateTimeOffset>();
-        await foreach (var row in journal.ReadAsync(id, records[0], records[^1], JournalRecords.WithSummaries))
+        await foreach (var row in journal.ReadAsync(new(id, records[0], records[^1], JournalRecords.WithSummaries)))
         {
             if (row.Manifest != JournalRecords.EventsSummarized)
             {
@@ -66,9 +66,9 @@ internal sealed class EventSummarizer(
             position--;
         }
 
-        var page = await journal.PageAsync(
-            id, deletion.CreationRecord, records[0] - 1, [JournalRecords.EventsSummarized], descending: true, limit: 1);
-        if (page is [var previous] && ReadParts(previous) is [EventsSummarized earlier])
+        var previous = await journal.FirstAsync(
+            new(id, deletion.CreationRecord, records[0] - 1, [JournalRecords.EventsSummarized]) { Descending = true });
+        if (previous is not null && ReadParts(previous) is [EventsSummarized earlier])
         {
             var merged = EventSummary.Merge(earlier.Events.Concat(entries));
             if (previous.SequenceNumber == position

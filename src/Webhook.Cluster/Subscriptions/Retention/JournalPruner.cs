@@ -258,8 +258,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : ID
     private async Task EraseAsync(PayloadDeletion deletion, HashSet<string> ids)
     {
         var filter = RecordFilter.ForEvents(ids);
-        await foreach (var row in _journal.ReadBySizeAsync(
-                deletion.SubscriptionId, 1, deletion.UpTo, JournalRecords.WithPersonalData, descending: false, default))
+        await foreach (var row in _journal.ReadAsync(
+            new(deletion.SubscriptionId, 1, deletion.UpTo, JournalRecords.WithPersonalData) { Paging = Paging.BySize }))
         {
             if (!filter.MayMatch(row))
             {

@@ -109,7 +109,8 @@ public sealed class LearnerErasure(
 
         // Once the erasure is recorded, the subscription completes it even after a crash.
         var unrecorded = found.Keys.ToHashSet(StringComparer.Ordinal);
-        await foreach (var row in journal.ReadSparseAsync(id, latest + 1, [JournalRecords.EventsErased], cancellation))
+        await foreach (var row in journal.ReadAsync(
+            new(id, latest + 1, long.MaxValue, [JournalRecords.EventsErased]) { IsSparse = true }, cancellation))
         {
             unrecorded.ExceptWith(GetDroppedIds(ReadParts(row)[0]));
         }
@@ -139,8 +140,8 @@ public sealed class LearnerErasure(
     {
         var found = new Dictionary<string, ErasedEvent>(StringComparer.Ordinal);
         var (mark, filter) = (LearnerHash.From(learner), RecordFilter.ForLearner(learner));
-        await foreach (var row in journal.ReadBySizeAsync(
-                id, after + 1, long.MaxValue, JournalRecords.WithPersonalData, descending: false, cancellation))
+        await foreach (var row in journal.ReadAsync(
+            new(id, after + 1, long.MaxValue, JournalRecords.WithPersonalData) { Paging = Paging.BySize }, cancellation))
         {
             foreach (var part in filter.MayMatch(row) ? ReadParts(row) : [])
             {
@@ -180,10 +181,9 @@ public sealed class LearnerErasure(
     private async Task<bool> IsDroppedAsync(
         string id, AttemptRecord attempt, HashSet<string> unanswered, CancellationToken cancellation)
     {
-        var accepted = await journal.PageAsync(
-            id, attempt.PayloadRecord, attempt.PayloadRecord, JournalRecords.WithPayloads, descending: false, limit: 1,
-            cancellation);
-        if (accepted.Any(row => FindPayload(ReadParts(row), attempt.EventId) is not null))
+        var accepted = await journal.FirstAsync(
+            new(id, attempt.PayloadRecord, attempt.PayloadRecord, JournalRecords.WithPayloads), cancellation);
+        if (accepted is not null && FindPayload(ReadParts(accepted), attempt.EventId) is not null)
         {
             return false;
         }

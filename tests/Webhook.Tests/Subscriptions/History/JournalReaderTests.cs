@@ -20,30 +20,35 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
     public async Task Records_come_in_order_within_the_range_by_manifest_and_without_deleted_ones(
         long from, long to, string? manifest, bool descending, string expected)
     {
+        var query = new JournalQuery("a", from, to, manifest is null ? null : [manifest]) { Descending = descending };
         foreach (var pageSize in new[] { 1, 2, 3, 100 })
         {
-            var numbers = new List<long>();
-            await foreach (var row in new JournalReader(_database, pageSize)
-                .ReadAsync("a", from, to, manifest is null ? null : [manifest], descending))
+            foreach (var variant in new[] { query, query with { IsSparse = true }, query with { Paging = Paging.BySize } })
             {
-                Assert.Equal("one"u8.ToArray(), row.Message);
-                numbers.Add(row.SequenceNumber);
+                var rows = await new JournalReader(_database, pageSize).ReadAsync(variant).ToListAsync();
+                Assert.All(rows, row => Assert.Equal("one"u8.ToArray(), row.Message));
+                Assert.Equal(expected, string.Join(',', rows.Select(row => row.SequenceNumber)));
             }
-
-            Assert.Equal(expected, string.Join(',', numbers));
         }
     }
 
-    [Fact]
-    public async Task Page_does_not_exceed_its_limit()
+    [Theory]
+    [InlineData(1, 3, null, "1 full, 3 full, 3 full, 2")]
+    [InlineData(3, 3, null, "3 full, 3 full, 3 full")]
+    [InlineData(1, 200, 1_000, "1 full, 2 full, 4 full, 2")]
+    [InlineData(2, 200, 12, "2 full, 3 full, 3 full, 1")]
+    [InlineData(7, 200, 1, "7 full, 1 full, 1 full")]
+    public async Task Pages_stay_within_their_limits_of_records_and_bytes(int first, int max, int? targetBytes, string expected)
     {
-        var page = await new JournalReader(_database).PageAsync("a", 1, long.MaxValue, ["even", "odd"], descending: true, limit: 3);
-        Assert.Equal([(10L, "even"), (9L, "odd"), (8L, "even")], page.Select(r => (r.SequenceNumber, r.Manifest)));
+        // Nine records of three bytes each.
+        var query = new JournalQuery("a", 1, long.MaxValue) { Paging = new(first, max, targetBytes) };
+        var pages = await new JournalReader(_database).PagesAsync(query, CancellationToken.None).ToListAsync();
+        Assert.Equal(expected, string.Join(", ", pages.Select(page => $"{page.Rows.Count}{(page.IsFull ? " full" : "")}")));
     }
 
     [Fact]
     public async Task An_unknown_subscription_has_no_records() =>
-        Assert.Empty(await new JournalReader(_database).PageAsync("nobody", 1, long.MaxValue, null, false, 10));
+        Assert.Null(await new JournalReader(_database).FirstAsync(new("nobody", 1, long.MaxValue)));
 
     [Theory]
     [InlineData(1, 0, 1)]
@@ -64,11 +69,16 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
     [Fact]
     public async Task Sparse_records_are_found_in_any_window()
     {
-        var numbers = await new JournalReader(_database, pageSize: 2).ReadSparseAsync("a", 3, ["even"]).Select(r => r.SequenceNumber).ToListAsync();
-        Assert.Equal([4, 6, 8, 10], numbers);
-        Assert.Empty(await new JournalReader(_database).ReadSparseAsync("nobody", 1, ["even"]).ToListAsync());
-        // Far beyond many empty windows.
-        Assert.Equal([45_000], await new JournalReader(_database).ReadSparseAsync("far", 1, ["even"]).Select(r => r.SequenceNumber).ToListAsync());
+        Assert.Equal([4, 6, 8, 10], await ReadAsync("a", 3, descending: false));
+        Assert.Empty(await ReadAsync("nobody", 1, descending: false));
+        // At both edges of a window, and beyond empty windows.
+        Assert.Equal([1, 10_000, 10_001, 45_000], await ReadAsync("far", 1, descending: false));
+        Assert.Equal([45_000, 10_001, 10_000, 1], await ReadAsync("far", 1, descending: true));
+
+        async Task<List<long>> ReadAsync(string id, long from, bool descending) =>
+            await new JournalReader(_database, pageSize: 2)
+                .ReadAsync(new(id, from, long.MaxValue, ["even"]) { IsSparse = true, Descending = descending })
+                .Select(r => r.SequenceNumber).ToListAsync();
     }
 
     /// <summary>A read-only journal.</summary>
@@ -86,13 +96,13 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
             await node.AddAsync("a", 10);
             await node.AddAsync("b", 1);
             await node.AddAsync("c", 3);
-            await node.AddAsync("far", 1);
+            await node.AddAsync("far", 4);
             Database = node.Database;
             using var connection = Database.Connect();
             await connection.ExecuteAsync("UPDATE journal SET manifest = CASE sequence_number % 2 WHEN 0 THEN 'even' ELSE 'odd' END WHERE persistence_id = 'subscription-a'");
             await connection.ExecuteAsync($"UPDATE journal SET created = {Begin.UtcTicks} + sequence_number * {TimeSpan.TicksPerHour} WHERE persistence_id = 'subscription-a'");
             await connection.ExecuteAsync("UPDATE journal SET created = 0 WHERE persistence_id = 'subscription-c'");
-            await connection.ExecuteAsync("UPDATE journal SET sequence_number = 45000, manifest = 'even' WHERE persistence_id = 'subscription-far'");
+            await connection.ExecuteAsync("UPDATE journal SET sequence_number = CASE sequence_number WHEN 1 THEN 1 WHEN 2 THEN 10000 WHEN 3 THEN 10001 ELSE 45000 END, manifest = 'even' WHERE persistence_id = 'subscription-far'");
             await connection.ExecuteAsync("UPDATE journal SET deleted = 1 WHERE persistence_id = 'subscription-a' AND sequence_number = 1");
         }
 

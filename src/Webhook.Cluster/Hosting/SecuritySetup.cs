@@ -22,8 +22,7 @@ internal static class SecuritySetup
         services.AddSingleton(new ApiKeyRing(options.ApiKeys)).AddSingleton<CustomerLinks>().AddSingleton<LinkRevocations>()
             .AddSingleton<SessionValidator>();
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
-            .AddHostedService(s => s.GetRequiredService<AuditWriter>())
-            .AddSingleton(s => ActivatorUtilities.CreateInstance<AuditSweep>(s, options.Persistence.Audit));
+            .AddHostedService(s => s.GetRequiredService<AuditWriter>());
         services.AddRateLimiter(ApiLimits.Configure);
         services.AddWebhookAuthentication();
         services.AddWebhookPolicies();

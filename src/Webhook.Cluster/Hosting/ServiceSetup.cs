@@ -142,13 +142,20 @@ internal static class ServiceSetup
         }
 
         services.AddHostedService(s => s.GetRequiredService<RetentionSweep>())
-            .AddHostedService(s => s.GetRequiredService<AuditSweep>())
-            .AddHostedService<RejectionSweep>();
+            .AddExpirySweep<AuditTable>(Sweep.Audit, _ => options.Persistence.Audit)
+            .AddExpirySweep<RejectionTable>(Sweep.Rejections, RejectionTable.GetLifetime);
         if (options.Mail.IsOn)
         {
             services.AddHostedService(s => s.GetRequiredService<MailSweep>());
         }
     }
+
+    /// <summary>Avoids <c>AddHostedService</c>, which ignores a second service of the same type.</summary>
+    private static IServiceCollection AddExpirySweep<TTable>(
+        this IServiceCollection services, Sweep sweep, Func<DeliveryPolicy, TimeSpan> lifetime)
+        where TTable : IExpiringTable =>
+        services.AddSingleton<IHostedService>(s => ActivatorUtilities.CreateInstance<ExpirySweep>(
+            s, sweep, s.GetRequiredService<TTable>(), lifetime(s.GetRequiredService<DeliveryPolicy>())));
 
     private static MailBrand ToMailBrand(Brand brand, WebhookOptions options) => new(
         brand.Name, options.Dashboard.SupportAddress, brand.Accent?.Light,

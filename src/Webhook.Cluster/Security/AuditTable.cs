@@ -2,12 +2,13 @@ using System.Text.Json.Serialization;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Mapping;
+using Webhook.Cluster.Sweeps;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security;
 
 /// <summary>The audit log's database table, with one row per change.</summary>
-public sealed class AuditTable(Database database)
+public sealed class AuditTable(Database database) : IExpiringTable
 {
     /// <summary>The maximum length of each text column.</summary>
     internal const int TextLength = 300;
@@ -72,12 +73,12 @@ public sealed class AuditTable(Database database)
         return new AuditList(changes, found.Count > limit ? $"{changes[^1].Id}" : null);
     }
 
-    /// <summary>Deletes entries older than <paramref name="time"/>, in batches.</summary>
+    /// <summary>Deletes entries older than <paramref name="cutoff"/>, in batches.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task DeleteBeforeAsync(DateTimeOffset time, CancellationToken cancellationToken)
+    public async Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
-        var end = AuditEntry.FirstIdAt(time);
+        var end = AuditEntry.FirstIdAt(cutoff);
         long? last;
         do
         {

@@ -5,6 +5,7 @@ using LinqToDB.Data;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Sweeps;
@@ -94,6 +95,8 @@ public sealed class AuditLogTests : IDisposable
         await ExecuteAsync(database, "ALTER TABLE away RENAME TO webhook_audit");
         await Eventually.TrueAsync(async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) "], "it is written");
 
+        // One sweep for the audit log, and one for rejections.
+        Assert.Equal(2, node.Services.GetServices<IHostedService>().OfType<ExpirySweep>().Count());
         await SweepAsync(TimeSpan.FromDays(89));
         Assert.Single(Words(await node.GetAsync("/v1/audit")));
         await SweepAsync(TimeSpan.FromDays(91));
@@ -101,8 +104,8 @@ public sealed class AuditLogTests : IDisposable
 
         async Task SweepAsync(TimeSpan later)
         {
-            using var sweep = new AuditSweep(
-                node.Services.GetRequiredService<SweepTable>(), node.Services.GetRequiredService<AuditTable>(), TimeSpan.FromDays(90), new LaterClock(later), NullLogger<AuditSweep>.Instance);
+            using var sweep = new ExpirySweep(
+                Sweep.Audit, node.Services.GetRequiredService<AuditTable>(), TimeSpan.FromDays(90), node.Services.GetRequiredService<SweepTable>(), new LaterClock(later), NullLogger<ExpirySweep>.Instance);
             await sweep.RunOnceAsync(CancellationToken.None);
         }
     }

@@ -3,6 +3,7 @@ using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -13,7 +14,7 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// Stores each subscription's latest rejected events. The limit applies to each reason separately, so that a full queue cannot
 /// displace the trace of an invalid event. Retries of one event share a row.
 /// </summary>
-public sealed class RejectionTable(Database database, SubscriptionListTable list)
+public sealed class RejectionTable(Database database, SubscriptionListTable list) : IExpiringTable
 {
     public const string Name = "webhook_rejections";
 
@@ -38,6 +39,10 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         """);
 
     private static readonly string[] UpdatedColumns = ["field", "retryable", "generation", "rejected_at"];
+
+    /// <summary>Rejections expire once accepted events of the same age have left the history and the statements.</summary>
+    public static TimeSpan GetLifetime(DeliveryPolicy policy) =>
+        policy.Statement > policy.Retention ? policy.Statement : policy.Retention;
 
     /// <summary>Returns a subscription's latest rejections, newest first.</summary>
     /// <param name="subscriptionId">The subscription.</param>

@@ -25,7 +25,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     /// <summary>The last delivery in the stored row, in UTC ticks; 0 for none.</summary>
     private long _deliveredAt;
 
-    /// <summary>The journal sequence number at which the row was last written only to update the last delivery.</summary>
+    /// <summary>The record number at which the row was last written only to update the last delivery.</summary>
     private long _refreshedSequence;
 
     private bool _isTimerSet;
@@ -199,7 +199,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
 /// <param name="DueAt">When the next retry or deferred event is due, in UTC; null if nothing is scheduled.</param>
 /// <param name="Generation">The subscription's generation.</param>
 /// <param name="SequenceNumber">
-/// The journal sequence number that the entry reflects. An older entry never replaces a newer entry.
+/// The record number that the entry reflects. An older entry never replaces a newer entry.
 /// </param>
 public sealed record SubscriptionListRow(
     string Id,

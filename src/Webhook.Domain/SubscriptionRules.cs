@@ -43,7 +43,7 @@ public static class SubscriptionRules
     public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent record) =>
         record.Parts.Aggregate(BeginRecord(state), ApplyAndNotify);
 
-    /// <summary>Advances the sequence number, before the record's parts are applied.</summary>
+    /// <summary>Advances the record number, before the record's parts are applied.</summary>
     internal static SubscriptionState BeginRecord(SubscriptionState state) => state with { Sequence = state.Sequence + 1 };
 
     /// <summary>

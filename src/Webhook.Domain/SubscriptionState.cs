@@ -12,11 +12,11 @@ public sealed record SubscriptionState
     /// <summary>The state of a subscription that was never created.</summary>
     public static readonly SubscriptionState Initial = new();
 
-    /// <summary>The journal sequence number of the last applied record.</summary>
+    /// <summary>The record number of the last applied record: its position in the journal.</summary>
     public long Sequence { get; init; }
 
     /// <summary>
-    /// The last queue position assigned. It grows with each event and is never below the sequence number of the record that
+    /// The last queue position assigned. It grows with each event and is never below the number of the record that
     /// queued the event, because older formats used that number as the position.
     /// </summary>
     public long LastPosition { get; init; }
@@ -38,7 +38,7 @@ public sealed record SubscriptionState
     /// </summary>
     public long CreationRecord { get; init; }
 
-    /// <summary>The sequence number of the last erasure record; 0 if there is none.</summary>
+    /// <summary>The record number of the last erasure; 0 if there is none.</summary>
     public long ErasureRecord { get; init; }
 
     /// <summary>

@@ -25,7 +25,7 @@ public sealed record RecordOutcome(string SubscriptionId, Attempt Attempt, PostR
 }
 
 /// <summary>
-/// Records that notifications up to the sequence number <paramref name="UpTo"/> were acknowledged. The subscription issues this
+/// Records that notifications up to the record number <paramref name="UpTo"/> were acknowledged. The subscription issues this
 /// command itself, so it has no reply.
 /// </summary>
 public sealed record RecordNotified(string SubscriptionId, long UpTo) : SubscriptionCommand(SubscriptionId);

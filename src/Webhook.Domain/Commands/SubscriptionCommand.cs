@@ -74,7 +74,7 @@ public sealed record ReplayDeliveredEvent(string SubscriptionId, string EventId,
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Replayed>
 {
     /// <summary>
-    /// The journal's last sequence number when the payload lookup started; null if unknown. The replay is rejected if a learner
+    /// The last record number when the payload lookup started; null if unknown. The replay is rejected if a learner
     /// was erased or the subscription was created empty after that.
     /// </summary>
     public long? ReadAt { get; init; }

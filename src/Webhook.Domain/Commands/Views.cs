@@ -182,7 +182,7 @@ public sealed record EventList(IReadOnlyList<EventView> Events, long? Next) : IS
 /// <summary>The subscription's information about one event.</summary>
 /// <param name="Held">The event if it is queued or parked; otherwise null.</param>
 /// <param name="PayloadRecord">
-/// The sequence number from which to search the journal for the payload and attempts; the creation record if the event is
+/// The record number from which to search the journal for the payload and attempts; the creation record if the event is
 /// unknown.
 /// </param>
 /// <param name="CallbackUrl">The subscription's callback URL.</param>
@@ -208,11 +208,11 @@ public sealed record EventFound(
     public long CompleteUntil { get; init; }
 }
 
-/// <summary>The journal sequence number at which the current generation starts.</summary>
+/// <summary>The record number at which the current generation starts.</summary>
 public sealed record GenerationStart(long Sequence) : ISubscriptionReply
 {
     // compat: 0.3
-    /// <summary>The journal's last sequence number; null if the reply comes from a 0.3.0 node.</summary>
+    /// <summary>The last record number; null if the reply comes from a 0.3.0 node.</summary>
     public long? Latest { get; init; }
 
     /// <summary>See <see cref="SubscriptionState.FollowUps"/>; null if there are none.</summary>

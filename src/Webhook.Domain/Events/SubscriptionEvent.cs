@@ -179,10 +179,10 @@ public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTi
 public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At);
 
 /// <summary>The operators' subscription acknowledged notifications.</summary>
-/// <param name="UpTo">The sequence number of the last acknowledged notification.</param>
+/// <param name="UpTo">The record number of the last acknowledged notification.</param>
 /// <param name="At">When the acknowledgement was recorded.</param>
 public sealed record OperatorsNotified(long UpTo, DateTimeOffset At) : SubscriptionEvent(At)
 {
-    /// <summary>A no-op record, written only to advance the sequence number or to force a commit.</summary>
+    /// <summary>A no-op record, written only to advance the record number or to force a commit.</summary>
     public static OperatorsNotified NoOp(DateTimeOffset at) => new(0, at);
 }

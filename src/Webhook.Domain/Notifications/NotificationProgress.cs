@@ -6,10 +6,10 @@ namespace Webhook.Domain.Notifications;
 /// Tracks the operator notifications that the actor has sent, one at a time, since it started. After a crash, notifications
 /// without a recorded acknowledgement are sent again with the same event id.
 /// </summary>
-/// <param name="HandledUpTo">The sequence number up to which all notifications are handled.</param>
+/// <param name="HandledUpTo">The record number up to which all notifications are handled.</param>
 /// <param name="InFlight">The notification that is awaiting its receipt; null if there is none.</param>
 /// <param name="NewestAtSend">
-/// The sequence number of the newest notification at the time that <paramref name="InFlight"/> was sent.
+/// The record number of the newest notification at the time that <paramref name="InFlight"/> was sent.
 /// </param>
 /// <param name="Failures">The number of consecutive failed sends.</param>
 /// <param name="IsBackingOff">Whether the next send is waiting for the retry timer.</param>

@@ -4,7 +4,7 @@ namespace Webhook.Domain.Notifications;
 /// A notification for operators about a subscription. It is derived from a journal record, and stays in the state until the
 /// operators' subscription acknowledges it.
 /// </summary>
-/// <param name="Sequence">The sequence number of the record that caused the notification. Each record causes at most one.</param>
+/// <param name="Sequence">The number of the record that caused the notification. Each record causes at most one.</param>
 /// <param name="Type">One of <see cref="NotificationTypes"/>.</param>
 /// <param name="At">When the reported change happened.</param>
 /// <param name="Host">The host name of the callback URL. The rest of the URL is never included.</param>

@@ -62,7 +62,7 @@ public sealed class DeduplicationWindow
 /// <param name="EventId">The event's id.</param>
 /// <param name="Hash">The hash of the accepted payload.</param>
 /// <param name="AcceptedAt">When the event was accepted.</param>
-/// <param name="PayloadRecord">The sequence number of the journal record that contains the payload.</param>
+/// <param name="PayloadRecord">The number of the journal record that contains the payload.</param>
 public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
 
 /// <summary>Event ids in order of acceptance. The log is append-only, so existing slices stay valid.</summary>

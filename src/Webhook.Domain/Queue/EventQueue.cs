@@ -203,7 +203,7 @@ public sealed record EventQueue(
     /// <summary>Moves a parked event to the end of the queue and resets its refusal count.</summary>
     /// <param name="eventId">The parked event.</param>
     /// <param name="position">The event's new position.</param>
-    /// <param name="payloadRecord">The sequence number of the journal record that now contains the payload.</param>
+    /// <param name="payloadRecord">The number of the journal record that now contains the payload.</param>
     /// <param name="at">The time of the replay.</param>
     public EventQueue Replay(string eventId, long position, long payloadRecord, DateTimeOffset at)
     {

@@ -6,7 +6,7 @@ namespace Webhook.Domain;
 /// <param name="Position">
 /// The event's position in the queue (see <see cref="SubscriptionState.LastPosition"/>). A replay assigns a new position.
 /// </param>
-/// <param name="PayloadRecord">The sequence number of the journal record that contains the payload.</param>
+/// <param name="PayloadRecord">The number of the journal record that contains the payload.</param>
 /// <param name="EventId">The id chosen by the sender, sent as <c>webhook-id</c> with every attempt.</param>
 /// <param name="Hash">The hash of <paramref name="Payload"/>.</param>
 /// <param name="AcceptedAt">When the event was accepted.</param>

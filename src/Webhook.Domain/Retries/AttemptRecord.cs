@@ -6,7 +6,7 @@ namespace Webhook.Domain;
 
 /// <summary>A completed delivery attempt.</summary>
 /// <param name="EventId">The id of the event.</param>
-/// <param name="PayloadRecord">The sequence number of the journal record that contains the event's payload.</param>
+/// <param name="PayloadRecord">The number of the journal record that contains the event's payload.</param>
 /// <param name="StartedAt">When the request started, in UTC.</param>
 /// <param name="DurationMs">The duration of the request, in milliseconds.</param>
 /// <param name="Outcome">The final outcome. A refusal can count as a failure if the endpoint refuses every event.</param>

@@ -5,7 +5,7 @@ namespace Webhook.Domain;
 /// <summary>Rebuilds a subscription's state from its journal, which may lack records after a failover.</summary>
 internal static class RecoveryRules
 {
-    /// <summary>Applies the record with the journal sequence number <paramref name="sequence"/>.</summary>
+    /// <summary>Applies the record with the number <paramref name="sequence"/>.</summary>
     public static SubscriptionState Apply(SubscriptionState state, SubscriptionEvent record, long sequence)
     {
         if (sequence > state.Sequence + 1)

@@ -15,10 +15,10 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
 {
     private static readonly TimeSpan DeletionRetryDelay = TimeSpan.FromMinutes(1);
 
-    /// <summary>The sequence number of the last snapshot attempt, whether or not it succeeded.</summary>
+    /// <summary>The record number of the last snapshot attempt, whether or not it succeeded.</summary>
     private long _lastTried;
 
-    /// <summary>The sequence number of the last saved snapshot; 0 if there is none.</summary>
+    /// <summary>The record number of the last saved snapshot; 0 if there is none.</summary>
     private long _lastStored;
     private long _lastTriedPosition;
     private bool _isSaving;
@@ -265,7 +265,7 @@ public sealed record PayloadDeletion(
 public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList<StoredPayload> Discarded)
 {
     /// <summary>
-    /// Rebuilds the records after <paramref name="highest"/> that the database has lost, ordered by sequence number. The snapshot
+    /// Rebuilds the records after <paramref name="highest"/> that the database has lost, ordered by record number. The snapshot
     /// already has the state, so these records only restore the payloads for the event history and the journal's last sequence
     /// number.
     /// </summary>
@@ -291,7 +291,7 @@ public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList
 
 /// <summary>The location of a payload in the journal.</summary>
 /// <param name="EventId">The event's id.</param>
-/// <param name="PayloadRecord">The sequence number of the record that contains the payload, or <see cref="Everywhere"/>.</param>
+/// <param name="PayloadRecord">The number of the record that contains the payload, or <see cref="Everywhere"/>.</param>
 public sealed record StoredPayload(string EventId, [property: JsonPropertyName("payload_at")] long PayloadRecord)
 {
     /// <summary>Marks an erased event, whose payload and responses are removed from every record.</summary>

@@ -38,7 +38,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
     public SubscriptionState State => _recovered ?? snapshot;
 
     /// <summary>Adds the next record.</summary>
-    /// <param name="position">The record's journal sequence number.</param>
+    /// <param name="position">The record number.</param>
     /// <param name="record">The record.</param>
     /// <param name="isRestored">Whether a node rewrote the record from memory after a failover.</param>
     public void Add(long position, SubscriptionEvent record, bool isRestored)

@@ -5,7 +5,7 @@ namespace Webhook.Cluster.Actors.Serialization;
 
 /// <summary>
 /// The binary part of a snapshot's deduplication window. Each entry has four big-endian 64-bit values: the two halves of the
-/// payload hash, the acceptance time in UTC ticks, and the sequence number of the payload's record. As JSON, these entries
+/// payload hash, the acceptance time in UTC ticks, and the payload's record number. As JSON, these entries
 /// dominated the size of a snapshot and the time to write it.
 /// </summary>
 internal static class DeduplicationBlock

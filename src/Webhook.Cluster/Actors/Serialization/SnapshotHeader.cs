@@ -153,12 +153,12 @@ internal sealed record SnapshotHeader(
     /// <summary>Finds corruption that would otherwise surface later, in a delivery or the next snapshot. Null if valid.</summary>
     private static string? Validate(SnapshotHeader header, int payloadBytes)
     {
-        // Far above any real sequence number, yet low enough that incrementing it cannot overflow.
+        // Far above any real record or sequence number, yet low enough that incrementing it cannot overflow.
         const long maxNumber = long.MaxValue / 2;
         var events = header.Outbox.Concat(header.Parked).ToList();
         return header.Settings is null ? "the settings are missing"
             : header.RememberedIds is null ? "the deduplication window is missing"
-            : header.Sequence is < 1 or > maxNumber ? "the journal sequence number is invalid"
+            : header.Sequence is < 1 or > maxNumber ? "the record number is invalid"
             : events.Sum(e => (long)e.Bytes) + DeduplicationBlock.LengthOf(header.RememberedIds.Count) != payloadBytes
                 ? "the payload sizes do not match"
             : header.LastPlace is null or < 0 or > maxNumber ? "the last queue position is invalid"

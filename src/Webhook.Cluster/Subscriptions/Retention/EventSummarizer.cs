@@ -25,7 +25,7 @@ internal sealed class EventSummarizer(
     private const int MaxMergedEvents = 1_000;
 
     /// <summary>Summarizes a range of records that contains no other summary. Returns null if no summary is needed.</summary>
-    /// <param name="records">The records' sequence numbers, oldest first.</param>
+    /// <param name="records">The record numbers, oldest first.</param>
     /// <param name="firstWrittenAt">When the first record was written.</param>
     /// <param name="summariesBefore">Summaries older than this have expired.</param>
     public async Task<StoredSummary?> SummarizeAsync(
@@ -58,7 +58,7 @@ internal sealed class EventSummarizer(
                 : null;
         }
 
-        // The summary takes the sequence number of the first record that will be deleted. If all records are kept, it takes an
+        // The summary takes the number of the first record that will be deleted. If all records are kept, it takes an
         // earlier number, which belongs to a deleted record or to the previous summary.
         var position = records.FirstOrDefault(number => !held.Contains(number), records[0]);
         while (held.Contains(position))
@@ -83,6 +83,6 @@ internal sealed class EventSummarizer(
 }
 
 /// <summary>A summary that replaces a range of records.</summary>
-/// <param name="Position">The journal sequence number under which the summary is stored.</param>
+/// <param name="Position">The record number under which the summary is stored.</param>
 /// <param name="Record">The summary.</param>
 internal sealed record StoredSummary(long Position, EventsSummarized Record);

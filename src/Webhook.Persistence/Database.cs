@@ -24,6 +24,7 @@ public sealed class Database
     private readonly SqliteWriteQueue? _sqliteWrites;
     private readonly SqliteConnections? _sqliteFile;
     private readonly PostgreSqlStatements? _postgreSql;
+    private readonly TimelineGuard? _timelines;
     private readonly SqliteWipe? _sqliteWipe;
 
     private Database(DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard)
@@ -42,6 +43,8 @@ public sealed class Database
         }
         else if (engine is PostgreSqlEngine)
         {
+            _timelines = new TimelineGuard(connectionString);
+            Options = options.UseInterceptor(_timelines);
             _postgreSql = new PostgreSqlStatements(
                 OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString));
         }
@@ -110,10 +113,11 @@ public sealed class Database
     /// <exception cref="DbException">The database is unavailable.</exception>
     internal async Task<NpgsqlConnection> OpenPostgreSqlAsync(CancellationToken cancellationToken = default)
     {
-        var connection = new NpgsqlConnection(Options.ConnectionOptions.ConnectionString);
+        var connection = new NpgsqlConnection(_timelines!.ConnectionString);
         try
         {
             await connection.OpenAsync(cancellationToken);
+            await _timelines.CheckAsync(connection, cancellationToken);
             CheckGuard();
             return connection;
         }
@@ -250,7 +254,7 @@ public sealed class Database
         }
     }
 
-    private void ClearPool() => Engine.ClearPool(Options.ConnectionOptions.ConnectionString!);
+    private void ClearPool() => Engine.ClearPool(_timelines?.ConnectionString ?? Options.ConnectionOptions.ConnectionString!);
 
     private sealed class StatementGuard(Action guard) : CommandInterceptor
     {

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
+using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
 
 namespace Webhook.Persistence;
@@ -38,6 +39,9 @@ public static class DatabaseFault
         e switch
         {
             PostgresException error => $"{DescribePostgreSql(error)} (SQLSTATE {error.SqlState})",
+            OlderTimelineException =>
+                "the server is on an older timeline than this node has already used, as a former primary is after a failover; "
+                    + "fence that server, or restart the nodes after a deliberate restore",
             SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),

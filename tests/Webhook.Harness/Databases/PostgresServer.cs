@@ -163,11 +163,25 @@ public sealed class PostgresServer : IAsyncDisposable
     {
         await KillAsync();
         await Task.Delay(after, cancellation);
-        await standby.StopAsync();
-        (_folder, standby._folder) = (standby._folder, _folder);
-        await StartAsync();
+        await SwapDataAsync(standby);
         await PromoteAsync();
     }
+
+    /// <summary>Stops both servers, and starts this one on the other's data folder.</summary>
+    public async Task SwapDataAsync(PostgresServer other)
+    {
+        await KillAsync();
+        await other.StopAsync();
+        (_folder, other._folder) = (other._folder, _folder);
+        await StartAsync();
+    }
+
+    /// <summary>The database with both servers in its connection string, this one first.</summary>
+    public NodeDatabase WithStandby(PostgresServer standby) => NodeDatabase.PostgreSql(
+        new NpgsqlConnectionStringBuilder(ConnectionString)
+        {
+            Host = $"{_connection.Host}:{_connection.Port},{standby._connection.Host}:{standby._connection.Port}",
+        }.ConnectionString);
 
     /// <summary>Starts this server, which was stopped in order, as a standby of <paramref name="primary"/>.</summary>
     public async Task FollowAsync(PostgresServer primary)

@@ -1,0 +1,83 @@
+using System.Data.Common;
+using LinqToDB.Data;
+using Npgsql;
+using Webhook.Harness.Databases;
+using Webhook.Persistence;
+using Webhook.Persistence.Journal;
+using Webhook.Persistence.PostgreSql;
+
+namespace Webhook.Tests.Persistence;
+
+/// <summary>A primary crashes, its standby is promoted, and the old primary starts again without having been fenced.</summary>
+public sealed class TimelineGuardTests : IAsyncLifetime
+{
+    private const string Numbers = "SELECT sequence_number FROM journal ORDER BY 1";
+
+    private PostgresServer _first = null!;
+    private PostgresServer _second = null!;
+
+    public async Task InitializeAsync()
+    {
+        _first = await PostgresServer.StartNewAsync();
+        await DatabaseSchema.CreateAsync(Open(_first.ConnectionString), []);
+        _second = await _first.StartStandbyAsync();
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _second.DisposeAsync();
+        await _first.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task Statements_stay_on_the_promoted_server_and_fail_with_advice_while_only_the_old_primary_is_up()
+    {
+        var database = Open($"{_first.WithStandby(_second).ConnectionString};Command Timeout=4");
+        await _first.KillAsync();
+        await _second.PromoteAsync();
+        await InsertAsync(database, 1);
+        await _first.StartAsync();
+        // A pool of its own has no cached host state, so it proves that Npgsql would choose the old primary again.
+        Assert.Empty(await ReadAsync(Open($"{_first.WithStandby(_second).ConnectionString};Application Name=restarted")));
+        await InsertAsync(database, 2);
+        Assert.Equal([1L, 2], await ReadAsync(database));
+
+        await _second.KillAsync();
+        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 3)));
+        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => ReadAsync(database)));
+        await _second.StartAsync();
+        await InsertAsync(database, 3);
+        Assert.Equal([1L, 2, 3], await ReadAsync(database));
+        Assert.Empty(await ReadAsync(Open(_first.ConnectionString)));
+    }
+
+    [Fact]
+    public async Task A_pooler_that_switches_to_the_old_primary_is_noticed_on_connections_that_stay_open()
+    {
+        await using var pooler = await PgBouncer.StartAsync(_first.Database, PoolMode.Transaction, connections: 1);
+        var database = Open($"{pooler.Database.ConnectionString};Command Timeout=4;Maximum Pool Size=1");
+        await _first.FailOverToAsync(_second, TimeSpan.Zero);
+        await InsertAsync(database, 1);
+
+        await _first.SwapDataAsync(_second);
+        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 2)));
+        Assert.Empty(await ReadAsync(Open(_first.ConnectionString)));
+    }
+
+    [Fact]
+    public async Task A_role_that_may_not_read_the_timeline_can_still_use_the_database()
+    {
+        await Open(_first.ConnectionString).ExecuteAsync(
+            "CREATE ROLE limited LOGIN PASSWORD 'limited'; GRANT SELECT ON journal TO limited; REVOKE EXECUTE ON FUNCTION pg_control_system FROM PUBLIC", []);
+        Assert.Empty(await ReadAsync(Open(new NpgsqlConnectionStringBuilder(_first.ConnectionString) { Username = "limited", Password = "limited" }.ToString())));
+    }
+
+    private static void AssertFenced(Exception failure) => Assert.Contains("fence", DatabaseFault.Describe(failure), StringComparison.Ordinal);
+
+    private static Database Open(string connectionString) => Database.Open(DatabaseProvider.PostgreSql, connectionString);
+
+    private static Task InsertAsync(Database database, long number) =>
+        new JournalTable(database).InsertAsync([new SerializedRecord("subscription-a", number, 1, [1], "m", 1, "writer")]);
+
+    private static Task<List<long>> ReadAsync(Database database) => database.ReadAsync(connection => connection.QueryToListAsync<long>(Numbers));
+}

@@ -134,6 +134,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'webhook_database_records_lost_since_seconds{instance="a"}', values: '0x2 1772366402x2' }
+      - { series: 'webhook_database_records_lost_since_seconds{instance="b"}', values: '0x2 1772366400x2' }
+      - { series: 'webhook_database_records_lost_since_seconds{instance="restarted"}', values: '0x5' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: WebhookDatabaseLostRecords, exp_alerts: [] }
+      - eval_time: 3m
+        alertname: WebhookDatabaseLostRecords
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: 'The database has gone back in time. Records written since 2026-03-01 12:00:00 +0000 UTC may be lost.', runbook: docs/monitoring.md#webhookdatabaselostrecords }
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_certificate_remaining_seconds{certificate="https",instance="a"}', values: '1296000x5 864000x5' }
     alert_rule_test:
       - { eval_time: 5m, alertname: WebhookCertificateEnding, exp_alerts: [] }

@@ -59,6 +59,13 @@ groups:
           summary: "The journal is failing on {{ $labels.instance }}: events are being rejected as Overloaded."
           runbook: docs/monitoring.md#webhookjournalfailing
 
+      - alert: WebhookDatabaseLostRecords
+        expr: min(webhook_database_records_lost_since_seconds > 0)
+        labels: { severity: critical }
+        annotations:
+          summary: "The database has gone back in time. Records written since {{ $value | humanizeTimestamp }} may be lost."
+          runbook: docs/monitoring.md#webhookdatabaselostrecords
+
       - alert: WebhookMemoryFull
         # Usage fluctuates under memory pressure, as subscriptions are evicted and reloaded.
         expr: max by (instance) (max_over_time(webhook_memory_used[5m])) >= 0.5

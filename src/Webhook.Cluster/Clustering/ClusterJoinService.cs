@@ -22,6 +22,7 @@ internal sealed partial class ClusterJoinService(
     MemberTable members,
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
     JoinStatus status,
+    DatabaseLosses losses,
     TimeProvider clock,
     ILogger<ClusterJoinService> log
 ) : BackgroundService
@@ -182,15 +183,18 @@ internal sealed partial class ClusterJoinService(
         var self = $"{cluster.SelfAddress}";
         var nonMembers = new PresenceTimer<string>(clock);
         var silent = new SilentMembers(clock);
+        var heartbeats = new OwnHeartbeats(process);
         while (!cluster.System.WhenTerminated.IsCompleted && !stopping.IsCancellationRequested)
         {
             DownDeliveringMembers(cluster);
             var rows = await ReadAsync(stopping);
+            var peers = cluster.State.Members.Select(m => $"{m.Address}").Where(a => a != self).ToHashSet(StringComparer.Ordinal);
             if (rows is not null && !cluster.IsTerminated)
             {
-                var own = cluster.State.Members.Select(m => $"{m.Address}").ToHashSet(StringComparer.Ordinal);
                 string[] others = [.. rows.Where(r => r.Recent && r.Process != process).Select(r => r.Address)];
-                if (written && rows.All(r => r.Process != process) && Array.Exists(others, o => o == self || !own.Contains(o)))
+                if (written
+                    && rows.All(r => r.Process != process)
+                    && rows.Any(r => r.Recent && heartbeats.IsFromSuccessor(r, peers)))
                 {
                     // A node that bootstraps a cluster deletes the rows of members that it considers dead, so this node was
                     // replaced.
@@ -199,12 +203,12 @@ internal sealed partial class ClusterJoinService(
                     return;
                 }
 
-                ResolveSplitBrain(cluster, nonMembers, own, others);
+                ResolveSplitBrain(cluster, nonMembers, [self, .. peers], others);
             }
 
             // Write only after a successful read. Otherwise this node could restore its deleted row without noticing that it was
             // replaced.
-            var hasWritten = rows is not null && await TryAsync(token => members.HeartbeatAsync(self, process, token), stopping);
+            var hasWritten = rows is not null && await HeartbeatAsync(self, process, heartbeats, peers, stopping);
             written |= hasWritten;
             var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
             foreach (var member in silent.Observe(reachable, hasWritten ? rows : null))
@@ -213,6 +217,28 @@ internal sealed partial class ClusterJoinService(
             }
 
             await PauseAsync(HeartbeatInterval, cluster.System, stopping);
+        }
+    }
+
+    private async Task<bool> HeartbeatAsync(
+        string self, string process, OwnHeartbeats heartbeats, HashSet<string> peers, CancellationToken stopping)
+    {
+        // Confirm only what finished in time: a commit that is cancelled while it waits for a standby reports success.
+        if (await TryAsync<long?>(async token => await members.HeartbeatAsync(self, process, Check, token), stopping)
+            is not { } seenAt)
+        {
+            return false;
+        }
+
+        heartbeats.Confirmed(seenAt);
+        return true;
+
+        void Check(long now, IReadOnlyList<MemberHeartbeat> rows)
+        {
+            if (heartbeats.Writing(now, rows, peers) is { } loss)
+            {
+                losses.Report(loss);
+            }
         }
     }
 

@@ -27,19 +27,34 @@ public sealed class MemberTable(Database database)
     /// <summary>Rows without a heartbeat for this long are deleted.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
 
-    /// <summary>
-    /// Writes a heartbeat for <paramref name="process"/> at <paramref name="address"/>, and deletes expired rows.
-    /// </summary>
+    /// <summary>Whether a heartbeat is old enough to be deleted. Both times are Unix milliseconds.</summary>
+    public static bool HasExpired(long seenAt, long now) => Math.Abs(now - seenAt) > Retention.TotalMilliseconds;
+
+    /// <summary>Writes a heartbeat and deletes expired rows. Returns the heartbeat's time.</summary>
+    /// <param name="address">The node's address.</param>
+    /// <param name="process">The node's <see cref="ProcessIdentity"/>.</param>
+    /// <param name="beforeCommit">
+    /// Gets the heartbeat's time and the rows that the transaction found. A separate query could read them from a replica, or
+    /// from the primary just before it fails.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the write.</param>
     /// <exception cref="DbException">The database is unavailable.</exception>
-    public async Task HeartbeatAsync(string address, string process, CancellationToken cancellationToken)
+    public async Task<long> HeartbeatAsync(
+        string address, string process, Action<long, IReadOnlyList<MemberHeartbeat>>? beforeCommit = null,
+        CancellationToken cancellationToken = default)
     {
         await database.EnsureAsync(Definition, cancellationToken);
+        var now = 0L;
         await database.WriteAsync(async connection =>
         {
-            var now = await NowAsync(connection, cancellationToken);
-            var (past, future) = (now - (long)Retention.TotalMilliseconds, now + (long)Retention.TotalMilliseconds);
-            await DeleteAsync(
-                connection.GetTable<MemberRow>().Where(r => r.SeenAt < past || r.SeenAt > future), cancellationToken);
+            now = await NowAsync(connection, cancellationToken);
+            var rows = await RowsAsync(connection, cancellationToken);
+            foreach (var expired in rows.Where(r => HasExpired(r.SeenAt, now)))
+            {
+                await connection.GetTable<MemberRow>().Where(r => r.Address == expired.Address && r.SeenAt == expired.SeenAt)
+                    .DeleteAsync(cancellationToken);
+            }
+
             await connection
                 .InsertOrReplaceAsync(
                     new MemberRow
@@ -49,7 +64,9 @@ public sealed class MemberTable(Database database)
                         Process = process,
                     },
                     token: cancellationToken);
+            beforeCommit?.Invoke(now, rows.ConvertAll(r => new MemberHeartbeat(r.Address, r.Process, r.SeenAt, Recent: false)));
         }, cancellationToken);
+        return now;
     }
 
     /// <summary>Deletes the row of <paramref name="process"/>.</summary>

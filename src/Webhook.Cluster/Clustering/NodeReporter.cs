@@ -16,7 +16,7 @@ public sealed class NodeReporter : ReceiveActor
 /// <summary>Builds this node's <see cref="NodeReport"/>.</summary>
 internal sealed class NodeState(
     ActivityHistory history, DeliveryLimiter limiter, HealthGauges health, CertificateGauges certificates,
-    RejectionLog rejections, Func<TimeSpan> listLag)
+    RejectionLog rejections, DatabaseLosses losses, Func<TimeSpan> listLag)
 {
     public NodeReport Report()
     {
@@ -34,6 +34,7 @@ internal sealed class NodeState(
             health.Faults)
         {
             Warnings = certificates.Warnings.Concat(rejections.Warnings).ToList() is { Count: > 0 } warnings ? warnings : null,
+            RecordsLostSince = losses.Since,
         };
     }
 }

@@ -60,6 +60,7 @@ internal static class ServiceSetup
         .AddSingleton<MemberTable>()
         .AddSingleton<JournalHealthCheck>()
         .AddSingleton<JoinStatus>()
+        .AddSingleton<DatabaseLosses>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
             s,
             new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(

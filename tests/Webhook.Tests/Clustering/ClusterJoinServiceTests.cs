@@ -79,12 +79,13 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "it founded a cluster");
         await UntilAsync(() => Cluster.IsTerminated, "it ended", $"{Cluster.SelfAddress}");
         Assert.Contains(_lines, l => l.Contains("replaced this node", StringComparison.Ordinal));
+        Assert.DoesNotContain(_lines, l => l.Contains("back in time", StringComparison.Ordinal));
     }
 
     [Fact]
     public async Task Time_in_which_the_database_was_read_only_does_not_count_against_its_members()
     {
-        await _table.HeartbeatAsync(B, B, CancellationToken.None);
+        await _table.HeartbeatAsync(B, B);
         _isReadOnly = true;
         await JoinAsync();
         await UntilAsync(() => _lines.Count(l => l.Contains("read-only replica", StringComparison.Ordinal)) >= 2, "a minute has passed");
@@ -100,7 +101,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private Task JoinAsync()
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), _clock, _logging.CreateLogger<ClusterJoinService>());
+        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>()), _clock, _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 
@@ -110,7 +111,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         {
             foreach (var address in elsewhere)
             {
-                await _table.HeartbeatAsync(address, address, CancellationToken.None);
+                await _table.HeartbeatAsync(address, address);
             }
 
             _clock.Advance(TimeSpan.FromSeconds(1));

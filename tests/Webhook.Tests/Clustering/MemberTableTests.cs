@@ -25,9 +25,9 @@ public sealed class MemberTableTests : IDisposable
     public async Task Members_are_in_the_table_until_they_leave()
     {
         Assert.Empty(await ReadAsync());
-        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
-        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
-        await _table.HeartbeatAsync(B, "b", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a");
+        await _table.HeartbeatAsync(A, "a");
+        await _table.HeartbeatAsync(B, "b");
         Assert.Equal([(A, "a", true), (B, "b", true)], await ReadAsync());
         await _table.ForgetAsync("b", CancellationToken.None);
         Assert.Equal([(A, "a", true)], await ReadAsync());
@@ -50,7 +50,7 @@ public sealed class MemberTableTests : IDisposable
     public async Task Row_without_a_heartbeat_for_an_hour_is_deleted(int hours)
     {
         await HeartbeatAsync(B, TimeSpan.FromHours(hours));
-        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a");
         Assert.Equal([(A, "a", true)], await ReadAsync());
     }
 
@@ -60,7 +60,7 @@ public sealed class MemberTableTests : IDisposable
         await ExecuteAsync("CREATE TABLE webhook_members (address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL)");
         const string older = $"INSERT INTO webhook_members (address, seen_at) VALUES ('{B}', 0) ON CONFLICT (address) DO UPDATE SET seen_at = 0";
         await ExecuteAsync(older);
-        await _table.HeartbeatAsync(A, "a", CancellationToken.None);
+        await _table.HeartbeatAsync(A, "a");
         await ExecuteAsync(older);
         Assert.Equal([(A, "a", true), (B, null, false)], await ReadAsync());
     }
@@ -68,7 +68,7 @@ public sealed class MemberTableTests : IDisposable
     [Fact]
     public async Task Only_one_process_gets_the_claim_and_bootstrapping_deletes_dead_members()
     {
-        await _table.HeartbeatAsync(B, "dead", CancellationToken.None);
+        await _table.HeartbeatAsync(B, "dead");
         Assert.False(await _table.ClaimAsync(A, "a", [], bootstraps: false, CancellationToken.None));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
         Assert.True(await _table.ClaimAsync(A, "a", dead, bootstraps: false, CancellationToken.None));
@@ -83,13 +83,13 @@ public sealed class MemberTableTests : IDisposable
     {
         await HeartbeatAsync(B, TimeSpan.FromSeconds(-10));
         var dead = await _table.ReadAsync(TimeSpan.FromMinutes(1), CancellationToken.None);
-        await _table.HeartbeatAsync(B, "process", CancellationToken.None);
+        await _table.HeartbeatAsync(B, "process");
         Assert.False(await _table.ClaimAsync(A, "a", dead, bootstraps: true, CancellationToken.None));
     }
 
     private async Task HeartbeatAsync(string address, TimeSpan ago)
     {
-        await _table.HeartbeatAsync(address, "process", CancellationToken.None);
+        await _table.HeartbeatAsync(address, "process");
         await ExecuteAsync($"UPDATE webhook_members SET seen_at = seen_at + {(long)ago.TotalMilliseconds}");
     }
 

@@ -104,6 +104,15 @@ public sealed class AlertsTests
         Assert.Matches("^1 .*3 hours behind", alert.Text);
     }
 
+    [Fact]
+    public void A_database_that_lost_records_is_an_error_with_the_time_although_all_nodes_are_healthy()
+    {
+        var report = Healthy with { RecordsLostSince = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero) };
+        var alert = Assert.Single(In(Overview(Normal, report, Member(Second))));
+        Assert.Equal(Severity.Error, alert.Severity);
+        Assert.Contains("2026-03-01 12:00:07 UTC", alert.Text, StringComparison.Ordinal);
+    }
+
     private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.From(overview);
 
     private static MemberView Member(string address) => new(address, [], "Up", true, "0.1.0", false);

@@ -170,7 +170,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await frozen.ExecuteAsync("INSERT INTO webhook_members (address, seen_at) VALUES ('frozen', 0)");
 
         var members = new MemberTable(database);
-        await members.HeartbeatAsync("akka.tcp://webhook@127.0.0.1:1", "1", CancellationToken.None);
+        await members.HeartbeatAsync("akka.tcp://webhook@127.0.0.1:1", "1");
         await members.ForgetAsync("1", CancellationToken.None);
         var snapshots = Akka.Persistence.Persistence.Instance.Apply(node.System).SnapshotStoreFor("");
         Assert.IsType<DeleteSnapshotsSuccess>(

@@ -28,6 +28,14 @@ internal static class Alerts
 
     private static IEnumerable<Alert> ForNodes(OverviewData overview)
     {
+        if (overview.Reports.Values.Min(report => report?.RecordsLostSince) is { } since)
+        {
+            yield return new Alert(
+                Severity.Error,
+                $"The database has gone back in time, so records written since {since.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC may "
+                    + "be lost. Have senders resend the events since then, and repeat changes to subscriptions.");
+        }
+
         foreach (var member in overview.Cluster.Members)
         {
             var name = member.Address[(member.Address.IndexOf('@', StringComparison.Ordinal) + 1)..];

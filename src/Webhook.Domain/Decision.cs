@@ -1,5 +1,6 @@
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -19,6 +20,9 @@ public sealed record Decision(IReadOnlyList<SubscriptionEvent> Events, CommandRe
 /// <summary>The reply to a command.</summary>
 public abstract record CommandReply
 {
+    /// <summary>Whether the reply says that an earlier command was stored, as the reply to a retry does.</summary>
+    internal bool ConfirmsStoredState => this is View or Direct { Message: Duplicate };
+
     /// <summary>A reply whose content is known before the command's records are written.</summary>
     public sealed record Direct(object Message) : CommandReply;
 

@@ -10,8 +10,8 @@ public sealed partial class SubscriptionMachine
 
     private bool _isEvictable;
 
-    /// <summary>The latest state that is known to be in the database.</summary>
-    private (long Sequence, long ControlVersion, long LastNumber) _verified;
+    /// <summary>The last record that a database check has found; 0 if the subscription has been used since.</summary>
+    private long _verifiedRecord;
 
     // compat: 0.4
     /// <summary>
@@ -26,15 +26,10 @@ public sealed partial class SubscriptionMachine
     public bool HasUnrecordedAttempts => HasOpenAttempts || _writes.IsWritingAttempt;
 
     /// <summary>
-    /// Whether the actor must check, before it stops, that a database failover has not lost its latest records. The next write
-    /// would notice, but there may be none. A lost delivery record alone is harmless: the event is delivered again.
+    /// Whether the state must not be discarded yet, because a database failover may have lost its latest records. That includes
+    /// recovered records. The next write would notice, but there may be none.
     /// </summary>
-    public bool NeedsDatabaseCheck =>
-        Durable.Generation > 0
-        && Durable.Sequence > _verified.Sequence
-        && (Durable.Held.Count > 0
-            || Durable.ControlVersion != _verified.ControlVersion
-            || Durable.LastNumber != _verified.LastNumber);
+    public bool NeedsDatabaseCheck => Durable.Generation > 0 && Durable.Sequence > _verifiedRecord;
 
     private bool HasOpenAttempts =>
         !InFlight.Attempts.IsEmpty || !InFlight.Unrecorded.IsEmpty || InFlight.FailureAwaitingProbe is not null;
@@ -60,12 +55,9 @@ public sealed partial class SubscriptionMachine
     /// <summary>Resumes delivery after recovery. A pending retry keeps its number and due time.</summary>
     /// <param name="writeFailureBackoff">Delays all POSTs if the previous incarnation failed to record an attempt.</param>
     /// <param name="now">The current time.</param>
-    /// <param name="isUnconfirmed">Whether the previous incarnation's last write failed. It may still be committed.</param>
-    public void Recovered(Backoff? writeFailureBackoff, DateTimeOffset now, bool isUnconfirmed = false)
+    public void Recovered(Backoff? writeFailureBackoff, DateTimeOffset now)
     {
         _writes.Ahead = Durable;
-        _writes.IsLastRecordUnconfirmed = isUnconfirmed;
-        DatabaseVerified(Durable);
         if (writeFailureBackoff is not null)
         {
             // Copy only when needed, so that idle subscriptions keep sharing one InFlightAttempts instance.
@@ -86,8 +78,7 @@ public sealed partial class SubscriptionMachine
     }
 
     /// <summary>Notes that the database has every record up to <paramref name="state"/>.</summary>
-    public void DatabaseVerified(SubscriptionState state) =>
-        _verified = (state.Sequence, state.ControlVersion, state.LastNumber);
+    public void DatabaseVerified(SubscriptionState state) => _verifiedRecord = state.Sequence;
 
     /// <summary>The snapshot store saved the snapshot at <paramref name="sequence"/>.</summary>
     public void SnapshotSaved(long sequence)
@@ -118,11 +109,14 @@ public sealed partial class SubscriptionMachine
 
     private void DeleteExpired(DeleteExpired command, object replyTo, DateTimeOffset now)
     {
-        var remaining = _writes.IsWriting ? Durable : RetentionRules.Expire(Durable, command.EndedBefore);
+        // A pending change, such as a reactivation, was decided on the state as it is. Events and duplicates are unaffected.
+        var remaining =
+            Ahead.ControlVersion == Durable.ControlVersion ? RetentionRules.Expire(Durable, command.EndedBefore) : Durable;
         var isChanged = !ReferenceEquals(remaining, Durable);
         if (isChanged)
         {
-            Durable = _writes.Ahead = remaining;
+            Durable = remaining;
+            _writes.UpdateStates(state => RetentionRules.Expire(state, command.EndedBefore));
             _list.Report(Durable, now, always: true);
         }
 

@@ -82,13 +82,23 @@ public sealed partial class SubscriptionMachine
     /// <summary>Handles an event, a command or a query. <paramref name="replyTo"/> gets exactly one reply.</summary>
     public void Receive(ISubscriptionMessage message, object replyTo, DateTimeOffset now)
     {
+        _verifiedRecord = 0;
         switch (message)
         {
             case SubscriptionQuery query:
                 _effects.Reply(replyTo, SubscriptionViews.Query(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
                 break;
-            case SubscriptionCommand command when InFlight.IsStopping || LacksMemoryFor(command):
+            case SubscriptionCommand command when InFlight.IsStopping:
                 _effects.Reply(replyTo, TemporaryRejection(command));
+                break;
+            case SubscriptionCommand command when LacksMemoryFor(command):
+                _effects.Reply(replyTo, TemporaryRejection(command));
+                if (command is AcceptEvent
+                    && AcceptanceRules.ResumeAfterRejection(Ahead, "memory is scarce", now) is [var resumed])
+                {
+                    _writes.Append(resumed, now);
+                }
+
                 break;
             case AcceptEvent accept:
                 var isBuffered = _writes.Accept(accept, replyTo, now);

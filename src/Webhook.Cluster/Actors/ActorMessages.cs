@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Event;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
@@ -25,6 +26,13 @@ internal sealed record PayloadsDeleted(Exception? Failure) : INoSerializationVer
 /// </summary>
 internal sealed record DatabaseChecked(SubscriptionState State, long RestoredRecords, Exception? Failure)
     : INoSerializationVerificationNeeded;
+
+/// <summary>Tells the actors on a node that the database has gone back in time, so that they restore their records.</summary>
+internal sealed record DatabaseLostRecords
+    : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout, IDeadLetterSuppression
+{
+    public static readonly DatabaseLostRecords Instance = new();
+}
 
 /// <summary>Asks the actor to release its state, because the node is short of memory.</summary>
 internal sealed record EvictionRequested : INoSerializationVerificationNeeded

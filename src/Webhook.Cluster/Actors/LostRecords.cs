@@ -13,13 +13,10 @@ namespace Webhook.Cluster.Actors;
 /// <summary>
 /// Restores a subscription's state if the database lacks its latest records, as after a failover to a lagging standby.
 /// </summary>
-public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock)
+public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock) : ILostRecords
 {
     private readonly HighestSequenceNumbers _highest = new(database);
 
-    /// <summary>Stores <paramref name="known"/>, a state that was already durable, unless the database still has it.</summary>
-    /// <returns>The number of missing records.</returns>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known)
     {
         var id = SubscriptionActor.PersistenceIdOf(subscriptionId);

@@ -8,11 +8,15 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Actors;
 
 // Failed writes, and repair after a database failover. A standby that lagged behind lacks records that the primary had already
-// confirmed. The actor still has their state in memory, and restores it: after a failed write, or before it stops.
+// confirmed, so a state leaves memory only after a database check. If the actor is stopped without one, as by a failed write or
+// a shard restart, StoppedActors keeps the state and the next incarnation makes the check.
 public sealed partial class SubscriptionActor
 {
-    /// <summary>Whether this incarnation started after a failed write, and no write has succeeded since.</summary>
-    private bool _hasWriteFailure;
+    /// <summary>Set from the end of recovery until the actor stops. A partly recovered state is never kept.</summary>
+    private bool _isRunning;
+
+    /// <summary>Whether this incarnation started with a backoff, and no write has succeeded since.</summary>
+    private bool _hasBackoff;
 
     private AfterCheck _afterCheck;
 
@@ -21,6 +25,7 @@ public sealed partial class SubscriptionActor
     {
         /// <summary>No check is running.</summary>
         None,
+        Continue,
         Passivate,
         Evict,
         Stop,
@@ -32,13 +37,13 @@ public sealed partial class SubscriptionActor
     protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr)
     {
         base.OnPersistRejected(cause, @event, sequenceNr);
-        OnWriteFailed();
+        _services.Meter.JournalFailed();
         Context.Stop(Self);
     }
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        OnWriteFailed();
+        _services.Meter.JournalFailed();
         base.OnPersistFailure(cause, @event, sequenceNr);
     }
 
@@ -55,22 +60,40 @@ public sealed partial class SubscriptionActor
     protected override bool AroundReceive(Receive receive, object message) =>
         (IsRecovering && message is (WriteMessagesSuccessful or WriteMessagesFailed)) || base.AroundReceive(receive, message);
 
-    /// <summary>
-    /// Leaves the state for the next incarnation. If an attempt could not be recorded, that incarnation backs off before it
-    /// repeats the POST; otherwise the endpoint would get the event every few seconds.
-    /// </summary>
-    private void OnWriteFailed()
+    protected override void PreRestart(Exception reason, object message)
     {
-        _services.Meter.JournalFailed();
-        _services.WriteFailures.Add(_id, _machine.Snapshot, _machine.HasUnrecordedAttempts, Now);
+        OnStopped();
+        base.PreRestart(reason, message);
     }
 
-    private void ClearWriteFailure()
+    protected override void PostStop()
     {
-        if (_hasWriteFailure)
+        OnStopped();
+        base.PostStop();
+    }
+
+    private void OnStopped()
+    {
+        if (_isRunning && _machine.HasUnrecordedAttempts)
         {
-            _hasWriteFailure = false;
-            _services.WriteFailures.Remove(_id);
+            _services.Stopped.AddBackoff(_id, Now);
+        }
+
+        _machine.Stopped();
+        if (_isRunning && _machine.NeedsDatabaseCheck)
+        {
+            _services.Stopped.AddState(_id, _machine.Snapshot, Now);
+        }
+
+        _isRunning = false;
+    }
+
+    private void EndBackoff()
+    {
+        if (_hasBackoff)
+        {
+            _hasBackoff = false;
+            _services.Stopped.RemoveBackoff(_id);
         }
     }
 
@@ -86,8 +109,7 @@ public sealed partial class SubscriptionActor
             return;
         }
 
-        var failure = _services.WriteFailures.Find(_id, LastSequenceNr);
-        if (failure?.LastKnown is { } lastKnown)
+        if (_services.Stopped.FindLostState(_id, LastSequenceNr) is { } lastKnown)
         {
             RestoreLostRecords(lastKnown);
             Become(Restoring());
@@ -102,15 +124,16 @@ public sealed partial class SubscriptionActor
                 _id, _machine.MissingRecords);
         }
 
-        _hasWriteFailure = failure is not null;
-        if (failure?.Backoff is { } backoff)
+        var backoff = _services.Stopped.FindBackoff(_id);
+        if (backoff is not null)
         {
             Log.Info(
-                "Subscription {0}: the last journal write failed; delaying delivery until {1:O} or until a write succeeds", _id,
+                "Subscription {0}: an attempt was not recorded; delaying delivery until {1:O} or until a write succeeds", _id,
                 backoff.Until);
         }
 
-        _machine.Recovered(failure?.Backoff, Now, isUnconfirmed: failure is not null);
+        (_isRunning, _hasBackoff) = (true, backoff is not null);
+        _machine.Recovered(backoff, Now);
     }
 
     /// <summary>
@@ -134,24 +157,20 @@ public sealed partial class SubscriptionActor
         };
     }
 
-    /// <summary>
-    /// Stops, so that the next incarnation recovers the restored records. The failover may also have lost the shard's record of
-    /// this entity; passivating and waking it makes the shard remember it again.
-    /// </summary>
+    /// <summary>Stops, so that the next incarnation recovers the restored records.</summary>
     private void OnRestored(DatabaseChecked result, List<(ISubscriptionMessage Message, IActorRef Sender)> buffered)
     {
         LogResult(result);
         if (result.Failure is null)
         {
-            Context.Parent.Tell(new Passivate(StopPassivated.Instance));
-            WakeNextIncarnation();
+            RestartThroughShard();
         }
 
         foreach (var (message, sender) in buffered)
         {
             if (result.Failure is null)
             {
-                _services.Region().Tell(message as Rerouted ?? new Rerouted(message), sender);
+                _services.Region.ActorRef.Tell(message as Rerouted ?? new Rerouted(message), sender);
             }
             else if (message is SubscriptionCommand command)
             {
@@ -162,7 +181,7 @@ public sealed partial class SubscriptionActor
         Context.Stop(Self);
     }
 
-    /// <summary>Verifies that the database has the latest records before the actor discards its copy of them.</summary>
+    /// <summary>Verifies that the database has the latest records, and restores those that it lacks.</summary>
     private void CheckDatabase(AfterCheck next)
     {
         if (_afterCheck == AfterCheck.None)
@@ -184,6 +203,9 @@ public sealed partial class SubscriptionActor
 
         switch (next)
         {
+            case not AfterCheck.Stop when result.RestoredRecords > 0:
+                RestartThroughShard();
+                break;
             case AfterCheck.Passivate when result.Failure is null:
                 PassivateIfIdle();
                 break;
@@ -201,15 +223,23 @@ public sealed partial class SubscriptionActor
         }
     }
 
-    private void RestoreLostRecords(SubscriptionSnapshot known) => _services.RestoreLostRecords(_id, known).PipeTo(
+    private void RestoreLostRecords(SubscriptionSnapshot known) => _services.LostRecords.RestoreAsync(_id, known).PipeTo(
         Self,
         success: restored => new DatabaseChecked(known.State, restored, null),
         failure: e => new DatabaseChecked(known.State, 0, e));
 
     /// <summary>
-    /// Starts the next incarnation explicitly, because the failover may also have lost the shard's remember-entities record.
+    /// The failover may also have lost the shard's record of this entity and its row in the subscription list. Passivating and
+    /// waking the actor writes both again.
     /// </summary>
-    private void WakeNextIncarnation() => _services.Region().Tell(new GetSubscription(_id), ActorRefs.Nobody);
+    private void RestartThroughShard()
+    {
+        _isPassivating = true;
+        Context.Parent.Tell(new Passivate(StopPassivated.Instance));
+        WakeNextIncarnation();
+    }
+
+    private void WakeNextIncarnation() => _services.Region.ActorRef.Tell(new GetSubscription(_id), ActorRefs.Nobody);
 
     private void LogResult(DatabaseChecked result)
     {

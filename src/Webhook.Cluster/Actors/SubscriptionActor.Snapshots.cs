@@ -23,7 +23,7 @@ public sealed partial class SubscriptionActor
 
     public void DeleteOlderSnapshots(long sequence) => DeleteSnapshots(new SnapshotSelectionCriteria(sequence - 1));
 
-    public void DeletePayloads(PayloadDeletion deletion) => _services.DeletePayloads(deletion).PipeTo(
+    public void DeletePayloads(PayloadDeletion deletion) => _services.Pruner.RunAsync(deletion).PipeTo(
         Self,
         success: static () => new PayloadsDeleted(null),
         failure: static e => new PayloadsDeleted(e));

@@ -77,7 +77,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 break;
             case ISubscriptionMessage late when _isPassivating:
                 // The shard is about to forget this entity, so new work must go to the next incarnation.
-                _services.Region().Tell(new Rerouted(late), Sender);
+                _services.Region.ActorRef.Tell(new Rerouted(late), Sender);
                 break;
             case ISubscriptionMessage request:
                 OnSubscriptionMessage(request);
@@ -108,6 +108,13 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 break;
             case EvictionRequested:
                 _machine.EvictionRequested(Now);
+                break;
+            case DatabaseLostRecords:
+                if (_afterCheck == AfterCheck.None && !_isPassivating && _machine.Durable.Generation > 0)
+                {
+                    CheckDatabase(AfterCheck.Continue);
+                }
+
                 break;
             case DatabaseChecked result:
                 OnDatabaseChecked(result);
@@ -295,18 +302,18 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         };
     }
 
-    public void NotifyOperators(AcceptEvent notification) => _services.NotifyOperators(notification).PipeTo(
+    public void NotifyOperators(AcceptEvent notification) => _services.Operators.NotifyAsync(notification).PipeTo(
         Self,
         success: static receipt => new NotificationEnded(receipt),
         failure: static _ => new NotificationEnded(null));
 
-    public void UpdateList(SubscriptionListRow row) => _services.UpdateList(row);
+    public void UpdateList(SubscriptionListRow row) => _services.List.Update(row);
 
     public void Accepting(object replyTo) => (replyTo as TracedSender)?.BeginWriting();
 
     public void Recorded(SubscriptionEvent record, IReadOnlyList<RecordOutcome> deliveries)
     {
-        ClearWriteFailure();
+        EndBackoff();
         _services.Meter.RecordLatency(deliveries, _machine.Durable.CreationRecord);
         foreach (var part in record.Parts)
         {
@@ -374,17 +381,5 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             Context.Stop(Self);
         }
-    }
-
-    protected override void PreRestart(Exception reason, object message)
-    {
-        _machine.Stopped();
-        base.PreRestart(reason, message);
-    }
-
-    protected override void PostStop()
-    {
-        _machine.Stopped();
-        base.PostStop();
     }
 }

@@ -1,4 +1,4 @@
-using Akka.Actor;
+using Akka.Hosting;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Telemetry;
 using Webhook.Delivery;
@@ -18,14 +18,13 @@ namespace Webhook.Cluster.Actors;
 /// writes of unrelated subscriptions would fail.</param>
 /// <param name="Meter">Counts receipts, attempts and journal failures.</param>
 /// <param name="Outcomes">Logs the outcomes of attempts.</param>
-/// <param name="WriteFailures">Subscriptions whose last write failed.</param>
+/// <param name="Stopped">What earlier incarnations have left for the next.</param>
 /// <param name="Region">The shard region, for rerouting messages.</param>
-/// <param name="NotifyOperators">Sends a notification to the operators' subscription. Returns a rejection if that subscription
-/// does not exist or does not reply.</param>
-/// <param name="DeletePayloads">Deletes payloads from the journal.</param>
-/// <param name="UpdateList">Writes a row of the subscription list.</param>
+/// <param name="Operators">Sends notifications to the operators' subscription.</param>
+/// <param name="Pruner">Deletes payloads from the journal.</param>
+/// <param name="List">Writes rows of the subscription list.</param>
 /// <param name="Memory">The memory budget for queued events.</param>
-/// <param name="RestoreLostRecords">Stores a state if the database lacks its latest records. Returns how many it lacked.</param>
+/// <param name="LostRecords">Repairs the journal after a failover.</param>
 public sealed record SubscriptionServices(
     DeliveryPolicy Policy,
     TimeSpan PassivateAfter,
@@ -35,10 +34,34 @@ public sealed record SubscriptionServices(
     SemaphoreSlim Admission,
     WebhookMeter Meter,
     DeliveryLog Outcomes,
-    WriteFailures WriteFailures,
-    Func<IActorRef> Region,
-    Func<AcceptEvent, Task<Receipt>> NotifyOperators,
-    Func<PayloadDeletion, Task> DeletePayloads,
-    Action<SubscriptionListRow> UpdateList,
+    StoppedActors Stopped,
+    IRequiredActor<SubscriptionActor> Region,
+    IOperatorNotifier Operators,
+    IJournalPruner Pruner,
+    ISubscriptionListWriter List,
     MemoryBudget Memory,
-    Func<string, SubscriptionSnapshot, Task<long>> RestoreLostRecords);
+    ILostRecords LostRecords);
+
+public interface IOperatorNotifier
+{
+    /// <summary>Returns a rejection if the operators' subscription does not exist or does not reply.</summary>
+    Task<Receipt> NotifyAsync(AcceptEvent notification);
+}
+
+public interface IJournalPruner
+{
+    Task RunAsync(PayloadDeletion deletion);
+}
+
+public interface ISubscriptionListWriter
+{
+    void Update(SubscriptionListRow row);
+}
+
+public interface ILostRecords
+{
+    /// <summary>Stores <paramref name="known"/>, a state that was already durable, unless the database still has it.</summary>
+    /// <returns>The number of missing records.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known);
+}

@@ -10,12 +10,12 @@ internal static class SubscriptionSharding
 {
     /// <summary>Starts the shard region. The actor registry has it under <see cref="SubscriptionActor"/>.</summary>
     public static AkkaConfigurationBuilder WithSubscriptionRegion(
-        this AkkaConfigurationBuilder builder, Func<ActorSystem, IActorRegistry, SubscriptionServices> createServices) =>
+        this AkkaConfigurationBuilder builder, Func<ActorSystem, SubscriptionServices> createServices) =>
         builder.WithShardRegion<SubscriptionActor>(
             SubscriptionMessageExtractor.TypeName,
-            (system, registry, _) =>
+            (system, _, _) =>
             {
-                var services = createServices(system, registry);
+                var services = createServices(system);
                 return id => SubscriptionActor.Props(id, services);
             },
             new SubscriptionMessageExtractor(),

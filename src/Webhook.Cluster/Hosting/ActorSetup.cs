@@ -20,12 +20,6 @@ namespace Webhook.Cluster.Hosting;
 internal static class ActorSetup
 {
     /// <summary>
-    /// The longest delay of POSTs after failed writes. Matches the default retry interval; by then, operators will have noticed
-    /// the database outage.
-    /// </summary>
-    private static readonly TimeSpan MaxWriteBackoff = TimeSpan.FromMinutes(5);
-
-    /// <summary>
     /// The maximum number of events per node that may await a journal write. Half of the journal's <c>buffer-size</c>; the other
     /// half is reserved for other records.
     /// </summary>
@@ -33,7 +27,7 @@ internal static class ActorSetup
 
     public static AkkaConfigurationBuilder WithWebhookActors(this AkkaConfigurationBuilder builder, IServiceProvider services) =>
         builder.AddHocon(MessagesSerializer.Config, HoconAddMode.Prepend)
-            .WithSubscriptionRegion((system, registry) => CreateSubscriptionServices(system, registry, services))
+            .WithSubscriptionRegion(system => CreateSubscriptionServices(system, services))
             .WithActors(
                 (system, registry) =>
                 {
@@ -57,11 +51,9 @@ internal static class ActorSetup
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
                 });
 
-    private static SubscriptionServices CreateSubscriptionServices(
-        ActorSystem system, IActorRegistry registry, IServiceProvider services)
+    private static SubscriptionServices CreateSubscriptionServices(ActorSystem system, IServiceProvider services)
     {
         var options = services.GetRequiredService<WebhookOptions>();
-        var delivery = options.Delivery;
         var self = Akka.Cluster.Cluster.Get(system).SelfAddress;
         return new SubscriptionServices(
             services.GetRequiredService<DeliveryPolicy>(),
@@ -72,13 +64,12 @@ internal static class ActorSetup
             new SemaphoreSlim(MaxPendingEvents),
             services.GetRequiredService<WebhookMeter>(),
             services.GetRequiredService<DeliveryLog>(),
-            new WriteFailures(
-                delivery.Interval < MaxWriteBackoff ? delivery.Interval : MaxWriteBackoff),
-            registry.Get<SubscriptionActor>,
-            notification => services.GetRequiredService<SubscriptionClient>().SendAsync(notification, CancellationToken.None),
-            services.GetRequiredService<JournalPruner>().RunAsync,
-            services.GetRequiredService<SubscriptionListWriter>().Update,
+            services.GetRequiredService<StoppedActors>(),
+            services.GetRequiredService<IRequiredActor<SubscriptionActor>>(),
+            services.GetRequiredService<SubscriptionClient>(),
+            services.GetRequiredService<JournalPruner>(),
+            services.GetRequiredService<SubscriptionListWriter>(),
             services.GetRequiredService<MemoryBudget>(),
-            services.GetRequiredService<LostRecords>().RestoreAsync);
+            services.GetRequiredService<LostRecords>());
     }
 }

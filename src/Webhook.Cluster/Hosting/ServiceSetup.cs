@@ -26,6 +26,12 @@ namespace Webhook.Cluster.Hosting;
 /// <summary>Registers a node's services other than its actors.</summary>
 internal static class ServiceSetup
 {
+    /// <summary>
+    /// The longest delay of POSTs after failed writes. Matches the default retry interval; by then, operators will have noticed
+    /// the database outage.
+    /// </summary>
+    private static readonly TimeSpan MaxWriteBackoff = TimeSpan.FromMinutes(5);
+
     /// <summary>Adds the HTTP client and the queue that deliver events to endpoints.</summary>
     public static IServiceCollection AddWebhookDelivery(this IServiceCollection services, DeliveryOptions options)
     {
@@ -91,6 +97,9 @@ internal static class ServiceSetup
                 })
             .AddSingleton(MemoryBudget.ForProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
             .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
+            .AddSingleton(s => new StoppedActors(
+                options.Delivery.Interval < MaxWriteBackoff ? options.Delivery.Interval : MaxWriteBackoff,
+                s.GetRequiredService<MemoryBudget>()))
             .AddSingleton<SubscriptionClient>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<SettingsWriter>(
                 s, new Func<SubscriptionView, CancellationToken, Task>(s.GetRequiredService<ContactChangeHandler>().HandleAsync)))
@@ -136,7 +145,8 @@ internal static class ServiceSetup
     /// <summary>Starts the background sweeps. With delivery off, none of them deletes data or sends email.</summary>
     public static void AddWebhookSweeps(this IServiceCollection services, WebhookOptions options)
     {
-        services.AddSingleton<RetentionSweep>().AddSingleton<OverdueSearch>().AddHostedService<WakeSweep>();
+        services.AddSingleton<RetentionSweep>().AddSingleton<OverdueSearch>().AddHostedService<WakeSweep>()
+            .AddHostedService<FailoverRepair>();
         if (!options.Delivery.Enabled)
         {
             return;

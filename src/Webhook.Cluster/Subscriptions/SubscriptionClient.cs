@@ -16,6 +16,7 @@ namespace Webhook.Cluster.Subscriptions;
 /// </summary>
 public sealed class SubscriptionClient(
     IRequiredActor<SubscriptionActor> region, SubscriptionDirectory directory, NodeShutdown shutdown, WebhookMeter meter)
+    : IOperatorNotifier
 {
     private const string TimeoutDetail =
         "Request timed out: the subscription is moving to another node, or the database is unavailable. Retry shortly.";
@@ -110,4 +111,6 @@ public sealed class SubscriptionClient(
             query = query with { After = next };
         }
     }
+
+    Task<Receipt> IOperatorNotifier.NotifyAsync(AcceptEvent notification) => SendAsync(notification, CancellationToken.None);
 }

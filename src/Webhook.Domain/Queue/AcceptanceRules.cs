@@ -46,15 +46,9 @@ internal static class AcceptanceRules
 
         if (IsFull(policy, state.Held, command.Payload.Length))
         {
-            // Even a rejected event ends a suspension, so that a full queue can drain.
-            var resumed =
-                state.IsSuspended && !state.IsPaused
-                    ? new[]
-                    {
-                        new SubscriptionResumed("new event, rejected because the queue is full", now) { IsNewData = true },
-                    }
-                    : [];
-            return new Decision(resumed, new CommandReply.Direct(QueueFull(policy, state, command, now)));
+            return new Decision(
+                ResumeAfterRejection(state, "the queue is full", now),
+                new CommandReply.Direct(QueueFull(policy, state, command, now)));
         }
 
         return new Decision(
@@ -68,6 +62,13 @@ internal static class AcceptanceRules
             ],
             new CommandReply.Direct(new Accepted(command.SubscriptionId, command.EventId)));
     }
+
+    /// <summary>An event that the backlog leaves no room for still ends a suspension, so that the backlog can drain.</summary>
+    public static IReadOnlyList<SubscriptionEvent> ResumeAfterRejection(
+        SubscriptionState state, string cause, DateTimeOffset now) =>
+        state.IsSuspended && !state.IsPaused
+            ? [new SubscriptionResumed($"new event, rejected because {cause}", now) { IsNewData = true }]
+            : [];
 
     /// <summary>Whether the event id is queued, parked or in the deduplication window.</summary>
     public static bool IsKnown(SubscriptionState state, string eventId) => KnownHash(state, eventId) is not null;

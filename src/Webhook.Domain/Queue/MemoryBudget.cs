@@ -33,6 +33,9 @@ public sealed class MemoryBudget(long limit)
     /// <summary>Subscriptions that have events in memory but no attempt due, sorted by size.</summary>
     private readonly SortedSet<Share> _evictable = new(Share.BySize);
     private long _held;
+
+    /// <summary>The part of <see cref="_held"/> that stopped actors have left for their next incarnations.</summary>
+    private long _retained;
     private int _recovering;
     private long _lastShareId;
 
@@ -56,14 +59,17 @@ public sealed class MemoryBudget(long limit)
 
     /// <summary>
     /// Whether there is memory for the next recovery in <paramref name="queue"/>. Large backlogs may not use the last quarter of
-    /// the budget, or recovering them for retries would push the node to its hard limit.
+    /// the budget, or recovering them for retries would push the node to its hard limit. Retained memory never blocks all
+    /// recoveries, because only a recovery releases it.
     /// </summary>
     private bool CanRecoverFrom(LinkedList<Share> queue) =>
-        _held + (_recovering * RecoveryBytes) < (queue == _waitingLarge ? limit - (limit / 4) : limit);
+        _held + (_recovering == 0 ? -_retained : _recovering * RecoveryBytes)
+        < (queue == _waitingLarge ? limit - (limit / 4) : limit);
 
     /// <summary>One subscription's part of a <see cref="MemoryBudget"/>.</summary>
     /// <param name="budget">The node's budget.</param>
-    public sealed class Share(MemoryBudget budget)
+    /// <param name="isRetained">Whether the events belong to an actor that has stopped.</param>
+    public sealed class Share(MemoryBudget budget, bool isRetained = false)
     {
         internal static readonly Comparer<Share> BySize =
             Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
@@ -167,6 +173,7 @@ public sealed class MemoryBudget(long limit)
             {
                 LeaveQueue();
                 budget._held += bytes - Bytes;
+                budget._retained += isRetained ? bytes - Bytes : 0;
                 budget._recovering -= _isRecovering ? 1 : 0;
                 _isRecovering = false;
                 Update(bytes, bytes == 0 ? null : _onEvictionRequested);

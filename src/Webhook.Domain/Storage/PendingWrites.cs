@@ -30,12 +30,6 @@ internal sealed class PendingWrites(
     /// <summary>The state after all records, including those that are still being written.</summary>
     public SubscriptionState Ahead { get; set; } = SubscriptionState.Initial;
 
-    /// <summary>
-    /// Set after a failed write, whose record may exist on the primary database but not on its standby. Replies must not rely on
-    /// that record until a later record is confirmed.
-    /// </summary>
-    public bool IsLastRecordUnconfirmed { get; set; }
-
     public bool IsWriting => _pending is { Count: > 0 };
 
     public bool IsWritingAttempt => _pending?.Any(write => write.IsAttempt) == true;
@@ -129,10 +123,16 @@ internal sealed class PendingWrites(
     }
 
     /// <summary>Dequeues the confirmed write. The caller completes it, then calls <see cref="Continue"/>.</summary>
-    public PendingWrite TakeConfirmed()
+    public PendingWrite TakeConfirmed() => _pending!.Dequeue();
+
+    /// <summary>Changes the states after all pending records, so that their confirmation does not undo the change.</summary>
+    public void UpdateStates(Func<SubscriptionState, SubscriptionState> change)
     {
-        IsLastRecordUnconfirmed = false;
-        return _pending!.Dequeue();
+        Ahead = change(Ahead);
+        foreach (var write in _pending ?? [])
+        {
+            write.After = write.After is { } after ? change(after) : null;
+        }
     }
 
     /// <summary>
@@ -228,13 +228,14 @@ internal sealed class PendingWrites(
     {
         if (records.Count == 0 && !IsWriting)
         {
-            if (!IsLastRecordUnconfirmed || write.Requests is null || Ahead.Generation == 0)
+            if (!write.Replies.Any(reply => reply.ConfirmsStoredState))
             {
                 complete(write, now);
                 return;
             }
 
-            // Write a no-op record. Once it commits, the unconfirmed record before it is known to be durable too.
+            // Records in memory may have been lost in a failover, or may not have reached the standby. The journal commits a
+            // record only if its predecessor exists, so a no-op record proves that all earlier records are durable.
             records = [OperatorsNotified.NoOp(now)];
         }
 

@@ -184,12 +184,12 @@ public class GenerationTests
     {
         var subscription = TestSubscription.Active();
         subscription.Cancel();
-        var records = subscription.Journal.Count;
+        var records = subscription.Changes.Count;
         Assert.IsType<SubscriptionView>(subscription.Cancel());
         Assert.All(
             [subscription.Pause(), subscription.Resume(), subscription.Replay(), subscription.ReplayDelivered("a")],
             answer => Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(answer).Reason));
-        Assert.Equal(records, subscription.Journal.Count);
+        Assert.Equal(records, subscription.Changes.Count);
     }
 
     [Fact]

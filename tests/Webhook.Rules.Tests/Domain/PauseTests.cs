@@ -91,10 +91,10 @@ public class PauseTests
         var subscription = TestSubscription.Active();
         subscription.Resume();
         subscription.Pause();
-        var records = subscription.Journal.Count;
+        var records = subscription.Changes.Count;
         subscription.Pause();
         subscription.Resume();
         subscription.Resume();
-        Assert.Equal(records + 1, subscription.Journal.Count);
+        Assert.Equal(records + 1, subscription.Changes.Count);
     }
 }

@@ -64,6 +64,9 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>The durable records, oldest first.</summary>
     public List<SubscriptionEvent> Journal { get; } = [];
 
+    /// <summary>The durable records other than no-op records, which only force a commit.</summary>
+    public IReadOnlyList<SubscriptionEvent> Changes => [.. Journal.Where(record => record != OperatorsNotified.NoOp(record.At))];
+
     /// <summary>Records that are being written.</summary>
     public IEnumerable<SubscriptionEvent> Unconfirmed => _writing;
 
@@ -292,9 +295,8 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>Crashes and recovers the subscription.</summary>
     /// <param name="surviving">How many of the pending records were committed before the crash.</param>
     /// <param name="writeFailureBackoff">The delay after a failed write, if any.</param>
-    /// <param name="isUnconfirmed">Whether the last record may be missing on the standby.</param>
     /// <param name="isLost">Selects the records that the database has lost, by sequence number.</param>
-    public void Restart(int surviving = 0, Backoff? writeFailureBackoff = null, bool isUnconfirmed = false, Func<int, bool>? isLost = null)
+    public void Restart(int surviving = 0, Backoff? writeFailureBackoff = null, Func<int, bool>? isLost = null)
     {
         Journal.AddRange(_writing.Take(surviving));
         _writing.Clear();
@@ -320,7 +322,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
             }
         }
 
-        _machine.Recovered(writeFailureBackoff, Now, isUnconfirmed);
+        _machine.Recovered(writeFailureBackoff, Now);
         Settle();
     }
 

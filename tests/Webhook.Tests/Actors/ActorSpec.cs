@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using Akka.Configuration;
@@ -11,7 +10,6 @@ using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
-using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Actors;
 
@@ -36,14 +34,14 @@ public abstract class ActorSpec : TestKit
 
     private const int AdmittedEvents = 500;
 
-    private readonly ConcurrentQueue<SubscriptionListRow> _rows = new();
-
     protected ActorSpec()
         : base(Virtual)
     {
         Parent = CreateTestProbe("shard");
         Region = CreateTestProbe("region");
         Posts = new FakePostQueue(() => Time.Now);
+        Surroundings = new FakeSurroundings(Region.Ref);
+        var memory = new MemoryBudget(long.MaxValue);
         Services = new SubscriptionServices(
             new DeliveryPolicy(Interval, 3, 10_000, Retention, AllowHttp: true),
             PassivateAfter,
@@ -53,19 +51,21 @@ public abstract class ActorSpec : TestKit
             new SemaphoreSlim(AdmittedEvents),
             new WebhookMeter(Measured.Meters),
             new DeliveryLog(NullLogger<DeliveryLog>.Instance, TimeProvider.System),
-            new WriteFailures(Interval),
-            () => Region.Ref,
-            NotifyOperators: notification => Task.FromResult(TestSubscription.NoOperators(notification)),
-            DeletePayloads: _ => Task.CompletedTask,
-            _rows.Enqueue,
-            new MemoryBudget(long.MaxValue),
-            RestoreLostRecords: (_, _) => Task.FromResult(0L));
+            new StoppedActors(Interval, memory),
+            Region: Surroundings,
+            Operators: Surroundings,
+            Pruner: Surroundings,
+            List: Surroundings,
+            memory,
+            LostRecords: Surroundings);
     }
 
     /// <summary>What the next actor gets, and shares with those before it. A test replaces what it is about.</summary>
     protected SubscriptionServices Services { get; set; }
 
     internal FakePostQueue Posts { get; }
+
+    internal FakeSurroundings Surroundings { get; }
 
     internal Measured Measured { get; } = new();
 
@@ -80,7 +80,7 @@ public abstract class ActorSpec : TestKit
     /// <summary>Events that wait for the journal.</summary>
     protected int Admitted => AdmittedEvents - Services.Admission.CurrentCount;
 
-    protected IReadOnlyList<SubscriptionListRow> Rows => [.. _rows];
+    protected IReadOnlyList<SubscriptionListRow> Rows => [.. Surroundings.Rows];
 
     protected IActorRef StartActor()
     {
@@ -103,6 +103,13 @@ public abstract class ActorSpec : TestKit
     {
         Sys.Stop(actor);
         ExpectTerminated(actor);
+        return StartOnAnotherNode();
+    }
+
+    /// <summary>Starts an actor that gets nothing from earlier incarnations but their journal.</summary>
+    protected IActorRef StartOnAnotherNode()
+    {
+        Services = Services with { Stopped = new StoppedActors(Interval, Services.Memory) };
         return StartActor();
     }
 

@@ -227,7 +227,7 @@ public sealed class DurabilityTests : ActorSpec
         View(actor);
         Time.Advance(TimeSpan.FromSeconds(15));
         ExpectTerminated(actor);
-        StartActor();
+        StartOnAnotherNode();
         Assert.Equal("event-1", Posts.Next().Request.WebhookId);
     }
 }

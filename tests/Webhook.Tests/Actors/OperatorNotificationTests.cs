@@ -12,16 +12,16 @@ public sealed class OperatorNotificationTests : ActorSpec
 {
     private readonly BlockingCollection<(AcceptEvent OperatorNotification, TaskCompletionSource<Receipt> Answer)> _handedOver = [];
 
-    public OperatorNotificationTests() => Services = Services with
+    public OperatorNotificationTests()
     {
-        Policy = new DeliveryPolicy(Interval, 0, 10_000, Retention, AllowHttp: true),
-        NotifyOperators = notification =>
+        Services = Services with { Policy = new DeliveryPolicy(Interval, 0, 10_000, Retention, AllowHttp: true) };
+        Surroundings.OnNotify = notification =>
         {
             var answer = new TaskCompletionSource<Receipt>(TaskCreationOptions.RunContinuationsAsynchronously);
             _handedOver.Add((notification, answer));
             return answer.Task;
-        },
-    };
+        };
+    }
 
     [Fact]
     public void An_acknowledged_notification_is_not_repeated_after_a_restart()

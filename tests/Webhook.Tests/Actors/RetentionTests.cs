@@ -111,7 +111,7 @@ public sealed class RetentionTests : ActorSpec
         ExpectSleep();
     }
 
-    private void DeleteBy(Func<PayloadDeletion, Task> delete) => Services = Services with { DeletePayloads = delete };
+    private void DeleteBy(Func<PayloadDeletion, Task> delete) => Surroundings.OnPrune = delete;
 
     private Task Delete(PayloadDeletion deletion)
     {

@@ -45,7 +45,7 @@ public sealed class WriteFailureTests : ActorSpec
         post.Answer(200);
         Accept(actor, 2);
         Posts.Next();
-        Assert.Null(Services.WriteFailures.Find(Id, 0)?.Backoff);
+        Assert.Null(Services.Stopped.FindBackoff(Id));
     }
 
     [Fact]
@@ -56,7 +56,7 @@ public sealed class WriteFailureTests : ActorSpec
         actor.Tell(Event(1), TestActor);
         FishForMessage(m => m is Rejected { Reason: RejectReason.Overloaded });
         ExpectTerminated(actor);
-        Assert.Null(Services.WriteFailures.Find(Id, 0)?.Backoff);
+        Assert.Null(Services.Stopped.FindBackoff(Id));
     }
 
     [Fact]

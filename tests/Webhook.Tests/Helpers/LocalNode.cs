@@ -17,6 +17,8 @@ public sealed class LocalNode(NodeSetup setup) : INode, IAsyncDisposable
 
     public string ContactPoint => setup.ContactPoint;
 
+    public IServiceProvider Services => _node!.Services;
+
     /// <summary>What it logged.</summary>
     public string Output => string.Join('\n', _log);
 

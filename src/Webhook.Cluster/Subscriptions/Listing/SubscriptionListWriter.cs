@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.ExceptionServices;
+using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Persistence;
 
@@ -14,7 +15,7 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 /// <param name="log">Receives write failures.</param>
 public sealed class SubscriptionListWriter(
     Func<IReadOnlyCollection<SubscriptionListRow>, CancellationToken, Task> write, TimeProvider clock,
-    ILogger<SubscriptionListWriter> log) : BackgroundService
+    ILogger<SubscriptionListWriter> log) : BackgroundService, ISubscriptionListWriter
 {
     private const int BatchSize = 500;
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);

@@ -20,7 +20,7 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 /// Dropped payloads are wiped from SQLite's files immediately; <see cref="RetentionSweep"/> wipes expired payloads once per
 /// sweep.
 /// </remarks>
-public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IDisposable
+public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJournalPruner, IDisposable
 {
     private const int PageSize = 500;
 

@@ -30,6 +30,29 @@ public sealed class MemoryBudgetTests
     }
 
     [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void An_event_that_is_rejected_for_its_own_backlog_ends_a_suspension_but_not_a_pause(bool isPaused)
+    {
+        var large = Active();
+        large.Endpoint = _ => End.Broken;
+        large.Accept("a", Payload);
+        large.Minutes(15);
+        if (isPaused)
+        {
+            large.Pause();
+        }
+
+        Fill(Active(), upTo: 0.5);
+        large.Endpoint = _ => End.Ok;
+        Assert.IsType<Duplicate>(large.Accept("a", Payload));
+        Assert.Equal(0, large.Durable.Delivered);
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(large.Accept("b", Payload)).Reason);
+        Assert.Equal(isPaused ? 0 : 1, large.Durable.Delivered);
+        Assert.Equal(!isPaused, large.Accept("b", Payload) is Accepted);
+    }
+
+    [Theory]
     [InlineData(422)]
     [InlineData(500)]
     public void When_memory_is_scarce_a_small_backlog_is_neither_rejected_nor_evicted(int status)

@@ -23,14 +23,14 @@ public class SettingsChangeTests
     }
 
     [Fact]
-    public void An_unchanged_PUT_writes_no_record()
+    public void An_unchanged_PUT_records_no_change()
     {
         var subscription = TestSubscription.Active(maxInFlight: 4);
         subscription.Put(authorization: "Bearer x", secret: First);
-        var records = subscription.Journal.Count;
+        var records = subscription.Changes.Count;
         var answer = subscription.Put(TestSubscription.Url, "Bearer x", 4, First);
         Assert.False(Assert.IsType<SubscriptionStored>(answer).Created);
-        Assert.Equal(records, subscription.Journal.Count);
+        Assert.Equal(records, subscription.Changes.Count);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages;
 
@@ -32,28 +33,77 @@ public sealed class FailoverTests
         }
     }
 
-    [Fact]
-    public void After_a_failed_write_a_duplicate_receipt_waits_for_a_new_commit()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void Every_duplicate_receipt_waits_for_a_new_commit(bool isRecovered)
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
-        subscription.Restart(isUnconfirmed: true);
+        if (isRecovered)
+        {
+            subscription.Restart();
+        }
+
         subscription.HoldsRecords = true;
-        Assert.Null(subscription.Accept("a"));
-        subscription.Confirm();
-        Assert.IsType<Duplicate>(subscription.Answers[^1]);
-        Assert.IsType<Duplicate>(subscription.Accept("a"));
+        for (var i = 0; i < 2; i++)
+        {
+            Assert.Null(subscription.Accept("a"));
+            subscription.Confirm();
+            Assert.IsType<Duplicate>(subscription.Answers[^1]);
+        }
     }
 
     [Fact]
-    public void After_a_failed_write_an_unchanged_PUT_waits_for_a_new_commit()
+    public void Duplicates_that_arrive_during_a_write_share_one_record()
     {
         var subscription = TestSubscription.Active();
-        subscription.Restart(isUnconfirmed: true);
+        subscription.Accept("a");
+        var before = subscription.Journal.Count;
         subscription.HoldsRecords = true;
+        subscription.AcceptAll([.. Enumerable.Repeat("a", 50)]);
+        subscription.Confirm();
+        Assert.Equal((50, 2), (subscription.Answers.OfType<Duplicate>().Count(), subscription.Journal.Count - before));
+    }
+
+    [Fact]
+    public void A_duplicate_that_is_being_written_does_not_postpone_retention()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Endpoint = _ => End.Broken with { Excerpt = "An echo of the payload" };
+        subscription.Accept("a");
+        subscription.Pass(TimeSpan.FromDays(4));
+        Assert.Contains(subscription.Durable.Attempts, attempt => attempt.Excerpt is not null);
+        subscription.HoldsRecords = true;
+        subscription.Accept("a");
+        subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now - subscription.Policy.Retention));
+        subscription.Confirm();
+        Assert.DoesNotContain(subscription.Durable.Attempts, attempt => attempt.Excerpt is not null);
+        subscription.Restart();
+        Assert.DoesNotContain(subscription.Durable.Attempts, attempt => attempt.Excerpt is not null);
+    }
+
+    [Fact]
+    public void An_unchanged_PUT_waits_for_a_new_commit_and_a_rejection_writes_nothing()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.HoldsRecords = true;
+        Assert.IsType<Rejected>(subscription.Accept("a", "another payload"));
         Assert.Null(subscription.Put(url: TestSubscription.Url));
         subscription.Confirm();
-        Assert.NotNull(subscription.Put(url: TestSubscription.Url));
+        Assert.IsType<SubscriptionStored>(subscription.Answers[^1]);
+    }
+
+    [Fact]
+    public void Only_recent_events_are_resent_to_another_node_so_that_none_has_left_the_deduplication_window()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Pause();
+        subscription.Accept("old");
+        subscription.Minutes(6);
+        subscription.AcceptAll("a", "b");
+        Assert.Equal(["a", "b"], RecoveryRules.EventsToResend(TestSubscription.Id, subscription.Durable, subscription.Now).Select(e => e.EventId));
     }
 
     [Fact]

@@ -132,7 +132,7 @@ public class SharedRecordTests
         }
 
         subscription.Confirm();
-        Assert.Equal([typeof(SettingsChanged), typeof(SubscriptionResumed)], subscription.Journal.TakeLast(2).Select(e => e.GetType()));
+        Assert.Equal([typeof(SettingsChanged), typeof(SubscriptionResumed)], subscription.Changes.TakeLast(2).Select(e => e.GetType()));
         Assert.Equal([typeof(Duplicate), typeof(Rejected), typeof(Rejected)], subscription.Answers.TakeLast(3).Select(a => a.GetType()));
         Assert.Equal(["a"], subscription.OpenIds);
     }

@@ -4,12 +4,15 @@ using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Actors;
 
-/// <summary>A journal that takes no records does not make endpoints get the same events every few seconds.</summary>
-public class WriteFailuresTests
+/// <summary>The backoff and the state that a stopped actor leaves for its next incarnation.</summary>
+public class StoppedActorsTests
 {
     private static readonly Backoff TwoSeconds = new(TestSubscription.Epoch, TestSubscription.Epoch.AddSeconds(2));
 
-    private readonly WriteFailures _failures = new(TimeSpan.FromMinutes(5));
+    private readonly MemoryBudget _memory = new(500);
+    private readonly StoppedActors _stopped;
+
+    public StoppedActorsTests() => _stopped = new StoppedActors(TimeSpan.FromMinutes(5), _memory);
 
     [Fact]
     public void No_attempt_starts_until_the_backoff_ends()
@@ -59,7 +62,7 @@ public class WriteFailuresTests
 
         Assert.Equal([2, 4, 8, 16, 32, 64, 128, 256, 300], seconds);
         Assert.Null(WaitOf("b"));
-        _failures.Remove("a");
+        _stopped.RemoveBackoff("a");
         Assert.Null(WaitOf("a"));
         Fail(TestSubscription.Epoch);
         Assert.Equal(TwoSeconds, WaitOf("a"));
@@ -70,20 +73,36 @@ public class WriteFailuresTests
     }
 
     [Fact]
-    public void The_last_known_state_is_kept_for_up_to_an_hour_while_the_database_lags_behind_it()
+    public void A_state_is_kept_until_the_journal_has_caught_up_with_it_but_a_backoff_expires()
     {
-        Fail(TestSubscription.Epoch, sequence: 7);
-        Assert.Equal(7, _failures.Find("a", recovered: 6)?.LastKnown?.State.Sequence);
-        Assert.NotNull(_failures.Find("a", recovered: 7));
-        Assert.Null(_failures.Find("a", recovered: 6)!.LastKnown);
-        _failures.Add("b", new SubscriptionSnapshot(SubscriptionState.Initial, []), hasUnrecordedAttempts: false, TestSubscription.Epoch.AddHours(2));
-        Assert.Null(_failures.Find("a", recovered: 6));
+        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = 7 }, []), TestSubscription.Epoch);
+        Fail(TestSubscription.Epoch);
+        _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddMinutes(1));
+        Assert.NotNull(WaitOf("a"));
+        _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddDays(2));
+        Assert.Null(WaitOf("a"));
+        Assert.Equal(7, _stopped.FindLostState("a", recovered: 6)?.State.Sequence);
+        Assert.Null(_stopped.FindLostState("a", recovered: 7));
+        Assert.Empty(_stopped.States);
     }
 
-    private void Fail(DateTimeOffset now, long sequence = 0) =>
-        _failures.Add("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = sequence }, []), hasUnrecordedAttempts: true, now);
+    [Fact]
+    public void Kept_states_count_against_the_memory_budget_but_let_one_recovery_at_a_time_start()
+    {
+        var state = Holding("a");
+        _stopped.AddState("a", new SubscriptionSnapshot(state, []), TestSubscription.Epoch);
+        var used = _memory.Used;
+        _stopped.AddState("a", new SubscriptionSnapshot(state, []), TestSubscription.Epoch);
+        Assert.Equal((true, used), (_memory.IsUsedUp, _memory.Used));
+        Assert.True(new MemoryBudget.Share(_memory).TryReserve(() => { }));
+        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => { }));
+        _stopped.FindLostState("a", state.Sequence);
+        Assert.Equal(0, _memory.Used);
+    }
 
-    private Backoff? WaitOf(string id) => _failures.Find(id, recovered: 0)?.Backoff;
+    private void Fail(DateTimeOffset now) => _stopped.AddBackoff("a", now);
+
+    private Backoff? WaitOf(string id) => _stopped.FindBackoff(id);
 
     private static SubscriptionState Holding(string eventId)
     {

@@ -1,0 +1,140 @@
+using Webhook.Domain;
+
+namespace Webhook.Cluster.Actors;
+
+/// <summary>
+/// Keeps an actor's state and backoff for its next incarnation, whatever stopped the actor. After a database failover, that state
+/// may be the only copy of accepted events.
+/// </summary>
+/// <param name="maxBackoff">The longest that POSTs are delayed.</param>
+/// <param name="memory">Charged with the events of each state.</param>
+public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
+{
+    /// <summary>Keeps the exponential backoff from overflowing.</summary>
+    private const int MaxDoublings = 20;
+
+    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(2);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, UnverifiedState> _states = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (int Failures, Backoff Wait)> _backoffs = new(StringComparer.Ordinal);
+
+    /// <summary>The states that no incarnation has taken over yet.</summary>
+    public IReadOnlyList<UnverifiedState> States
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return [.. _states.Values];
+            }
+        }
+    }
+
+    /// <summary>Keeps a state until the database is known to have it. States never expire.</summary>
+    public void AddState(string id, SubscriptionSnapshot snapshot, DateTimeOffset now)
+    {
+        var state = new UnverifiedState(id, snapshot, now, new MemoryBudget.Share(memory, isRetained: true));
+        lock (_lock)
+        {
+            _states.GetValueOrDefault(id)?.Memory.Release();
+            _states[id] = state;
+            state.Memory.Hold(snapshot.State.Held, 0);
+        }
+    }
+
+    /// <summary>Returns the kept state if it is ahead of the journal, and discards it otherwise.</summary>
+    /// <param name="id">The subscription.</param>
+    /// <param name="recovered">The number of the last record that the next incarnation has recovered.</param>
+    public SubscriptionSnapshot? FindLostState(string id, long recovered)
+    {
+        lock (_lock)
+        {
+            if (_states.TryGetValue(id, out var state) && state.Snapshot.State.Sequence <= recovered)
+            {
+                Remove(state);
+                return null;
+            }
+
+            return state?.Snapshot;
+        }
+    }
+
+    public bool Contains(UnverifiedState state)
+    {
+        lock (_lock)
+        {
+            return _states.GetValueOrDefault(state.SubscriptionId) == state;
+        }
+    }
+
+    public void Remove(UnverifiedState state)
+    {
+        lock (_lock)
+        {
+            if (Contains(state))
+            {
+                _states.Remove(state.SubscriptionId);
+                state.Memory.Release();
+            }
+        }
+    }
+
+    /// <summary>
+    /// Delays the next incarnation's POSTs, because the outcome of a POST was not recorded. Without an exponential backoff, a
+    /// read-only database would make every endpoint get its events every few seconds.
+    /// </summary>
+    public void AddBackoff(string id, DateTimeOffset now)
+    {
+        lock (_lock)
+        {
+            var isConsecutive = _backoffs.TryGetValue(id, out var previous) && !HasExpired(previous.Wait, now);
+            var failures = isConsecutive ? Math.Min(previous.Failures + 1, MaxDoublings) : 1;
+            var delay = InitialBackoff * Math.Pow(2, failures - 1);
+            _backoffs[id] = (failures, new Backoff(now, now + (delay < maxBackoff ? delay : maxBackoff)));
+        }
+    }
+
+    public Backoff? FindBackoff(string id)
+    {
+        lock (_lock)
+        {
+            return _backoffs.TryGetValue(id, out var backoff) ? backoff.Wait : null;
+        }
+    }
+
+    public void RemoveBackoff(string id)
+    {
+        lock (_lock)
+        {
+            _backoffs.Remove(id);
+        }
+    }
+
+    /// <summary>Removes backoffs that no successful write has ended, as when a subscription moved to another node.</summary>
+    public void RemoveExpiredBackoffs(DateTimeOffset now)
+    {
+        lock (_lock)
+        {
+            foreach (var (id, _) in _backoffs.Where(entry => HasExpired(entry.Value.Wait, now)).ToList())
+            {
+                _backoffs.Remove(id);
+            }
+        }
+    }
+
+    private bool HasExpired(Backoff wait, DateTimeOffset now) => now - wait.Until > maxBackoff;
+}
+
+/// <summary>The last durable state of a stopped actor, which the database may partly lack after a failover.</summary>
+public sealed class UnverifiedState(
+    string subscriptionId, SubscriptionSnapshot snapshot, DateTimeOffset stoppedAt, MemoryBudget.Share memory)
+{
+    public string SubscriptionId => subscriptionId;
+
+    public SubscriptionSnapshot Snapshot => snapshot;
+
+    public DateTimeOffset StoppedAt => stoppedAt;
+
+    internal MemoryBudget.Share Memory => memory;
+}

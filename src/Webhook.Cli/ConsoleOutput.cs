@@ -70,7 +70,6 @@ internal static class ConsoleOutput
     /// <summary>Prints an attempt as a single log-style line.</summary>
     public static void Attempt(JsonElement attempt)
     {
-        var problem = Text(attempt.GetProperty("error")) is { Length: > 0 } error ? error : Text(attempt.GetProperty("excerpt"));
         string?[] parts =
         [
             ParseTimestamp("started_at", attempt.GetProperty("started_at")) is { } time ? Utc(time) : null,
@@ -78,7 +77,8 @@ internal static class ConsoleOutput
             Text(attempt.GetProperty("outcome")),
             Text(attempt.GetProperty("status")),
             $"{attempt.GetProperty("duration_ms").GetDouble().ToString("0", CultureInfo.InvariantCulture)} ms",
-            problem,
+            Text(attempt.GetProperty("error")),
+            Text(attempt.GetProperty("excerpt")),
         ];
         Console.WriteLine(string.Join("  ", parts.Where(part => !string.IsNullOrEmpty(part))));
     }

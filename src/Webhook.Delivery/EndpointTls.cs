@@ -102,7 +102,7 @@ internal sealed class EndpointTls
         Stream stream, string host, bool useBrowserSuites, CancellationToken cancellation)
     {
         string? certificateError = null;
-        var wantsCertificate = false;
+        var (wantsCertificate, isForAnotherHost) = (false, false);
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = host,
@@ -115,8 +115,11 @@ internal sealed class EndpointTls
                 RevocationMode = X509RevocationMode.NoCheck,
             },
             RemoteCertificateValidationCallback = (_, _, chain, errors) =>
-                (certificateError =
-                    errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain, host)) is null,
+            {
+                isForAnotherHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
+                certificateError = errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain, host);
+                return certificateError is null;
+            },
         };
         if (useBrowserSuites)
         {
@@ -147,6 +150,7 @@ internal sealed class EndpointTls
             throw new TlsException(certificateError ?? DescribeHandshakeError(e, wantsCertificate), e)
             {
                 IsCertificateError = certificateError is not null,
+                IsForAnotherHost = isForAnotherHost,
             };
         }
         catch
@@ -197,7 +201,9 @@ internal sealed class EndpointTls
             null when failure is IOException =>
                 "the endpoint closed the connection. Check that HTTPS is enabled on this port, and that no firewall is "
                 + "blocking it.",
-            null => $"{failure.GetBaseException().Message.Split(':')[^1].Trim().TrimEnd('.')}.",
+            null =>
+                $"the server's TLS configuration is invalid or unsupported (error {failure.GetBaseException().HResult:X8}). "
+                + "Enable TLS 1.2 or 1.3 on the server, with the cipher suites that current browsers use.",
         };
 
     /// <summary>OpenSSL reports an alert as 1000 plus the alert's number, in the low 23 bits of the error code.</summary>
@@ -275,4 +281,6 @@ internal sealed class TlsException(string reason, Exception inner) : IOException
 {
     /// <summary>Whether certificate validation caused the failure.</summary>
     public bool IsCertificateError { get; init; }
+
+    public bool IsForAnotherHost { get; init; }
 }

@@ -3,7 +3,7 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>Error messages for POSTs that got no response. They never include request data.</summary>
+/// <summary>Error messages for POSTs that got no response. They never quote the request or a library.</summary>
 internal static class FailureText
 {
     private const string MayHaveReceived = "The endpoint may have received the event.";
@@ -54,9 +54,11 @@ internal static class FailureText
 
     public static ErrorKind KindOf(Exception? failure) => failure switch
     {
-        null => ErrorKind.Other,
+        null => ErrorKind.NoResponse,
         BlockedAddressException blocked => blocked.Kind,
         ProxyException proxy => proxy.Kind,
+        // This message quotes the names in the certificate, so it is not in our own words.
+        TlsException { IsForAnotherHost: true } => ErrorKind.Other,
         NodeFaultException or OutOfMemoryException => ErrorKind.NodeFault,
         SocketException { SocketErrorCode: SocketError.HostNotFound or SocketError.NoData } => ErrorKind.UnknownHost,
         SocketException { SocketErrorCode: SocketError.TryAgain } => ErrorKind.NoNameServer,

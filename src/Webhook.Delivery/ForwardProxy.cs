@@ -135,7 +135,7 @@ internal sealed class ForwardProxy
 }
 
 /// <summary>The proxy did not open a tunnel. The message is shown to users.</summary>
-internal sealed class ProxyException(string reason, ErrorKind kind = ErrorKind.Other) : IOException(reason)
+internal sealed class ProxyException(string reason, ErrorKind kind = ErrorKind.NoResponse) : IOException(reason)
 {
     public ErrorKind Kind => kind;
 }

@@ -112,7 +112,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
                     Outcome.Failed, null, $"Request failed unexpectedly ({e.GetType().Name}).", "", null, false,
                     DateTimeOffset.UtcNow, TimeSpan.Zero)
                 {
-                    ErrorKind = e is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.Other,
+                    ErrorKind = e is OutOfMemoryException ? ErrorKind.NodeFault : ErrorKind.NoResponse,
                 };
             }
             finally

@@ -46,8 +46,7 @@ internal static class PostSpan
 
         if (result.Outcome != Outcome.Delivered)
         {
-            // Omit the error text if there was a response, since it may contain a redirect's target URL.
-            span.SetStatus(ActivityStatusCode.Error, result.Status is null ? result.Error : null);
+            span.SetStatus(ActivityStatusCode.Error, ErrorSummary.From(result.Error, result.ErrorKind));
         }
     }
 }

@@ -6,12 +6,6 @@ namespace Webhook.Delivery;
 internal static class ResponseReader
 {
     private const int MaxRedirectTargetLength = 256;
-    private const string StatusPrefix = "HTTP ";
-
-    // compat: 0.5
-    // Errors stored by version 0.5 and older start with this text, followed by the status code.
-    private const string LegacyStatusPrefix = "The endpoint answered ";
-    private const int StatusLength = 3;
 
     /// <summary>How many characters of the body are diagnosed. Error messages appear near the start.</summary>
     private const int MaxDiagnosedLength = 4_096;
@@ -87,14 +81,6 @@ internal static class ResponseReader
     /// </summary>
     public static string? WarningFor(HttpResponseMessage response, ResponseBody body, PostRequest request) =>
         ResponseRules.WarningFor(Summarize(response, body, request));
-
-    /// <summary>Reduces an error to its HTTP status. The rest may quote the response, which may echo the payload.</summary>
-    public static string? StripDetails(string? problem) =>
-        problem is null ? null
-        : problem.StartsWith(LegacyStatusPrefix, StringComparison.Ordinal)
-            ? $"{problem[..(LegacyStatusPrefix.Length + StatusLength)]}."
-        : problem.StartsWith(StatusPrefix, StringComparison.Ordinal) ? $"{problem.Split('.', 2)[0]}."
-        : problem;
 
     private static EndpointResponse Summarize(HttpResponseMessage response, ResponseBody body, PostRequest request)
     {

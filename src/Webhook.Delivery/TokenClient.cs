@@ -14,6 +14,9 @@ namespace Webhook.Delivery;
 /// <param name="ErrorKind">The category of the error.</param>
 internal sealed record TokenResult(Secret? Authorization, string? Error = null, ErrorKind ErrorKind = ErrorKind.Other)
 {
+    /// <summary>The token server's own description of the error.</summary>
+    public string Excerpt { get; init; } = "";
+
     /// <summary>How long the token is cached.</summary>
     public TimeSpan Lifetime { get; init; }
 

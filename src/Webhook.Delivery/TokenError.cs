@@ -42,12 +42,17 @@ internal sealed record TokenError(int Status, string? Code, string Excerpt)
         _ => "",
     };
 
+    /// <summary>The error names the code only if RFC 6749 or RFC 8707 defines it. All other text goes into the excerpt.</summary>
     public TokenResult ToResult()
     {
-        var detail = string.Concat(Code is null ? "" : $" {Code}", Excerpt.Length == 0 ? "" : $": {Excerpt.TrimEnd('.')}");
+        var isStandard = Code is "invalid_request" or "invalid_client" or "invalid_grant" or "unauthorized_client"
+            or "unsupported_grant_type" or "invalid_scope" or "access_denied" or "invalid_target";
         return new TokenResult(
-            null, $"the token server returned HTTP {Status}{detail}.{Advice}",
-            IsTransient ? ErrorKind.EndpointSetup : ErrorKind.WrongAuthorization);
+            null, $"the token server returned HTTP {Status}{(isStandard ? $" {Code}" : "")}.{Advice}",
+            IsTransient ? ErrorKind.EndpointSetup : ErrorKind.WrongAuthorization)
+        {
+            Excerpt = Excerpt.Length > 0 || isStandard ? Excerpt : Code ?? "",
+        };
     }
 
     private bool Mentions(string text) => Excerpt.Contains(text, StringComparison.OrdinalIgnoreCase);

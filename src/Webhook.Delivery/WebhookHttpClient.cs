@@ -129,7 +129,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             {
                 return NotSent(
                     Outcome.TransformationFailed,
-                    $"Transformation failed. {error} Correct the transformation, then replay the event.");
+                    $"Transformation failed. {error} Preview the transformation with this event, correct it, then replay.",
+                    ErrorKind.Transformation);
             }
 
             body = transformed.Body;
@@ -158,7 +159,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         }
     }
 
-    private PostResult NotSent(Outcome outcome, string reason, ErrorKind kind = ErrorKind.Other) =>
+    private PostResult NotSent(Outcome outcome, string reason, ErrorKind kind) =>
         new(outcome, null, reason, "", null, TimedOut: false, _clock.GetUtcNow(), TimeSpan.Zero)
         {
             ErrorKind = kind,
@@ -188,6 +189,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
 
                 return NotSent(Outcome.Failed, reason, token.ErrorKind) with
                 {
+                    Excerpt = token.Excerpt,
                     TimedOut = token.TimedOut || token.Authorization is not null,
                     StartedAt = startedAt,
                     Duration = _clock.GetElapsedTime(start),

@@ -1,5 +1,3 @@
-using System.Text;
-
 namespace Webhook.Domain;
 
 /// <summary>
@@ -106,7 +104,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         {
             FailingSince = fields.FailingSince == 0 ? null : new DateTimeOffset(fields.FailingSince, TimeSpan.Zero),
             HasContact = fields.HasContact,
-            LastError = SanitizeError(OperatorHint.AddTo(fields.LastError, SubscriptionViews.LastErrorKind(durable))),
+            LastError = fields.LastError is null ? null : Truncation.Shorten(DescribeError(durable), MaxTextLength),
             LastDeliveredAt = durable.DeliveredAt,
             OldestQueuedAt = durable.Held.OldestQueuedAt,
         });
@@ -155,19 +153,14 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         effects.SetTimer(SubscriptionTimer.ListCount, CountDelay);
     }
 
-    /// <summary>
-    /// Sanitizes and truncates an error. It can quote the endpoint's response, and databases reject NUL characters and split
-    /// surrogate pairs.
-    /// </summary>
-    private static string? SanitizeError(string? error) =>
-        error is null
-            ? null
-            : Truncation.Shorten(string.Concat(error.EnumerateRunes().Where(rune => !Rune.IsControl(rune))), MaxTextLength);
+    private static string DescribeError(SubscriptionState durable) =>
+        OperatorHint.AddTo(SubscriptionViews.LastErrorSummary(durable), SubscriptionViews.LastErrorKind(durable))
+        ?? LastRefusal(durable)!;
 
     /// <summary>The latest error of a deferred or parked event; null if there is no such event.</summary>
     private static string? LastRefusal(SubscriptionState durable) =>
         (durable.Held.LastDeferred ?? durable.Held.LastParked) is { } held
-            ? SubscriptionViews.ReasonFor(durable, held)?.Problem
+            ? SubscriptionViews.ReasonFor(durable, held)?.Summary
                 ?? "Some events were not delivered. See their attempts for details."
             : null;
 

@@ -174,10 +174,9 @@ public static class SubscriptionRules
             ErasureRecord = next.Sequence,
             Held = e.EventIds.Aggregate(next.Held, (held, eventId) => held.Remove(eventId)),
             Attempts = [.. next.Attempts.Select(a => e.EventIds.Contains(a.EventId) ? a.WithoutResponse() : a)],
-            LastError = next.Attempts.FirstOrDefault(a => e.EventIds.Contains(a.EventId) && a.Problem == next.LastError)
-                is { } erased
-                ? erased.WithoutResponse().Problem
-                : next.LastError,
+            LastError = SubscriptionViews.LastFailure(next) is { } failure && !e.EventIds.Contains(failure.EventId)
+                ? next.LastError
+                : SubscriptionViews.LastErrorSummary(next),
         };
 
     /// <summary>Also removes the event's response excerpts, which can echo the payload.</summary>

@@ -201,10 +201,14 @@ public static class SubscriptionViews
             : firstDeferral;
     }
 
-    /// <summary>The category of the last error, taken from the attempt that has the same message.</summary>
-    public static ErrorKind LastErrorKind(SubscriptionState state) =>
-        state.Attempts.LastOrDefault(attempt => attempt.Problem is { } problem && problem == state.LastError)?.ErrorKind
-        ?? ErrorKind.Other;
+    /// <summary>The attempt that caused the last error; null if there is no error, or the attempt is no longer recent.</summary>
+    public static AttemptRecord? LastFailure(SubscriptionState state) =>
+        state.LastError is { } error ? state.Attempts.LastOrDefault(attempt => attempt.Problem == error) : null;
+
+    public static ErrorKind LastErrorKind(SubscriptionState state) => LastFailure(state)?.ErrorKind ?? ErrorKind.Other;
+
+    public static string? LastErrorSummary(SubscriptionState state) =>
+        LastFailure(state)?.Summary ?? ErrorSummary.From(state.LastError);
 
     private static RetryView? ToRetryView(DeliveryPolicy policy, SubscriptionState state) =>
         state is { IsSuspended: false, Retry: null, LastError: null }

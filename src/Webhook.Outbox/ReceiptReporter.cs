@@ -33,12 +33,12 @@ internal sealed class ReceiptReporter(ILogger logger)
                 OutboxMetrics.Refused.Add(1, new KeyValuePair<string, object?>("reason", Label(rejection)));
                 if (sent.Stored.IsResent)
                 {
-                    OutboxLog.ResentRejected(logger, eventId, subscription, rejection.Reason, rejection.Detail);
+                    OutboxLog.ResentRejected(logger, eventId, subscription, rejection.Reason, DetailOf(rejection));
                 }
                 else
                 {
                     OutboxLog.Rejected(
-                        logger, eventId, subscription, OutboxTable.Retention.Days, rejection.Reason, rejection.Detail);
+                        logger, eventId, subscription, OutboxTable.Retention.Days, rejection.Reason, DetailOf(rejection));
                 }
 
                 break;
@@ -47,6 +47,10 @@ internal sealed class ReceiptReporter(ILogger logger)
                 break;
         }
     }
+
+    /// <summary>The detail of an invalid event can quote its payload, so it stays in the event's row.</summary>
+    private static string DetailOf(Rejected rejection) =>
+        rejection.Reason == RejectReason.Invalid ? "The event has invalid fields." : rejection.Detail;
 
     private static string Label(Receipt receipt) => receipt switch
     {

@@ -207,14 +207,6 @@ public sealed class OutcomeTests
         Assert.Null((await poster.PostAsync(Posting.Request(page.Url), CancellationToken.None)).Warning);
     }
 
-    [Theory]
-    [InlineData("HTTP 302 Found. The endpoint redirects to https://example.com/?name=Ann.", "HTTP 302 Found.")]
-    [InlineData("HTTP 419.", "HTTP 419.")]
-    [InlineData("The endpoint answered 302 and redirects to https://example.com/?name=Ann.", "The endpoint answered 302.")]
-    [InlineData("Connection refused. Nothing is listening.", "Connection refused. Nothing is listening.")]
-    public void Response_details_are_stripped_from_current_and_legacy_errors(string error, string stripped) =>
-        Assert.Equal(stripped, ResponseReader.StripDetails(error));
-
     [Fact]
     public async Task A_certificate_for_another_host_names_both()
     {
@@ -222,6 +214,7 @@ public sealed class OutcomeTests
         await using var endpoint = await TlsEndpoint.StartAsync(authority.Issue());
         var result = await Posting.PostAsync(new Uri($"https://shop.test:{endpoint.Url.Port}/"), names: new ScriptedNames([IPAddress.Loopback]));
         Assert.Contains("is for localhost, 127.0.0.1, not for shop.test", result.Error, StringComparison.Ordinal);
+        Assert.DoesNotContain("localhost", ErrorSummary.From(result.Error, result.ErrorKind), StringComparison.Ordinal);
     }
 
     [Theory]

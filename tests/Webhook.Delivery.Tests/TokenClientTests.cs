@@ -29,9 +29,9 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     }
 
     [Theory]
-    [InlineData("header client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
-    [InlineData("body client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client: client authentication failed. Check the client id and the client secret.")]
-    [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "OAuth token request failed: the token server returned HTTP 400 invalid_scope: requested scope is not allowed. Check the scope.")]
+    [InlineData("header client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
+    [InlineData("body client", "guessed", null, "OAuth token request failed: the token server returned HTTP 401 invalid_client. Check the client id and the client secret.")]
+    [InlineData("header client", OpenIdProvider.ClientSecret, "offline_access", "OAuth token request failed: the token server returned HTTP 400 invalid_scope. Check the scope.")]
     public async Task OAuth_errors_are_reported_with_advice(string clientId, string secret, string? scope, string problem)
     {
         var result = await PostAsync(Request("http://127.0.0.1:9/hook", $"{shared.Server.Url}/token", clientId, secret, scope));
@@ -70,17 +70,19 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     }
 
     [Theory]
-    [InlineData(200, """{"token":"t0ken-1"}""", "returned HTTP 200 without an access_token. Check the token URL.")]
-    [InlineData(200, "<html><title>Sign in</title></html>", "returned HTTP 200 without an access_token. Check the token URL.")]
-    [InlineData(404, "<html><title>Not here</title></html>", "returned HTTP 404: Not here. Check the token URL.")]
-    [InlineData(503, "", "returned HTTP 503.")]
-    [InlineData(429, "", "returned HTTP 429.")]
-    [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "returned HTTP 400 invalid_client: No client a with secret [secret]. Check the client id and the client secret.")]
-    [InlineData(400, """{"error":"unauthorized_client"}""", "returned HTTP 400 unauthorized_client. Allow the client_credentials grant for this client.")]
-    public async Task Other_token_responses_are_reported_without_secrets(int status, string text, string problem)
+    [InlineData(200, """{"token":"t0ken-1"}""", "returned HTTP 200 without an access_token. Check the token URL.", "")]
+    [InlineData(200, "<html><title>Sign in</title></html>", "returned HTTP 200 without an access_token. Check the token URL.", "")]
+    [InlineData(404, "<html><title>Not here</title></html>", "returned HTTP 404. Check the token URL.", "Not here")]
+    [InlineData(503, "", "returned HTTP 503.", "")]
+    [InlineData(429, "", "returned HTTP 429.", "")]
+    [InlineData(400, """{"error":"invalid_client","error_description":"No client a with secret s3cr:t/of+this%test&"}""", "returned HTTP 400 invalid_client. Check the client id and the client secret.", "No client a with secret [secret]")]
+    [InlineData(400, """{"error":"unauthorized_client"}""", "returned HTTP 400 unauthorized_client. Allow the client_credentials grant for this client.", "")]
+    [InlineData(400, """{"error":"ann@example.com is locked"}""", "returned HTTP 400.", "ann@example.com is locked")]
+    public async Task Token_servers_own_text_is_only_in_the_excerpt_and_without_secrets(int status, string text, string problem, string excerpt)
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => new Reply(status, text));
-        Assert.Equal($"OAuth token request failed: the token server {problem}", (await PostAsync(Request("http://127.0.0.1:9/hook", server.Url))).Error);
+        var result = await PostAsync(Request("http://127.0.0.1:9/hook", server.Url));
+        Assert.Equal(($"OAuth token request failed: the token server {problem}", excerpt), (result.Error, result.Excerpt));
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Security.Claims;
 using Webhook.Cluster.Security;
-using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -26,8 +25,8 @@ internal static class ReaderView
                 OAuth = view.OAuth,
                 PreviousSecretUntil = view.PreviousSecretUntil,
                 Deferred = view.Deferred,
-                DeferredReason = view.DeferredReason is { } deferred ? Strip(deferred) : null,
-                ParkedReason = view.ParkedReason is { } parked ? Strip(parked) : null,
+                DeferredReason = view.DeferredReason?.WithoutResponse(),
+                ParkedReason = view.ParkedReason?.WithoutResponse(),
                 LastDeliveredAt = view.LastDeliveredAt,
                 OldestQueuedAt = view.OldestQueuedAt,
                 Behind = view.Behind,
@@ -35,13 +34,11 @@ internal static class ReaderView
             };
 
     public static SubscriptionListRow Filter(SubscriptionListRow row, ClaimsPrincipal user) =>
-        Policies.CanViewAll(user) ? row : row with { LastError = ResponseReader.StripDetails(row.LastError) };
+        Policies.CanViewAll(user) ? row : row with { LastError = ErrorSummary.From(row.LastError) };
 
     public static AttemptList Filter(AttemptList list, ClaimsPrincipal user) =>
-        Policies.CanViewAll(user) ? list : new AttemptList([.. list.Attempts.Select(Strip)]);
+        Policies.CanViewAll(user) ? list : new AttemptList([.. list.Attempts.Select(attempt => attempt.WithoutResponse())]);
 
-    private static RetryView Strip(RetryView retry) => retry with { LastError = ResponseReader.StripDetails(retry.LastError) };
-
-    private static AttemptRecord Strip(AttemptRecord attempt) =>
-        attempt with { Excerpt = null, Error = ResponseReader.StripDetails(attempt.Error) };
+    private static RetryView Strip(RetryView retry) =>
+        retry with { LastError = ErrorSummary.From(retry.LastError, retry.ErrorKind) };
 }

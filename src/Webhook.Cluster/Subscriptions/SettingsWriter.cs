@@ -96,7 +96,7 @@ public sealed class SettingsWriter(
         }
 
         var transformed = PayloadTransformer.Transform(expression, SampleLesson.Shortest);
-        if (transformed.Error is { } error)
+        if (transformed.PreviewError is { } error)
         {
             return $"The transformation fails for events that have only the required fields, so they will be parked. {error}";
         }
@@ -126,7 +126,7 @@ public sealed class SettingsWriter(
             return null;
         }
 
-        return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { Error: { } error } failed
+        return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { PreviewError: { } error } failed
             ? new CommandRejected(
                 CommandError.Invalid, "transformation",
                 failed.Position is { } position

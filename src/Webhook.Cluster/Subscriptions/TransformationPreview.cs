@@ -41,7 +41,7 @@ public sealed class TransformationPreview(SubscriptionClient client, EventSearch
         var transformed = PayloadTransformer.Transform(
             InvisibleCharacters.Trim(expression), payload, eventId, subscriptionId: id);
         return new Preview(
-            transformed.Error is null ? ParseJson(transformed.Body) : null, transformed.Error, transformed.Position);
+            transformed.Error is null ? ParseJson(transformed.Body) : null, transformed.PreviewError, transformed.Position);
     }
 
     private static JsonElement ParseJson(ReadOnlyMemory<byte> json)

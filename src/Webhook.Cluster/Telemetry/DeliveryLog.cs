@@ -70,7 +70,7 @@ public sealed partial class DeliveryLog(ILogger<DeliveryLog> log, TimeProvider c
         {
             Undelivered(
                 subscription, attempt.EventId, attempt.Outcome, consequence,
-                OperatorHint.AddTo(attempt.Problem, attempt.ErrorKind), attempt.DurationMs);
+                OperatorHint.AddTo(attempt.Summary, attempt.ErrorKind), attempt.DurationMs);
         }
     }
 

@@ -48,7 +48,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
                 ? builder.SyntaxErrorAt(
                     int.Parse(error.Groups[1].Value, CultureInfo.InvariantCulture),
                     int.Parse(error.Groups[2].Value, CultureInfo.InvariantCulture), error.Groups[3].Value)
-                : new TransformationException($"Invalid JMESPath expression. {TransformationException.Describe(e)}");
+                : new TransformationException("Invalid JMESPath expression.", cause: e);
         }
     }
 
@@ -191,7 +191,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         }
         catch (Exception e) when (e is not TransformationException)
         {
-            throw new TransformationException(TransformationException.Describe(e), PositionOf($"{name}("));
+            throw new TransformationException($"Invalid arguments for the function {name}.", PositionOf($"{name}("), e);
         }
     }
 

@@ -9,9 +9,13 @@ namespace Webhook.Delivery.Transformations;
 
 /// <summary>The result of a payload transformation: a body or an error.</summary>
 /// <param name="Body">The resulting JSON; empty on failure.</param>
-/// <param name="Error">The error message for users; null on success.</param>
+/// <param name="Error">The error in our own words, which never quote the payload; null on success.</param>
 /// <param name="Position">The 1-based character position of the error in the expression, if known.</param>
-public sealed record TransformedPayload(ReadOnlyMemory<byte> Body, string? Error, int? Position);
+public sealed record TransformedPayload(ReadOnlyMemory<byte> Body, string? Error, int? Position)
+{
+    /// <summary>The error with the library's message, which can quote the payload. Never store or log it.</summary>
+    public string? PreviewError { get; init; } = Error;
+}
 
 /// <summary>Transforms a payload into a request body with a customer's JMESPath expression.</summary>
 public static class PayloadTransformer
@@ -47,7 +51,10 @@ public static class PayloadTransformer
         }
         catch (TransformationException e)
         {
-            return new TransformedPayload(default, e.Message, e.Position);
+            return new TransformedPayload(default, e.Message, e.Position)
+            {
+                PreviewError = $"{e.Message} {e.InnerException?.Message}".TrimEnd(),
+            };
         }
     }
 }
@@ -86,7 +93,7 @@ internal sealed class TransformationExpression(JmesPathExpression expression, Wo
         }
         catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
         {
-            throw new TransformationException(TransformationException.Describe(e));
+            throw new TransformationException("The expression cannot process this event's values.", cause: e);
         }
 
         writer.Flush();
@@ -97,21 +104,9 @@ internal sealed class TransformationExpression(JmesPathExpression expression, Wo
 /// <summary>An expression could not be parsed or evaluated.</summary>
 /// <param name="message">The error message for users.</param>
 /// <param name="position">The 1-based character position of the error in the expression, if known.</param>
-internal sealed class TransformationException(string message, int? position = null) : Exception(message)
+/// <param name="cause">The library's exception, if any.</param>
+internal sealed class TransformationException(string message, int? position = null, Exception? cause = null)
+    : Exception(message, cause)
 {
-    private const string Received = " but received '";
-
     public int? Position => position;
-
-    /// <summary>The library's error message without its <c>Error: invalid-type, </c> prefix.</summary>
-    public static string Describe(Exception e)
-    {
-        var text = e.Message.StartsWith("Error: ", StringComparison.Ordinal) ? e.Message["Error: ".Length..] : e.Message;
-        var comma = text.IndexOf(", ", StringComparison.Ordinal);
-        text = comma > 0 && !text.AsSpan(0, comma).Contains(' ') ? text[(comma + 2)..] : text;
-        // Remove the value that the message quotes. It may be personal data, and errors are retained longer than payloads.
-        var type = text.IndexOf(Received, StringComparison.Ordinal);
-        text = type > 0 && text.IndexOf('\'', type + Received.Length) is > 0 and var end ? $"{text[..(end + 1)]}." : text;
-        return $"{char.ToUpperInvariant(text[0])}{text[1..]}";
-    }
 }

@@ -120,7 +120,7 @@ internal static class NotificationRules
         {
             EventId = attempt.EventId,
             Status = attempt.Status,
-            Reason = attempt.Problem is { } problem ? Truncation.Truncate(problem, OperatorNotification.ReasonLength) : null,
+            Reason = attempt.Summary is { } problem ? Truncation.Truncate(problem, OperatorNotification.ReasonLength) : null,
         };
 
     private static OperatorNotification Create(SubscriptionState after, string type, DateTimeOffset at) =>

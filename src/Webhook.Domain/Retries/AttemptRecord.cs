@@ -12,7 +12,10 @@ namespace Webhook.Domain;
 /// <param name="Outcome">The final outcome. A refusal can count as a failure if the endpoint refuses every event.</param>
 /// <param name="Status">The HTTP status code; null if there was no response.</param>
 /// <param name="Error">Why the attempt failed; null if the status code is the only information.</param>
-/// <param name="Excerpt">Up to 256 bytes of the response body, with secrets redacted; null if the body was empty.</param>
+/// <param name="Excerpt">
+/// Up to 256 bytes of the response body, with secrets redacted; null if the body was empty. If an OAuth token request failed,
+/// the response is the token server's.
+/// </param>
 /// <param name="TimedOut">Whether the request timed out.</param>
 public sealed record AttemptRecord(
     string EventId,
@@ -45,18 +48,24 @@ public sealed record AttemptRecord(
     [JsonIgnore]
     public string? Problem => Outcome == Outcome.Delivered ? null : Error ?? $"{HttpStatusText.Describe(Status ?? 0)}.";
 
+    /// <summary>The part of <see cref="Problem"/> that cannot contain learners' data.</summary>
+    [JsonIgnore]
+    public string? Summary => WithoutResponse().Problem;
+
     /// <summary>
-    /// Removes everything taken from the response, including a redirect's target, since it can echo the payload.
+    /// Removes all text that can echo the payload: whatever came with a response, such as a redirect's target, and any error
+    /// that is not known to be in our own words. Returns the same instance if there is none.
     /// </summary>
-    public AttemptRecord WithoutResponse() =>
-        Excerpt is null && (Error is null || Status is null)
+    public AttemptRecord WithoutResponse()
+    {
+        var error = Status is not null ? null
+            // compat: 0.6
+            : this is { Outcome: Outcome.TransformationFailed, ErrorKind: ErrorKind.Other } ? "Transformation failed."
+            : ErrorSummary.From(Error, ErrorKind);
+        return Excerpt is null && error == Error
             ? this
-            : this with
-            {
-                Excerpt = null,
-                Error = Status is null ? Error : null,
-                ErrorKind = Status is null ? ErrorKind : default,
-            };
+            : this with { Excerpt = null, Error = error, ErrorKind = Status is null ? ErrorKind : default };
+    }
 
     /// <summary>
     /// Creates the record of an attempt. <paramref name="outcome"/> is the final outcome, which can differ from the result's.

@@ -3,8 +3,8 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Error categories that need more handling than displaying the message. Stored as a number, so that older nodes can read
-/// categories added later.
+/// Error categories. They select the advice, and how much of the message <see cref="ErrorSummary"/> keeps. Stored as a number, so
+/// that older nodes can read categories added later.
 /// </summary>
 [JsonConverter(typeof(JsonNumberEnumConverter<ErrorKind>))]
 public enum ErrorKind
@@ -41,4 +41,10 @@ public enum ErrorKind
 
     /// <summary>The response indicates a misconfigured endpoint. The error message says what to change.</summary>
     EndpointSetup = 10,
+
+    /// <summary>The connection, the TLS handshake or the request failed or timed out.</summary>
+    NoResponse = 11,
+
+    /// <summary>The payload transformation failed.</summary>
+    Transformation = 12,
 }

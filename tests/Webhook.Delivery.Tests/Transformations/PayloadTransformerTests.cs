@@ -56,11 +56,15 @@ public class PayloadTransformerTests
         Assert.NotEqual(EventUuid.Create("customer-1", "event-7"), EventUuid.Create("customer-2", "event-7"));
     }
 
-    [Fact]
-    public void An_error_does_not_repeat_what_the_learner_did()
+    [Theory]
+    [InlineData("group_by(people, &teacher)")]
+    [InlineData("from_items([[email, 'learner'], [email, 'manager']])")]
+    public void Only_the_preview_error_can_quote_the_payload(string expression)
     {
-        var result = PayloadTransformer.Transform("group_by(people, &teacher)", """{"people":[{"teacher":{"name":"T. Cher"}}]}"""u8.ToArray());
-        Assert.EndsWith("but received 'object'.", result.Error, StringComparison.Ordinal);
+        var result = PayloadTransformer.Transform(expression, """{"email":"zora@example.com","people":[{"teacher":{"name":"zora"}}]}"""u8.ToArray());
+        Assert.NotNull(result.Error);
+        Assert.DoesNotContain("zora", result.Error, StringComparison.Ordinal);
+        Assert.Contains("zora", result.PreviewError, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -79,7 +83,7 @@ public class PayloadTransformerTests
     {
         var result = PayloadTransformer.Transform(expression, SampleLesson.Payload);
         Assert.NotNull(result.Error);
-        Assert.Contains(text, result.Error, StringComparison.Ordinal);
+        Assert.Contains(text, result.PreviewError, StringComparison.Ordinal);
         Assert.Equal(position, result.Position);
         Assert.True(result.Body.IsEmpty);
     }

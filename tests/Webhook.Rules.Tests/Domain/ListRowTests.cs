@@ -150,12 +150,12 @@ public class ListRowTests
     }
 
     [Fact]
-    public void The_row_has_the_last_error_sanitized_for_every_database()
+    public void The_row_has_the_last_error_shortened_to_fit_its_column()
     {
         var subscription = TestSubscription.Active();
         subscription.Accept("a");
-        subscription.Finish("a", End.Unreached with { Error = $"To \0\ud83d {new string('x', 300)}" });
-        Assert.Equal($"To \ufffd {new string('x', 245)}…", subscription.ListRows[^1].LastError);
+        subscription.Finish("a", End.Unreached with { Error = new string('x', 300) });
+        Assert.Equal($"{new string('x', 250)}…", subscription.ListRows[^1].LastError);
         subscription.Minutes(5);
         subscription.Finish("a", End.Ok);
         Assert.Null(subscription.ListRows[^1].LastError);

@@ -40,7 +40,10 @@ public class ViewTests
         {
             subscription.Finish("a", number == 2 ? End.Timeout : End.Broken);
             Assert.Equal(
-                new RetryView(number, 3, TestSubscription.Epoch.AddMinutes(5 * number), number == 2 ? "No answer within 15 s." : "HTTP 500 Internal Server Error."),
+                new RetryView(number, 3, TestSubscription.Epoch.AddMinutes(5 * number), number == 2 ? "No answer within 15 s." : "HTTP 500 Internal Server Error.")
+                {
+                    ErrorKind = number == 2 ? ErrorKind.NoResponse : ErrorKind.Other,
+                },
                 subscription.View.Retry);
             Assert.Equal(TestSubscription.Epoch.AddMinutes(5 * number), subscription.View.NextDueAt);
             subscription.Minutes(5);

@@ -89,6 +89,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
             await database.UntilHandedOverAsync();
             await Eventually.TrueAsync(() => service.Log.Collector.Count == wrong.Length, "each refusal is logged");
             Assert.All(service.Log.Collector.GetSnapshot(), line => Assert.Equal(LogLevel.Warning, line.Level));
+            Assert.DoesNotContain(service.Log.Collector.GetSnapshot(), line => line.Message.Contains("report_card_url", StringComparison.Ordinal));
         }
 
         Assert.Equal(

@@ -64,6 +64,9 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             Severity.Warning, $"{StatusOf(result)}, but the endpoint may have discarded the test event. {warning}"),
         { Outcome: Outcome.Delivered } result => new(
             Severity.Success, $"Test delivered: {StatusOf(result)} in {TimeText.Short(result.Duration)}."),
+        // A token server's response is not in the transcript.
+        { Status: null, Excerpt.Length: > 0 } result => new(
+            Severity.Error, $"Test failed: {result.Error} Response: “{result.Excerpt}”", result.ErrorKind),
         var result => new(Severity.Error, $"Test failed: {result.Error ?? $"{StatusOf(result)}."}", result.ErrorKind),
     };
 

@@ -157,8 +157,8 @@ public sealed class LearnerErasure(
                     found.TryAdd(e.EventId, new ErasedEvent(id, e.EventId, EventFilter.Delivered, e.AcceptedAt ?? part.At));
                 }
 
-                foreach (var attempt in
-                    AttemptsIn(part).Where(a => learner.IsMentioned(a.Excerpt) && !found.ContainsKey(a.EventId)))
+                foreach (var attempt in AttemptsIn(part).Where(a =>
+                    (learner.IsMentioned(a.Excerpt) || learner.IsMentioned(a.Error)) && !found.ContainsKey(a.EventId)))
                 {
                     // A response that mentions the learner may belong to another learner's event. Match it only if the event
                     // was dropped, since then no payload is left to check.

@@ -75,7 +75,7 @@ public sealed class ErasureTests
     // compat: 0.5
     [Theory]
     [InlineData("The endpoint answered 302 and redirects to https://example.com/ann@example.com.", ErrorKind.WrongUrl, "HTTP 302 Found.")]
-    [InlineData(null, ErrorKind.Other, "The endpoint answered 302.")]
+    [InlineData(null, ErrorKind.Other, "HTTP 302 Found.")]
     public void A_last_error_in_the_wording_of_an_older_snapshot_is_classified_and_erased(string? error, ErrorKind kind, string afterErasure)
     {
         var suspended = TestSubscription.Suspended().Durable;

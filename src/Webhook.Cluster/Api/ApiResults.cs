@@ -1,8 +1,10 @@
 using System.Security.Claims;
 using Webhook.Cluster.Api.Events;
+using Webhook.Cluster.Mail;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
@@ -37,6 +39,10 @@ internal static class ApiResults
     public static IResult From(Result<SigningSecretCreated> result) => Ok(result);
 
     public static IResult From(Result<Preview> result) => Ok(result);
+
+    public static IResult From(Result<Erasure> result) => Ok(result);
+
+    public static IResult From(Result<MailOutcome> result) => Ok(result);
 
     /// <summary>For a route that builds its own response from the reply.</summary>
     public static IResult From<T>(Result<T> result, Func<T, IResult> respond)

@@ -1,10 +1,12 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using Microsoft.AspNetCore.Authorization;
 using Webhook.Cluster.Api.Description;
 using Webhook.Cluster.Api.Events;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Api.Subscriptions;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Domain;
@@ -38,9 +40,15 @@ public static class ApiSetup
     public static void MapWebhookApi(this WebApplication app)
     {
         app.MapOpenApi("/openapi/v1.json");
-        var all = app.MapGroup("/v1").AddEndpointFilter(ActivatorUtilities.CreateInstance<AuditLog>(app.Services));
-        EventEndpoints.MapSending(all.MapGroup("/subscriptions"));
-        var api = all.MapGroup("").RequireAuthorization(Policies.CallApi);
+        var api = app.MapGroup("/v1").AddEndpointFilter(ActivatorUtilities.CreateInstance<AuditLog>(app.Services));
+        ((IEndpointConventionBuilder)api).Finally(route =>
+        {
+            // A route that names no operation is for operators only.
+            if (!route.Metadata.OfType<IAuthorizeData>().Any())
+            {
+                route.Metadata.Add(new AuthorizeAttribute(Policies.Operate));
+            }
+        });
         var subscriptions = api.MapGroup("/subscriptions");
         SubscriptionEndpoints.Map(subscriptions);
         SubscriptionActionEndpoints.Map(subscriptions);
@@ -56,6 +64,10 @@ public static class ApiSetup
         MailEndpoints.Map(api.MapGroup("/mail"));
         ClusterEndpoints.Map(api.MapGroup("/cluster"));
     }
+
+    /// <summary>Applies the operation's policy to the route, so that a 403 comes before the request is read.</summary>
+    internal static RouteHandlerBuilder Requires(this RouteHandlerBuilder route, Operation operation) =>
+        route.RequireAuthorization(operation.Policy);
 
     /// <summary>
     /// Replaces the error kind in a response with a hint appended to the error text. The hint can name a setting, which is safe

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Messages;
@@ -11,7 +12,7 @@ internal static class AuditEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("", ListAsync)
-            .WithName("ListChanges").WithSummary("List audit log entries")
+            .WithName("ListChanges").Requires(Operation.ViewStatus).WithSummary("List audit log entries")
             .WithDescription("Returns who changed what and when, newest first. Pass `next` as `before` to get the next page.")
             .Produces<AuditList>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
 

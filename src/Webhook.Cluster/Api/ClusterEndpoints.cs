@@ -1,9 +1,7 @@
-using Akka.Actor;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api;
 
@@ -13,19 +11,18 @@ internal static class ClusterEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("", GetAsync)
-            .WithName("GetCluster")
+            .WithName("GetCluster").Requires(Operation.ViewStatus)
             .WithSummary("Get the cluster's status")
             .WithDescription(
                 "Returns the members, and the shards and entities on each node. Pass `regions=false` to list only the members. "
                     + "`regions` is null if the shard regions did not respond.")
             .Produces<ClusterView>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        MapRemoval("/leave", "LeaveCluster", "leave", "Remove a member gracefully", (cluster, address) => cluster.Leave(address));
-        MapRemoval("/down", "DownMember", "down", "Mark a member as down", (cluster, address) => cluster.Down(address));
+        MapRemoval("/leave", "LeaveCluster", Operation.Leave, "Remove a member gracefully");
+        MapRemoval("/down", "DownMember", Operation.Down, "Mark a member as down");
 
-        void MapRemoval(
-            string path, string name, string change, string summary, Func<ClusterInspector, string, Result<Address>> remove) =>
-            routes.MapPost(path, (HttpContext context, ClusterInspector cluster) => RemoveAsync(context, cluster, remove))
-                .WithName(name).Audited(change).WithSummary(summary).Accepts<AddressBody>("application/json")
+        void MapRemoval(string path, string name, Operation operation, string summary) =>
+            routes.MapPost(path, (HttpContext context, ClusterOperations cluster) => RemoveAsync(context, cluster, operation))
+                .WithName(name).Requires(operation).WithSummary(summary).Accepts<AddressBody>("application/json")
                 .Produces<AddressBody>(StatusCodes.Status202Accepted).ProducesProblem(StatusCodes.Status404NotFound)
                 .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
@@ -40,8 +37,7 @@ internal static class ClusterEndpoints
         return Results.Ok(await cluster.GetViewAsync(withRegions, cancellation));
     }
 
-    private static async Task<IResult> RemoveAsync(
-        HttpContext context, ClusterInspector cluster, Func<ClusterInspector, string, Result<Address>> remove)
+    private static async Task<IResult> RemoveAsync(HttpContext context, ClusterOperations cluster, Operation removal)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, "address");
         if (problem is not null)
@@ -55,14 +51,9 @@ internal static class ClusterEndpoints
                 "address", "Expected a member's address as a string. Use host:port or an address from GET /v1/cluster.");
         }
 
-        var reply = remove(cluster, address);
-        if (reply.Value is not { } member)
-        {
-            return Problem.From(reply.Rejection!);
-        }
-
-        AuditLog.Describe(context, member.ToString());
-        return Results.Accepted(value: new AddressBody(member.ToString()));
+        return ApiResults.From(
+            await cluster.RemoveMemberAsync(Caller.From(context, Via.Api), removal, address),
+            member => Results.Accepted(value: new AddressBody(member.ToString())));
     }
 
     /// <summary>Identifies a cluster member by its address.</summary>

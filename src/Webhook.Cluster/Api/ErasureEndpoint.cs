@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain;
 
@@ -17,7 +17,7 @@ internal static class ErasureEndpoint
 
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("", EraseAsync)
-            .WithName("EraseLearner").Audited("erase a learner")
+            .WithName("EraseLearner").Requires(Operation.EraseLearner)
             .WithSummary("Erase a learner's data")
             .WithDescription(
                 "Erases all of a learner's events, including queued events, by email address or id. With `dry_run`, only lists "
@@ -25,7 +25,7 @@ internal static class ErasureEndpoint
             .Accepts<ErasureBody>("application/json").Produces<Erasure>()
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
 
-    private static async Task<IResult> EraseAsync(HttpContext context, LearnerErasure erasure)
+    private static async Task<IResult> EraseAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, DryRun, After);
         if (problem is not null)
@@ -50,20 +50,8 @@ internal static class ErasureEndpoint
             return Problem.Invalid(After, "Invalid cursor. Use the previous response's next value, or omit it to start.");
         }
 
-        if (isDryRun)
-        {
-            AuditLog.Skip(context);
-        }
-
-        var erased = await erasure.RunAsync(new LearnerKey(email, id), position, isDryRun, context.RequestAborted);
-        if (!isDryRun)
-        {
-            AuditLog.Describe(
-                context,
-                $"events: {erased.Events.Count}, subscriptions: {erased.Events.DistinctBy(e => e.Subscription).Count()}");
-        }
-
-        return Results.Ok(erased);
+        return ApiResults.From(
+            await cluster.EraseLearnerAsync(caller, new LearnerKey(email, id), position, isDryRun, context.RequestAborted));
     }
 
     /// <summary>

@@ -1,7 +1,6 @@
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Mail;
-using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Operations;
 
 namespace Webhook.Cluster.Api;
 
@@ -11,13 +10,13 @@ internal static class MailEndpoints
     private const string Field = "to";
 
     public static void Map(IEndpointRouteBuilder routes) =>
-        routes.MapPost("/test", TestAsync).WithName("TestMail").Audited("test mail")
+        routes.MapPost("/test", TestAsync).WithName("TestMail").Requires(Operation.TestMail)
             .WithSummary("Send a test email")
             .WithDescription("Sends an email through the configured SMTP server and returns the server's response.")
             .Accepts<TestMailBody>("application/json").Produces<MailOutcome>()
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
 
-    private static async Task<IResult> TestAsync(HttpContext context, TestMail mail)
+    private static async Task<IResult> TestAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, Field);
         if (problem is not null)
@@ -25,17 +24,8 @@ internal static class MailEndpoints
             return problem;
         }
 
-        if (!mail.IsConfigured)
-        {
-            return Problem.Create(StatusCodes.Status409Conflict, null, "Email is not configured. Set Webhook:Mail:Host.");
-        }
-
-        return
-            body.TryGetProperty(Field, out var value)
-            && JsonBody.TryReadText(value, out var to)
-            && await mail.SendAsync(to, context.RequestAborted) is { } outcome
-            ? Results.Ok(outcome)
-            : Problem.Invalid(Field, "Expected a single email address, such as name@example.com.");
+        var to = body.TryGetProperty(Field, out var value) && JsonBody.TryReadText(value, out var text) ? text : "";
+        return ApiResults.From(await cluster.TestMailAsync(caller, to, context.RequestAborted));
     }
 
     /// <summary>A request to send a test email.</summary>

@@ -7,6 +7,7 @@ using Webhook.Cluster.Dashboard.Overview;
 using Webhook.Cluster.Dashboard.SignIn;
 using Webhook.Cluster.Dashboard.Subscription;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Delivery;
 using Webhook.Domain;
@@ -14,7 +15,7 @@ using Webhook.Domain;
 namespace Webhook.Cluster.Dashboard;
 
 /// <summary>
-/// Registers the dashboard's services and routes. Pages use the same services as the API and have no business rules.
+/// Registers the dashboard's services and routes. Pages use the same operations as the API and have no business rules.
 /// </summary>
 internal static class DashboardSetup
 {
@@ -31,11 +32,13 @@ internal static class DashboardSetup
         services.AddMudServices();
         services.AddCascadingAuthenticationState();
         services.AddScoped<AuthenticationStateProvider, SessionRevalidator>();
-        services.AddScoped<OperatorActions>();
+        services.AddScoped(s =>
+        {
+            var session = s.GetRequiredService<AuthenticationStateProvider>();
+            return new Caller(Via.Dashboard, async () => (await session.GetAuthenticationStateAsync()).User);
+        });
         services.AddScoped<Drafts>();
         services.AddSingleton<ClusterOverview>();
-        services.AddSingleton<ContactVerification>();
-        services.AddScoped<SubscriptionPageService>();
         services.AddAntiforgery(forms =>
         {
             forms.Cookie.Name = "webhook-form";

@@ -7,6 +7,7 @@ using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Branding;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
@@ -18,7 +19,6 @@ using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
 using Webhook.Delivery;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
@@ -100,12 +100,12 @@ internal static class ServiceSetup
             .AddSingleton(s => new StoppedActors(
                 options.Delivery.Interval < MaxWriteBackoff ? options.Delivery.Interval : MaxWriteBackoff,
                 s.GetRequiredService<MemoryBudget>()))
-            .AddSingleton<SubscriptionClient>()
-            .AddSingleton(s => ActivatorUtilities.CreateInstance<SettingsWriter>(
-                s, new Func<SubscriptionView, CancellationToken, Task>(s.GetRequiredService<ContactChangeHandler>().HandleAsync)))
+            .AddSingleton<SubscriptionClient>().AddSingleton<SettingsWriter>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<LearnerErasure>()
-            .AddSingleton<RefusedEvents>().AddSingleton<StatementReader>().AddSingleton<TransformationPreview>()
+            .AddSingleton<RefusedEvents>().AddSingleton<StatementReader>()
+            .AddSingleton<OperationRunner>().AddSingleton<SubscriptionOperations>().AddSingleton<EventOperations>()
+            .AddSingleton<CustomerOperations>().AddSingleton<ClusterOperations>()
             .AddHostedService<SubscriptionListBackfill>().AddHostedService<SubscriptionListGauges>();
 
     /// <summary>
@@ -114,7 +114,7 @@ internal static class ServiceSetup
     /// </summary>
     public static IServiceCollection AddWebhookMail(this IServiceCollection services, WebhookOptions options) =>
         services.AddSingleton(options.Mail).AddSingleton<CustomerOutageTable>().AddSingleton<ContactTable>()
-            .AddSingleton<ContactChangeHandler>()
+            .AddSingleton<ContactVerification>()
             .AddSingleton<Func<MailServer>>(() => new MailServer(options.Mail, options.Http.PublicUrl!, options.Delivery.Enabled))
             .AddSingleton(s => new MailWriter(
                 options.Mail, options.Http.PublicUrl ?? "", ToMailBrand(s.GetRequiredService<Brand>(), options)))

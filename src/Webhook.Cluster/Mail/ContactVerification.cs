@@ -8,11 +8,20 @@ namespace Webhook.Cluster.Mail;
 
 /// <summary>Sends verification emails to contact addresses, and lets operators mark an address as verified.</summary>
 internal sealed partial class ContactVerification(
-    ContactTable contacts, LinkIssuer links, MailWriter writer, MailOptions options, Func<MailServer> connect,
-    TimeProvider clock, ILogger<ContactVerification> log)
+    ContactTable contacts, CustomerOutageTable outages, LinkIssuer links, MailWriter writer, MailOptions options,
+    Func<MailServer> connect, TimeProvider clock, ILogger<ContactVerification> log)
 {
     /// <summary>The timeout is short, because a user is waiting for the result.</summary>
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>Resets outage notifications if the address has changed, so that a corrected address is also notified.</summary>
+    public async Task ResetIfChangedAsync(SubscriptionView view, CancellationToken cancellationToken)
+    {
+        if (options.IsOn && await contacts.ResetIfChangedAsync(view, cancellationToken))
+        {
+            await outages.SaveAsync(view.Id, null, cancellationToken);
+        }
+    }
 
     /// <summary>
     /// Whether a verification email is needed: emails are enabled, and the contact address is set but unverified.

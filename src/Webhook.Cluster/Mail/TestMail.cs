@@ -1,17 +1,20 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Cluster.Mail;
 
 /// <summary>Sends a test email, so that operators can check the mail settings.</summary>
 internal sealed class TestMail(MailOptions options, Func<MailServer> connect, MailWriter writer, TimeProvider clock)
 {
-    /// <summary>Whether a mail server is configured.</summary>
-    public bool IsConfigured => options.IsOn;
-
-    /// <summary>Sends the test email. Returns null if <paramref name="to"/> is not a single valid address.</summary>
-    public async Task<MailOutcome?> SendAsync(string to, CancellationToken cancellationToken)
+    public async Task<Result<MailOutcome>> SendAsync(string to, CancellationToken cancellationToken)
     {
+        if (!options.IsOn)
+        {
+            return new CommandRejected(CommandError.Conflict, null, "Email is not configured. Set Webhook:Mail:Host.");
+        }
+
         if (MailRules.ParseAddress(to) is not { } address)
         {
-            return null;
+            return new CommandRejected(CommandError.Invalid, "to", "Expected a single email address, such as name@example.com.");
         }
 
         await using var server = connect();

@@ -9,10 +9,8 @@ internal static class Policies
     /// <summary>The policy for sending events. Requires the sender or operator role.</summary>
     public const string SendEvents = nameof(SendEvents);
 
-    /// <summary>
-    /// The policy for the rest of the API. GET requires any role except sender; all other methods require operator.
-    /// </summary>
-    public const string CallApi = nameof(CallApi);
+    /// <summary>The policy for API requests that show no learners' data. A GET is allowed for every role except sender.</summary>
+    public const string ViewStatus = nameof(ViewStatus);
 
     /// <summary>The policy for viewing learners' data and all dashboard pages. Requires the support or operator role.</summary>
     public const string ViewAll = nameof(ViewAll);
@@ -33,7 +31,7 @@ internal static class Policies
 
     public static void AddWebhookPolicies(this IServiceCollection services) => services.AddAuthorizationBuilder()
         .AddPolicy(SendEvents, p => p.RequireRole(nameof(ApiRole.Sender), nameof(ApiRole.Operator)))
-        .AddPolicy(CallApi, p => p.RequireAssertion(CanCallApi))
+        .AddPolicy(ViewStatus, p => p.RequireAssertion(CanViewStatus))
         .AddPolicy(ViewAll, p => p.RequireRole(ViewerRoles))
         .AddPolicy(Operate, p => p.RequireRole(nameof(ApiRole.Operator)))
         .AddPolicy(ViewOwn, p => p.RequireAuthenticatedUser().AddRequirements(new CustomerAccessHandler.Requirement(ViewerRoles)))
@@ -44,7 +42,7 @@ internal static class Policies
     /// <summary>Whether <paramref name="user"/> may view learners' data in all subscriptions.</summary>
     public static bool CanViewAll(ClaimsPrincipal user) => Array.Exists(ViewerRoles, user.IsInRole);
 
-    private static bool CanCallApi(AuthorizationHandlerContext context) =>
+    private static bool CanViewStatus(AuthorizationHandlerContext context) =>
         context.User.IsInRole(nameof(ApiRole.Operator))
         || (
             context.Resource is HttpContext http

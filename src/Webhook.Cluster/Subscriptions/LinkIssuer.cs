@@ -7,24 +7,17 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Issues and revokes customer portal links and invitations.</summary>
-/// <param name="client">Queries subscriptions.</param>
-/// <param name="links">Creates link tokens.</param>
-/// <param name="revocations">Stores revocations.</param>
-/// <param name="clock">Used to compute expiry times.</param>
-/// <param name="publicUrl">The scheme, host and port that customers use, or null if not configured.</param>
+/// <summary>
+/// Issues and revokes customer portal links and invitations. Links start with <paramref name="publicUrl"/> if it is configured,
+/// and otherwise with the request's origin.
+/// </summary>
 public sealed class LinkIssuer(
     SubscriptionClient client, CustomerLinks links, LinkRevocations revocations, TimeProvider clock, string? publicUrl)
 {
     private static readonly CommandRejected DatabaseUnavailable = new(
         CommandError.Unavailable, null, "The database is unavailable. Retry shortly.");
 
-    /// <summary>Issues a portal link.</summary>
-    /// <param name="id">The subscription id.</param>
-    /// <param name="validFor">The link's lifetime, within <see cref="CustomerLinks.LifetimeRange"/>.</param>
-    /// <param name="issuedBy">The name of the API key that is accountable for the link.</param>
-    /// <param name="requestOrigin">The request's scheme, host and port, used if no public URL is configured.</param>
-    /// <param name="cancellation">Cancels the request.</param>
+    /// <summary>Issues a portal link, for which the API key <paramref name="issuedBy"/> is accountable.</summary>
     public async Task<Result<IssuedLink>> IssueAsync(
         string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
     {
@@ -40,7 +33,6 @@ public sealed class LinkIssuer(
         CreateLinkAsync(view, CustomerLinks.HashContact(view), validFor, "mail", "");
 
     /// <summary>Issues an invitation: a link to a form where the customer creates the subscription.</summary>
-    /// <inheritdoc cref="IssueAsync" path="/param" />
     public async Task<Result<IssuedLink>> InviteAsync(
         string id, TimeSpan validFor, string issuedBy, string requestOrigin, CancellationToken cancellation)
     {

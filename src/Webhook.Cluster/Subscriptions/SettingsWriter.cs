@@ -9,31 +9,11 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Creates subscriptions and updates their settings, with a warning if the settings are unlikely to work.</summary>
-/// <param name="client">Sends commands to subscriptions.</param>
-/// <param name="secrets">Encrypts secrets.</param>
-/// <param name="guard">Predicts which URLs will be blocked.</param>
-/// <param name="clock">Used to detect expired credentials.</param>
-/// <param name="onContactSet">Called after a change that includes a contact email address.</param>
-public sealed class SettingsWriter(
-    SubscriptionClient client, SecretVault secrets, EgressPolicy guard, TimeProvider clock,
-    Func<SubscriptionView, CancellationToken, Task> onContactSet)
+public sealed class SettingsWriter(SubscriptionClient client, SecretVault secrets, EgressPolicy guard, TimeProvider clock)
 {
     private const int SecretBytes = 32;
 
-    /// <summary>
-    /// Applies a settings change. With <paramref name="onlyNew"/>, creates a subscription but never updates an existing one.
-    /// </summary>
-    public Task<Result<SubscriptionStored>> PutAsync(
-        string id, SettingsChange requested, bool? discard, bool onlyNew, CancellationToken cancellation) =>
-        StoreAsync(
-            onlyNew ? new CreateSubscription(id, requested, discard) : new PutSubscription(id, requested, discard), cancellation);
-
-    /// <summary>Creates an invited customer's subscription, unless the id has ever existed.</summary>
-    public Task<Result<SubscriptionStored>> AcceptInvitationAsync(
-        string id, SettingsChange requested, CancellationToken cancellation) =>
-        StoreAsync(new AcceptInvitation(id, requested), cancellation);
-
-    private async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
+    public async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
         var change = SettingsRules.Trim(command.Change);
         var (encrypted, rejection) = secrets.Encrypt(change);
@@ -42,11 +22,6 @@ public sealed class SettingsWriter(
         if (reply.Value is not { } stored)
         {
             return reply;
-        }
-
-        if (change.ContactEmail.IsGiven)
-        {
-            await onContactSet(stored.View, cancellation);
         }
 
         string?[] warnings =
@@ -80,7 +55,7 @@ public sealed class SettingsWriter(
 
         var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
         var change = SettingsChange.None with { SigningSecret = new Secret(secret) };
-        return (await PutAsync(id, change, discard: null, onlyNew: false, cancellation))
+        return (await StoreAsync(new PutSubscription(id, change, Discard: null), cancellation))
             .Map(stored => new SigningSecretCreated(secret, stored.View.PreviousSecretUntil));
     }
 

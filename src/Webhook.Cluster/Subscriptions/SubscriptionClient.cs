@@ -49,10 +49,7 @@ public sealed class SubscriptionClient(
         return rejected;
     }
 
-    /// <summary>Sends a message, and waits for the reply that its type names.</summary>
-    /// <param name="message">A command or query.</param>
-    /// <param name="cancellation">Stops waiting, but does not cancel the command.</param>
-    /// <param name="timeout">Defaults to 10 seconds.</param>
+    /// <summary>Waits for the reply that the message names. <paramref name="cancellation"/> does not cancel a command.</summary>
     public async Task<Result<TReply>> AskAsync<TReply>(
         ISubscriptionMessage<TReply> message, CancellationToken cancellation, TimeSpan? timeout = null)
         where TReply : class

@@ -1,37 +1,17 @@
-using System.Text;
 using System.Text.Json;
-using Webhook.Cluster.Subscriptions.History;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Previews a payload transformation before it is saved. Used by the API and the dashboard.</summary>
-public sealed class TransformationPreview(SubscriptionClient client, EventSearch events)
+internal static class TransformationPreview
 {
-    /// <summary>
-    /// Applies <paramref name="expression"/> to a stored event, or to the sample if <paramref name="eventId"/> is null.
-    /// </summary>
-    public async Task<Result<Preview>> ShowAsync(string id, string? expression, string? eventId, CancellationToken cancellation)
-    {
-        if (SettingsRules.CheckTransformation(expression) is { } tooLong)
-        {
-            return tooLong;
-        }
-
-        return eventId is null
-            ? (await client.AskAsync(new GetSubscription(id), cancellation))
-                .Map(_ => Apply(id, expression, SampleLesson.Payload, eventId))
-            : (await events.GetAsync(id, eventId, cancellation))
-                .Map(detail => Apply(id, expression, Encoding.UTF8.GetBytes(detail.Payload.GetRawText()), eventId));
-    }
-
     /// <summary>
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>; a blank expression returns the payload unchanged.
     /// <paramref name="id"/> is the subscription id, and <paramref name="eventId"/> is null for the sample.
     /// </summary>
-    internal static Preview Apply(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
+    public static Preview Apply(string id, string? expression, ReadOnlyMemory<byte> payload, string? eventId)
     {
         if (string.IsNullOrWhiteSpace(expression))
         {

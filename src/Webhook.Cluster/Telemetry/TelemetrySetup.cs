@@ -66,7 +66,7 @@ internal static class TelemetrySetup
 
     /// <summary>Maps <c>/metrics</c>. If API keys are configured, scraping requires a key with read access.</summary>
     public static void MapWebhookMetrics(this IEndpointRouteBuilder routes) =>
-        routes.MapPrometheusScrapingEndpoint("/metrics").RequireAuthorization(Policies.CallApi);
+        routes.MapPrometheusScrapingEndpoint("/metrics").RequireAuthorization(Policies.ViewStatus);
 
     /// <summary>
     /// Flushes all signals in parallel with a short timeout. By default, an unresponsive collector would delay shutdown by five

@@ -202,7 +202,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>Sends a message and returns the reply, or null if the reply is waiting for a write.</summary>
     public object? Do(ISubscriptionMessage message)
     {
-        var question = new Question();
+        var question = new Question(message);
         _unanswered.Add(question);
         _machine.Receive(message, question, Now);
         Settle();
@@ -525,9 +525,19 @@ internal sealed class TestSubscription : ISubscriptionEffects
     }
 
     /// <summary>The recipient of a reply.</summary>
-    private sealed class Question
+    private sealed class Question(ISubscriptionMessage message)
     {
-        public object? Answer { get; set; }
+        /// <summary>The client casts each reply to the type that its message names.</summary>
+        public object? Answer
+        {
+            get;
+            set
+            {
+                var named = message.GetType().GetInterface(typeof(ISubscriptionMessage<>).Name)!.GenericTypeArguments[0];
+                Assert.True(value is CommandRejected || named.IsInstanceOfType(value), $"{value} is not a {named.Name}.");
+                field = value;
+            }
+        }
     }
 }
 

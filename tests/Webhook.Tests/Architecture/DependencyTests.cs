@@ -15,6 +15,7 @@ public sealed class DependencyTests
     [
         ["Hosting"],
         ["Api", "Dashboard"],
+        ["Operations"],
         ["Ingestion", "Mail"],
         ["Subscriptions"],
         ["Actors"],

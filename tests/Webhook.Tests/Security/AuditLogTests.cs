@@ -13,12 +13,8 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Security;
 
-public sealed class AuditLogTests : IDisposable
+public sealed class AuditLogTests
 {
-    private readonly TempFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
     [Theory]
     [InlineData("DELETE", 1)]
     [InlineData("GET", 0)]
@@ -26,17 +22,11 @@ public sealed class AuditLogTests : IDisposable
     {
         var written = new LogLines();
         using var loggers = LoggerFactory.Create(log => log.AddProvider(written));
-        var table = new AuditTable(Database.Open(DatabaseProvider.Sqlite, $"Data Source={_folder.File}"));
-        using var writer = new AuditWriter(table, TimeProvider.System, NullLogger<AuditWriter>.Instance);
         var http = new DefaultHttpContext { Request = { Method = method, Path = "/v1/subscriptions/x" } };
-        var log = new AuditLog(loggers, writer, TimeProvider.System);
+        var log = new AuditLog(loggers, TimeProvider.System);
         await Assert.ThrowsAsync<TaskCanceledException>(() => log.InvokeAsync(
             EndpointFilterInvocationContext.Create(http), _ => throw new TaskCanceledException()).AsTask());
         Assert.Equal(lines, written.Count(l => l.EndsWith($"called {method} /v1/subscriptions/x: not answered", StringComparison.Ordinal)));
-        await writer.StartAsync(CancellationToken.None);
-        await writer.StopAsync(CancellationToken.None);
-        var list = await table.PageAsync(subscription: null, since: null, until: null, before: null, limit: 10, CancellationToken.None);
-        Assert.Equal(lines, list.Changes.Count(c => c.Result == AuditEntry.Unknown));
     }
 
     [Fact]

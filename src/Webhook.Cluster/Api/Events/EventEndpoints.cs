@@ -3,6 +3,7 @@ using System.Text.Json;
 using Microsoft.Net.Http.Headers;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Ingestion;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
@@ -23,43 +24,41 @@ internal static class EventEndpoints
     /// <summary>The route parameter that holds the subscription id.</summary>
     public const string SubscriptionField = "id";
 
-    public static void MapSending(IEndpointRouteBuilder routes) =>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
         routes.MapPost("/{id}/events", AcceptAsync)
-            .WithName("HandOverEvent").Audited("", successLevel: LogLevel.Debug).WithSummary("Send an event")
+            .WithName("HandOverEvent").Requires(Operation.SendEvent).WithSummary("Send an event")
             .WithDescription("Queues an event for at-least-once delivery. Put the event id in the `Idempotency-Key` header.")
             .Accepts<object>("application/json").Produces<ReceiptBody>(StatusCodes.Status202Accepted)
             .ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status413PayloadTooLarge).ProducesProblem(StatusCodes.Status422UnprocessableEntity)
             .ProducesProblem(StatusCodes.Status429TooManyRequests).ProducesProblem(StatusCodes.Status503ServiceUnavailable)
-            .RequireAuthorization(Policies.SendEvents);
-
-    public static void Map(IEndpointRouteBuilder routes)
-    {
+            .WithMetadata(new SuccessLogLevel(LogLevel.Debug));
         routes.MapGet("/{id}/events", ListAsync)
-            .WithName("ListEvents")
+            .WithName("ListEvents").Requires(Operation.ViewEvents)
             .WithSummary("List events")
             .WithDescription("Returns a page of queued, parked or delivered events, optionally filtered by text and time.")
             .Produces<EventList>().ProducesProblem(StatusCodes.Status404NotFound)
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.ViewAll);
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapGet("/{id}/events/{eventId}", GetAsync)
-            .WithName("GetEvent").WithSummary("Get an event")
+            .WithName("GetEvent").Requires(Operation.ViewEvents).WithSummary("Get an event")
             .WithDescription(
                 "Returns the payload, the attempts, and curl and PowerShell commands that reproduce the request. Pass the "
                     + "event id, or a sequence number such as `#17` (encoded as `%2317`), which is faster for old events. A 409 "
                     + "means that the search for an id reached its time limit.")
-            .Produces<EventDetail>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict)
-            .RequireAuthorization(Policies.ViewAll);
+            .Produces<EventDetail>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapGet("/{id}/comparison", CompareAsync)
-            .WithName("CompareEvents")
+            .WithName("CompareEvents").Requires(Operation.ViewEvents)
             .WithSummary("Compare refused and delivered events")
             .WithDescription("Shows what refused events have in common that the most recently delivered events do not.")
-            .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound).RequireAuthorization(Policies.ViewAll);
+            .Produces<EventsCompared>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}/events/{eventId}", DropAsync)
-            .WithName("DropEvent").Audited("drop").WithSummary("Drop an event")
+            .WithName("DropEvent").Requires(Operation.Drop).WithSummary("Drop an event")
             .WithDescription("Permanently deletes a queued or parked event.").Produces<EventView>()
             .ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapPost("/{id}/drop", DropManyAsync)
-            .WithName("DropEvents").Audited("drop").WithSummary("Drop several events")
+            .WithName("DropEvents").Requires(Operation.Drop).WithSummary("Drop several events")
             .WithDescription(
                 "Permanently deletes queued or parked events. Select them by id or sequence number (`#17`) with `events`, or all "
                     + "parked events with `\"all\": true`.")
@@ -99,7 +98,8 @@ internal static class EventEndpoints
 
     private static async Task<IResult> ListAsync(
         string id,
-        EventSearch events,
+        Caller caller,
+        EventOperations events,
         CancellationToken cancellation,
         string state = EventFilter.Undelivered,
         [Description("Pagination cursor: the `next` value of the previous page.")] long? after = null,
@@ -130,24 +130,23 @@ internal static class EventEndpoints
 
         var text = InvisibleCharacters.Trim(search ?? "");
         return ApiResults.From(
-            await events.PageAsync(
-                id, new EventFilter(wanted, text.Length == 0 ? null : text, from, to), after, limit, cancellation));
+            await events.ListAsync(
+                caller, id, new EventFilter(wanted, text.Length == 0 ? null : text, from, to), after, limit, cancellation));
     }
 
-    private static async Task<IResult> GetAsync(string id, string eventId, EventSearch events, CancellationToken cancellation) =>
-        ApiResults.From(await events.GetAsync(id, eventId, cancellation));
+    private static async Task<IResult> GetAsync(
+        string id, string eventId, Caller caller, EventOperations events, CancellationToken cancellation) =>
+        ApiResults.From(await events.GetAsync(caller, id, eventId, cancellation));
 
-    private static async Task<IResult> CompareAsync(string id, RefusedEvents refused, CancellationToken cancellation) =>
-        ApiResults.From(await refused.CompareAsync(id, cancellation));
+    private static async Task<IResult> CompareAsync(
+        string id, Caller caller, EventOperations events, CancellationToken cancellation) =>
+        ApiResults.From(await events.CompareAsync(caller, id, cancellation));
 
     private static async Task<IResult> DropAsync(
-        string id,
-        string eventId,
-        SubscriptionClient client,
-        CancellationToken cancellation
-    ) => ApiResults.From(await EventDropper.DropAsync(client, id, eventId, cancellation));
+        string id, string eventId, Caller caller, EventOperations events, CancellationToken cancellation) =>
+        ApiResults.From(await events.DropAsync(caller, id, eventId, cancellation));
 
-    private static async Task<IResult> DropManyAsync(string id, HttpContext context, SubscriptionClient client)
+    private static async Task<IResult> DropManyAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, "events", "all");
         if (problem is not null)
@@ -155,15 +154,15 @@ internal static class EventEndpoints
             return problem;
         }
 
-        List<string>? references = null;
-        problem = (EventSelection.GetField(body, "events"), EventSelection.GetField(body, "all")) switch
+        return (EventSelection.GetField(body, "events"), EventSelection.GetField(body, "all")) switch
         {
-            ({ } events, null) => EventSelection.Read(events, out references),
-            (null, { ValueKind: JsonValueKind.True }) => null,
+            ({ } events, null) => EventSelection.Read(events, out var references)
+                ?? ApiResults.From(await operations.DropManyAsync(caller, id, references, context.RequestAborted)),
+            (null, { ValueKind: JsonValueKind.True }) =>
+                ApiResults.From(await operations.DropParkedAsync(caller, id, null, context.RequestAborted)),
             (null, not null) => Problem.Invalid("all", "Expected true. To drop specific events, list their ids in events."),
             _ => Problem.Invalid("events", "Expected exactly one of events and all."),
         };
-        return problem ?? ApiResults.From(await EventDropper.DropManyAsync(client, id, references, context.RequestAborted));
     }
 
     /// <summary>Selects the events to drop. Give exactly one of <c>events</c> and <c>all</c>.</summary>

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -11,7 +12,7 @@ internal static class RejectionsEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/{id}/rejections", ListAsync)
-            .WithName("ListRejections").WithSummary("List rejected events")
+            .WithName("ListRejections").Requires(Operation.ViewStatus).WithSummary("List rejected events")
             .WithDescription(
                 "Returns the latest events that the cluster rejected, newest first and without learner data. The last 100 are "
                     + "kept for each reason. `Overloaded` rejections are only logged.")

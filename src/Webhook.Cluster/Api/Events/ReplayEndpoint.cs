@@ -1,8 +1,7 @@
 using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 using static Webhook.Cluster.Api.Events.EventSelection;
 
@@ -13,7 +12,7 @@ internal static class ReplayEndpoint
 {
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapPost("/{id}/replay", ReplayAsync)
-            .WithName("ReplayEvents").Audited("replay")
+            .WithName("ReplayEvents").Requires(Operation.Replay)
             .WithSummary("Replay events")
             .WithDescription(
                 "Queues events again. Select them by id or sequence number (`#17`) with `events`, all parked events with "
@@ -22,7 +21,7 @@ internal static class ReplayEndpoint
             .Accepts<ReplayBody>("application/json").Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
 
-    private static async Task<IResult> ReplayAsync(string id, HttpContext context, Replayer replayer)
+    private static async Task<IResult> ReplayAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, "events", "all", "since", "until", "dry_run");
         if (problem is not null)
@@ -36,34 +35,30 @@ internal static class ReplayEndpoint
         }
 
         var (since, until) = (GetField(body, "since"), GetField(body, "until"));
-        if (isDryRun)
+        if (isDryRun && since is null)
         {
-            AuditLog.Skip(context);
-            if (since is null)
-            {
-                return Problem.Invalid("dry_run", "A dry run requires a time range. Add since, or remove dry_run.");
-            }
+            return Problem.Invalid("dry_run", "A dry run requires a time range. Add since, or remove dry_run.");
         }
 
         return (GetField(body, "events"), GetField(body, "all"), since, until) switch
         {
             ({ } events, null, null, null) => Read(events, out var references)
-                ?? ApiResults.From(await replayer.ByIdAsync(id, references, context.RequestAborted)),
+                ?? ApiResults.From(await operations.ReplayAsync(caller, id, references, context.RequestAborted)),
             (null, { ValueKind: JsonValueKind.True }, null, null) => ApiResults.From(
-                await replayer.AllParkedAsync(id, context.RequestAborted)),
+                await operations.ReplayParkedAsync(caller, id, context.RequestAborted)),
             (null, not null, null, null) => Problem.Invalid(
                 "all", "Expected true. To replay specific events, list their ids in events."),
             (null, null, { } from, _) => await ReplayRangeAsync(
-                id, from, until, isDryRun ? replayer.CountBetweenAsync : replayer.BetweenAsync, context.RequestAborted),
+                from, until, (start, end) => isDryRun
+                    ? operations.CountBetweenAsync(caller, id, start, end, context.RequestAborted)
+                    : operations.ReplayBetweenAsync(caller, id, start, end, context.RequestAborted)),
             (null, null, null, not null) => Problem.Invalid("since", "Required when until is given."),
             _ => Problem.Invalid("events", "Expected exactly one of events, all, or a time range (since and until)."),
         };
     }
 
     private static async Task<IResult> ReplayRangeAsync(
-        string id, JsonElement from, JsonElement? to,
-        Func<string, DateTimeOffset, DateTimeOffset, CancellationToken, Task<Result<Replayed>>> replay,
-        CancellationToken cancellation)
+        JsonElement from, JsonElement? to, Func<DateTimeOffset, DateTimeOffset, Task<Result<Replayed>>> replay)
     {
         if (ReadTime(from) is not { } since)
         {
@@ -73,7 +68,7 @@ internal static class ReplayEndpoint
         var until = to is { } end ? ReadTime(end) : DateTimeOffset.MaxValue;
         return until is null ? TimeField.Invalid("until")
             : until <= since ? Problem.Invalid("until", "Must be later than since.")
-            : ApiResults.From(await replay(id, since, until.Value, cancellation));
+            : ApiResults.From(await replay(since, until.Value));
     }
 
     private static DateTimeOffset? ReadTime(JsonElement value) =>

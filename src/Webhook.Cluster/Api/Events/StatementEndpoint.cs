@@ -2,7 +2,7 @@ using System.ComponentModel;
 using Microsoft.Net.Http.Headers;
 using Microsoft.OpenApi;
 using Webhook.Cluster.Api.Requests;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.History;
 
 namespace Webhook.Cluster.Api.Events;
@@ -15,12 +15,12 @@ internal static class StatementEndpoint
 
     public static void Map(IEndpointRouteBuilder routes) =>
         routes.MapGet("/{id}/statement", GetAsync)
-            .WithName("GetStatement").WithSummary("Download a delivery statement")
+            .WithName("GetStatement").Requires(Operation.ViewEvents).WithSummary("Download a delivery statement")
             .WithDescription(
                 "Returns the sequence number and outcome of each event in a time range: as JSON with "
                     + "`Accept: application/json`, and otherwise as a CSV file.")
             .Produces<DeliveryStatement>().ProducesProblem(StatusCodes.Status404NotFound)
-            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).RequireAuthorization(Policies.ViewAll)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity)
             // Route metadata allows only one schema for each status code.
             .AddOpenApiOperationTransformer((operation, _, _) =>
             {
@@ -34,7 +34,8 @@ internal static class StatementEndpoint
     private static async Task<IResult> GetAsync(
         string id,
         HttpContext context,
-        StatementReader statements,
+        Caller caller,
+        EventOperations events,
         [Description("Only events accepted at or after this time (ISO 8601 with an offset). Default: a month before `until`.")]
             string? since = null,
         [Description("Only events accepted before this time. Default: now.")] string? until = null)
@@ -42,7 +43,7 @@ internal static class StatementEndpoint
         context.Response.Headers.Append(HeaderNames.Vary, HeaderNames.Accept);
         return TimeField.ReadRange(since, until, out var from, out var to)
             ?? ApiResults.From(
-                await statements.OpenAsync(id, from, to, context.RequestAborted),
+                await events.OpenStatementAsync(caller, id, from, to, context.RequestAborted),
                 lines => PrefersJson(context.Request)
                     ? Results.Ok(new DeliveryStatement(id, ToEventsAsync(lines)))
                     : StatementCsv.ToFile(id, lines));

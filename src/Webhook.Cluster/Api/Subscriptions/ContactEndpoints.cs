@@ -1,7 +1,7 @@
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
 
@@ -16,11 +16,11 @@ internal static class ContactEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapGet("/{id}/contact", GetAsync)
-            .WithName("GetContact").WithSummary("Get the contact address")
+            .WithName("GetContact").Requires(Operation.ViewStatus).WithSummary("Get the contact address")
             .WithDescription("Returns the address and its status: `none`, `unverified`, `verified` or `declined`.")
             .Produces<ContactView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapPost("/{id}/contact/verify", VerifyAsync)
-            .WithName("VerifyContact").Audited("verify contact")
+            .WithName("VerifyContact").Requires(Operation.VerifyContact)
             .WithSummary("Verify the contact address")
             .WithDescription(
                 "Marks the address as verified, so that links emailed to it open the customer portal. `email` must match "
@@ -39,8 +39,7 @@ internal static class ContactEndpoints
             : Results.Ok(ContactView.From(view.Value, await contacts.GetStatusAsync(view.Value, cancellation)));
     }
 
-    private static async Task<IResult> VerifyAsync(
-        string id, HttpContext context, SubscriptionClient client, ContactVerification verification)
+    private static async Task<IResult> VerifyAsync(string id, HttpContext context, Caller caller, CustomerOperations customers)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Force);
         if (problem is not null)
@@ -58,9 +57,8 @@ internal static class ContactEndpoints
             return Problem.Invalid(Force, "Expected true or false.");
         }
 
-        var reply = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
         return ApiResults.From(
-            reply.IsRejected ? reply : await verification.MarkVerifiedAsync(reply.Value, email, force),
+            await customers.VerifyContactAsync(caller, id, email, force),
             view => Results.Ok(ContactView.From(view, ContactStatus.Confirmed)));
     }
 

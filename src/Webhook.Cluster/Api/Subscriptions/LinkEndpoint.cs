@@ -2,9 +2,9 @@ using System.Text.Json;
 using Microsoft.AspNetCore.Http.Extensions;
 using Microsoft.AspNetCore.Http.Features;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Api.Subscriptions;
@@ -20,7 +20,7 @@ internal static class LinkEndpoint
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/link", CreateAsync)
-            .WithName("CreateLink").Audited("new link")
+            .WithName("CreateLink").Requires(Operation.CreateLink)
             .WithSummary("Create a customer portal link or an invitation")
             .WithDescription(
                 "Returns a link that gives the customer access to this subscription only. The link expires after 7 days unless "
@@ -29,7 +29,7 @@ internal static class LinkEndpoint
                     + "returns 409.")
             .Accepts<LinkBody>("application/json").Produces<LinkView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        routes.MapDelete("/{id}/links", RevokeAsync).WithName("RevokeLinks").Audited("revoke links")
+        routes.MapDelete("/{id}/links", RevokeAsync).WithName("RevokeLinks").Requires(Operation.RevokeLinks)
             .WithSummary("Revoke customer portal links")
             .WithDescription(
                 "Revokes all existing links and invitations for the id, and ends the sessions opened with them. An invitation "
@@ -37,7 +37,7 @@ internal static class LinkEndpoint
             .Produces(StatusCodes.Status204NoContent).ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<IResult> CreateAsync(string id, HttpContext context, LinkIssuer links)
+    private static async Task<IResult> CreateAsync(string id, HttpContext context, Caller caller, CustomerOperations customers)
     {
         var (validFor, isInvitation, problem) = await ReadAsync(context);
         if (problem is not null)
@@ -45,21 +45,16 @@ internal static class LinkEndpoint
             return problem;
         }
 
-        if (isInvitation)
-        {
-            AuditLog.Describe(context, "invitation");
-        }
-
-        var issuedBy = context.User.Identity?.Name ?? "";
         var origin = UriHelper.BuildAbsolute(context.Request.Scheme, context.Request.Host, context.Request.PathBase);
         var reply = isInvitation
-            ? await links.InviteAsync(id, validFor, issuedBy, origin, context.RequestAborted)
-            : await links.IssueAsync(id, validFor, issuedBy, origin, context.RequestAborted);
+            ? await customers.InviteAsync(caller, id, validFor, origin, context.RequestAborted)
+            : await customers.CreateLinkAsync(caller, id, validFor, origin, context.RequestAborted);
         return ApiResults.From(reply, issued => Results.Ok(new LinkView(issued.Link, issued.ValidUntil)));
     }
 
-    private static async Task<IResult> RevokeAsync(string id, LinkIssuer links, CancellationToken cancellation) =>
-        ApiResults.From(await links.RevokeAsync(id, cancellation), _ => Results.NoContent());
+    private static async Task<IResult> RevokeAsync(
+        string id, Caller caller, CustomerOperations customers, CancellationToken cancellation) =>
+        ApiResults.From(await customers.RevokeLinksAsync(caller, id, cancellation), _ => Results.NoContent());
 
     private static async Task<(TimeSpan ValidFor, bool IsInvitation, IResult? Problem)> ReadAsync(HttpContext context)
     {

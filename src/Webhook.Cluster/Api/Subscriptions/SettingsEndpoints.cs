@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Cluster.Api.Subscriptions;
@@ -15,14 +15,14 @@ internal static class SettingsEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/secret", CreateSecretAsync)
-            .WithName("CreateSecret").Audited("new signing secret")
+            .WithName("CreateSecret").Requires(Operation.RotateSecret)
             .WithSummary("Rotate the signing secret")
             .WithDescription(
                 "Generates a new secret and returns it once. For 24 hours, requests are also signed with the previous secret.")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/preview", PreviewAsync)
-            .WithName("PreviewTransformation").Audited("")
+            .WithName("PreviewTransformation").Requires(Operation.Preview)
             .WithSummary("Preview a payload transformation")
             .WithDescription(
                 "Applies a transformation to the sample payload or one of the subscription's events. Nothing is saved or sent.")
@@ -30,10 +30,11 @@ internal static class SettingsEndpoints
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
 
-    private static async Task<IResult> CreateSecretAsync(string id, SettingsWriter settings, CancellationToken cancellation) =>
-        ApiResults.From(await settings.CreateSecretAsync(id, cancellation));
+    private static async Task<IResult> CreateSecretAsync(
+        string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
+        ApiResults.From(await operations.RotateSecretAsync(caller, id, cancellation));
 
-    private static async Task<IResult> PreviewAsync(string id, HttpContext context, TransformationPreview preview)
+    private static async Task<IResult> PreviewAsync(string id, HttpContext context, Caller caller, EventOperations events)
     {
         var (body, problem) = await JsonBody.ReadObjectAsync(context, TransformationField, EventField);
         if (problem is not null)
@@ -45,8 +46,8 @@ internal static class SettingsEndpoints
                 ? Problem.Invalid(TransformationField, "Expected a JMESPath expression as a string.")
             : !TryRead(body, EventField, out var eventId)
                 ? Problem.Invalid(EventField, "Expected an event id as a string. Omit it to use the sample payload.")
-            : ApiResults.From(
-                await preview.ShowAsync(id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted));
+            : ApiResults.From(await events.PreviewAsync(
+                caller, id, expression, string.IsNullOrEmpty(eventId) ? null : eventId, context.RequestAborted));
     }
 
     private static bool TryRead(JsonElement body, string field, out string? text)

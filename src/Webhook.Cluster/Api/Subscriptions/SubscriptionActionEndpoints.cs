@@ -1,8 +1,6 @@
-using System.Security.Claims;
 using System.Text.Json.Serialization;
-using Webhook.Cluster.Security;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -14,24 +12,24 @@ internal static class SubscriptionActionEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPost("/{id}/pause", PauseAsync)
-            .WithName("PauseSubscription").Audited("pause").WithSummary("Pause a subscription")
+            .WithName("PauseSubscription").Requires(Operation.Pause).WithSummary("Pause a subscription")
             .WithDescription("Stops deliveries. Events are still accepted and queued.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/resume", ResumeAsync)
-            .WithName("ResumeSubscription").Audited("resume").WithSummary("Resume a subscription")
+            .WithName("ResumeSubscription").Requires(Operation.RetryNow).WithSummary("Resume a subscription")
             .WithDescription("Ends a pause or a suspension, retries immediately, and resets the retry count.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/test", TestAsync)
-            .WithName("TestSubscription").Audited("test")
+            .WithName("TestSubscription").Requires(Operation.Test)
             .WithSummary("Send a test event")
             .WithDescription(
                 "POSTs the sample payload to the endpoint and returns the outcome, the request and the response. Secrets are "
                     + "redacted.")
             .Produces<TestReport>().ProducesProblem(StatusCodes.Status404NotFound).ProducesProblem(StatusCodes.Status409Conflict);
         routes.MapPost("/{id}/check", CheckAsync)
-            .WithName("CheckEndpoint").Audited("check")
+            .WithName("CheckEndpoint").Requires(Operation.Check)
             .WithSummary("Check the endpoint with valid and forged events")
             .WithDescription(
                 "Sends several test events, each with `webhook-test: true`. The endpoint must accept a minimal event, a large "
@@ -41,39 +39,29 @@ internal static class SubscriptionActionEndpoints
             .Produces<EndpointChecked>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
         routes.MapGet("/{id}/attempts", AttemptsAsync)
-            .WithName("ListAttempts").WithSummary("List recent attempts")
+            .WithName("ListAttempts").Requires(Operation.ViewStatus).WithSummary("List recent attempts")
             .WithDescription("Returns the 20 most recent delivery attempts, newest first.").Produces<AttemptList>()
             .ProducesProblem(StatusCodes.Status404NotFound);
     }
 
     private static async Task<IResult> PauseAsync(
-        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new PauseSubscription(id), cancellation), user);
+        string id, HttpContext context, Caller caller, SubscriptionOperations operations) =>
+        ApiResults.From(await operations.PauseAsync(caller, id, context.RequestAborted), context.User);
 
     private static async Task<IResult> ResumeAsync(
-        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new ResumeSubscription(id), cancellation), user);
+        string id, HttpContext context, Caller caller, SubscriptionOperations operations) =>
+        ApiResults.From(await operations.ResumeAsync(caller, id, context.RequestAborted), context.User);
 
     private static async Task<IResult> TestAsync(
-        string id,
-        SubscriptionClient client,
-        DeliveryOptions delivery,
-        CancellationToken cancellation
-    ) =>
-        ApiResults.From(
-            await client.AskAsync(new SendTest(id), cancellation, delivery.TestTimeout),
-            sent => Results.Ok(TestReport.From(sent)));
+        string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
+        ApiResults.From(await operations.TestAsync(caller, id, cancellation), sent => Results.Ok(TestReport.From(sent)));
 
     private static async Task<IResult> CheckAsync(
-        string id, SubscriptionClient client, DeliveryOptions delivery, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new CheckEndpoint(id), cancellation, CheckSender.Timeout(delivery)));
+        string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
+        ApiResults.From(await operations.CheckAsync(caller, id, cancellation));
 
-    private static async Task<IResult> AttemptsAsync(
-        string id,
-        SubscriptionClient client,
-        ClaimsPrincipal user,
-        CancellationToken cancellation
-    ) => ApiResults.From(await client.AskAsync(new GetAttempts(id), cancellation), user);
+    private static async Task<IResult> AttemptsAsync(string id, HttpContext context, SubscriptionClient client) =>
+        ApiResults.From(await client.AskAsync(new GetAttempts(id), context.RequestAborted), context.User);
 
     /// <summary>The result of a test delivery.</summary>
     private sealed record TestReport(

@@ -2,8 +2,8 @@ using System.ComponentModel;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Mvc;
 using Webhook.Cluster.Api.Requests;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
-using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
@@ -18,22 +18,23 @@ internal static class SubscriptionEndpoints
     public static void Map(IEndpointRouteBuilder routes)
     {
         routes.MapPut("/{id}", PutAsync)
-            .WithName("PutSubscription").Audited("change of settings").WithSummary("Create or update a subscription")
+            .WithName("PutSubscription").Requires(Operation.ChangeSettings).WithSummary("Create or update a subscription")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
-        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").WithSummary("Get a subscription")
+        routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").Requires(Operation.ViewStatus)
+            .WithSummary("Get a subscription")
             .WithDescription("Returns the settings, phase, event counts and retry state.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
-            .WithName("CancelSubscription").Audited("cancel")
+            .WithName("CancelSubscription").Requires(Operation.Cancel)
             .WithSummary("Cancel a subscription")
             .WithDescription(
                 "Stops accepting and delivering events. Queued and parked events are kept for `Persistence:Retention` (3 days "
                     + "by default); a `PUT` within that time restores them.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
-            .WithName("ListSubscriptions").WithSummary("List subscriptions")
+            .WithName("ListSubscriptions").Requires(Operation.ViewStatus).WithSummary("List subscriptions")
             .WithDescription("Returns a page of subscriptions, sorted by id. In this list, `Idle` includes `Delivering`.")
             .Produces<SubscriptionPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
@@ -41,7 +42,8 @@ internal static class SubscriptionEndpoints
     private static async Task<IResult> PutAsync(
         string id,
         HttpContext context,
-        SettingsWriter settings,
+        Caller caller,
+        SubscriptionOperations operations,
         [
             FromHeader(Name = "If-None-Match"),
             Description("Set to * to create only. If the subscription exists and is not cancelled, the response is 412.")
@@ -70,27 +72,19 @@ internal static class SubscriptionEndpoints
             return invalid;
         }
 
-        var reply = await settings.PutAsync(id, change, discard, onlyNew: ifNoneMatch?.Trim() == "*", context.RequestAborted);
-        if (reply.Value is { Created: false })
-        {
-            AuditLog.Describe(context, change.Given);
-        }
-
+        var onlyNew = ifNoneMatch?.Trim() == "*";
+        var reply = await operations.PutAsync(caller, id, change, discard, onlyNew, context.RequestAborted);
         return ApiResults.From(reply, stored => stored.Created
             ? Results.Created($"{context.Request.PathBase.ToUriComponent()}/v1/subscriptions/{id}", stored.View)
             : Results.Ok(stored.View));
     }
 
-    private static async Task<IResult> GetAsync(
-        string id,
-        SubscriptionClient client,
-        ClaimsPrincipal user,
-        CancellationToken cancellation
-    ) => ApiResults.From(await client.AskAsync(new GetSubscription(id), cancellation), user);
+    private static async Task<IResult> GetAsync(string id, HttpContext context, SubscriptionClient client) =>
+        ApiResults.From(await client.AskAsync(new GetSubscription(id), context.RequestAborted), context.User);
 
     private static async Task<IResult> CancelAsync(
-        string id, SubscriptionClient client, ClaimsPrincipal user, CancellationToken cancellation) =>
-        ApiResults.From(await client.AskAsync(new CancelSubscription(id), cancellation), user);
+        string id, HttpContext context, Caller caller, SubscriptionOperations operations) =>
+        ApiResults.From(await operations.CancelAsync(caller, id, context.RequestAborted), context.User);
 
     private static async Task<IResult> ListAsync(
         SubscriptionListSearch search, ClaimsPrincipal user, CancellationToken cancellation, string? phase = null,

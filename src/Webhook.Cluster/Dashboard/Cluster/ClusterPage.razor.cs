@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Layout;
+using Webhook.Cluster.Operations;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
@@ -21,7 +22,10 @@ public sealed partial class ClusterPage
     private ClusterInspector Inspector { get; set; } = null!;
 
     [Inject]
-    private OperatorActions OperatorActions { get; set; } = null!;
+    private ClusterOperations Operations { get; set; } = null!;
+
+    [Inject]
+    private Caller Caller { get; set; } = null!;
 
     [Inject]
     private IDialogService Dialogs { get; set; } = null!;
@@ -94,8 +98,7 @@ public sealed partial class ClusterPage
             return;
         }
 
-        if (await OperatorActions.ChangeAsync(move.Name, address, () => Task.FromResult(move.Apply(Inspector, address)))
-            is { Rejection: { } rejected })
+        if (await Operations.RemoveMemberAsync(Caller, move.Operation, address) is { Rejection: { } rejected })
         {
             _outcomes.Add(new Outcome(Severity.Error, $"{HostPort(address)}: {rejected.Detail}"));
             return;

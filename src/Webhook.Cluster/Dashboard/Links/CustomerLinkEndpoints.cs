@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Domain.Commands;
@@ -60,8 +61,8 @@ internal static class CustomerLinkEndpoints
     }
 
     private static async Task<IResult> ConfirmAsync(
-        HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs, AuditWriter audit,
-        [FromForm] string? token)
+        HttpContext context, [AsParameters] LinkReader reader, TimeProvider clock, ILoggerFactory logs,
+        CustomerOperations customers, [FromForm] string? token)
     {
         var (opened, error) = await reader.ReadAsync(token, context.RequestAborted);
         if (opened is null)
@@ -71,20 +72,17 @@ internal static class CustomerLinkEndpoints
 
         if (!opened.GrantsAccess)
         {
-            if (!await HasPortalAccessAsync(context, opened.View))
+            var confirmed = await customers.ConfirmContactAsync(
+                Caller.From(context, Via.Link), opened.View, context.RequestAborted);
+            if (confirmed.Rejection is { } rejected)
             {
-                return await StateAsync(context, reader, opened, token!, isDenied: true);
+                return rejected.Reason == CommandError.Unavailable
+                    ? Page(StatusCodes.Status503ServiceUnavailable, rejected.Detail)
+                    : await StateAsync(context, reader, opened, token!, isDenied: true);
             }
 
-            await reader.Contacts.SaveStatusAsync(
-                opened.View.Id, opened.Link.Contact!, isVerified: true, context.RequestAborted);
             logs.CreateLogger(AuditLog.Category)
                 .LogInformation("Contact address of {Subscription} verified", opened.View.Id);
-            audit.Add(
-                CustomerSession.IsCustomer(context.User, opened.View.Id)
-                    ? AuditEntry.PortalLink
-                    : context.User.Identity?.Name ?? "",
-                "verify contact", opened.View.Id, detail: null, isConfirmed: true);
         }
 
         return await SignInAsync(context, clock, logs, opened);
@@ -154,7 +152,7 @@ internal static class CustomerLinkEndpoints
     /// </summary>
     public static async Task<bool> HasPortalAccessAsync(HttpContext context, SubscriptionView view) =>
         (await context.RequestServices.GetRequiredService<IAuthorizationService>()
-            .AuthorizeAsync(context.User, view, Policies.ChangeOwn)).Succeeded;
+            .AuthorizeAsync(context.User, view, Operation.ConfirmContact.Policy)).Succeeded;
 
     private static async Task<IResult> ContinueAsync(
         HttpContext context, SubscriptionClient client, TimeProvider clock, [FromForm] string? subscription,

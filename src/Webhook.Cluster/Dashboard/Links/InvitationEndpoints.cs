@@ -2,10 +2,9 @@ using Microsoft.AspNetCore.Http.HttpResults;
 using Microsoft.AspNetCore.Mvc;
 using MudBlazor;
 using Webhook.Cluster.Dashboard.Subscription;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
-using Webhook.Cluster.Subscriptions;
-using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
@@ -57,7 +56,7 @@ internal static class InvitationEndpoints
 
     /// <summary>Creates the subscription, and starts a portal session in which the customer can correct the settings.</summary>
     private static async Task<IResult> AcceptAsync(
-        HttpContext context, [AsParameters] LinkReader reader, SettingsWriter settings, TimeProvider clock,
+        HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, TimeProvider clock,
         [FromForm] string? token, [FromForm(Name = "callback_url")] string? url, [FromForm] string? authorization)
     {
         var (invitation, until, error) = await ReadAsync(reader, token);
@@ -72,11 +71,9 @@ internal static class InvitationEndpoints
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
             Authorization = new Secret(authorization ?? ""),
         };
-        // The request is not cancelled with the connection, so that a creation always reaches the audit log.
-        switch (await settings.AcceptInvitationAsync(id, change, CancellationToken.None))
+        switch (await operations.AcceptInvitationAsync(Invited(context, invitation), id, change))
         {
             case { Value.View: { } view }:
-                Audit(context, "create", id, $"invitation issued by {issuedBy}", isConfirmed: true);
                 if (!context.User.IsInRole(nameof(ApiRole.Operator)))
                 {
                     var link = new CustomerLink(id, view.Generation, issuedBy, revocations);
@@ -89,7 +86,6 @@ internal static class InvitationEndpoints
             case { Rejection: { Reason: CommandError.Invalid } invalid }:
                 return Problem.Create(StatusCodes.Status422UnprocessableEntity, invalid.Field, invalid.Detail);
             default:
-                Audit(context, "create", id, $"invitation issued by {issuedBy}", isConfirmed: false);
                 return Unavailable;
         }
     }
@@ -98,7 +94,7 @@ internal static class InvitationEndpoints
     /// Sends a test. This is a separate request, so that a connection lost during a slow test does not lose the session cookie.
     /// </summary>
     private static async Task<IResult> TestAsync(
-        HttpContext context, [AsParameters] LinkReader reader, DeliveryOptions delivery, [FromForm] string? token)
+        HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, [FromForm] string? token)
     {
         var (invitation, _, error) = await ReadAsync(reader, token);
         if (invitation is null)
@@ -112,18 +108,14 @@ internal static class InvitationEndpoints
             return Unavailable;
         }
 
-        if (!await CustomerLinkEndpoints.HasPortalAccessAsync(context, view))
-        {
-            return Used;
-        }
-
-        var reply = await reader.Client.AskAsync(new SendTest(id), context.RequestAborted, delivery.TestTimeout);
+        var reply = await operations.TestAsync(Invited(context, invitation), view, context.RequestAborted);
         if (reply.IsRejected)
         {
-            return Results.Ok(new TestOutcome("warn", reply.Rejection.Detail));
+            return reply.Rejection == OperationRunner.NotAllowed
+                ? Used
+                : Results.Ok(new TestOutcome("warn", reply.Rejection.Detail));
         }
 
-        Audit(context, "test", id, $"invitation issued by {invitation.IssuedBy}", isConfirmed: true);
         var (outcome, result) = (ChangeResult.From(reply.Value), reply.Value.Result);
         return Results.Ok(outcome.Severity switch
         {
@@ -150,14 +142,8 @@ internal static class InvitationEndpoints
         }
     }
 
-    private static void Audit(HttpContext context, string change, string id, string detail, bool isConfirmed)
-    {
-        context.RequestServices.GetRequiredService<ILoggerFactory>().CreateLogger(AuditLog.Category)
-            .LogInformation(
-                "Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, detail,
-                isConfirmed ? AuditEntry.Done : AuditEntry.Unknown);
-        context.RequestServices.GetRequiredService<AuditWriter>().Add(AuditEntry.PortalLink, change, id, detail, isConfirmed);
-    }
+    private static Caller Invited(HttpContext context, Invitation invitation) =>
+        Caller.From(context, Via.Link) with { Invitation = invitation };
 
     /// <summary>How far the customer has got.</summary>
     /// <param name="Subscription">The subscription id.</param>

@@ -5,22 +5,13 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>Base class for dialogs that change a subscription, one change at a time.</summary>
-public abstract class ChangeDialog : CancellableComponent
+public abstract class ChangeDialog : SubscriptionComponent
 {
-    [Parameter, EditorRequired]
-    public SubscriptionView View { get; set; } = null!;
-
     [CascadingParameter]
     protected IMudDialogInstance Dialog { get; set; } = null!;
 
-    /// <summary>Whether a change is in progress.</summary>
-    protected bool IsBusy { get; private set; }
-
     /// <summary>Why the latest change was rejected; null if it succeeded.</summary>
     private protected ChangeResult? Error { get; set; }
-
-    [Inject]
-    private protected SubscriptionPageService Service { get; set; } = null!;
 
     /// <summary>Waits for a change, and sets <see cref="Error"/> if it is rejected.</summary>
     private protected async Task<Result<T>> RunAsync<T>(Task<Result<T>> change)

@@ -1,15 +1,13 @@
 using MudBlazor;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Dashboard.Subscription;
 
 /// <summary>The message shown to the user after an action.</summary>
-/// <param name="Severity">The alert's severity.</param>
-/// <param name="Text">The message text.</param>
-/// <param name="ErrorKind">The kind of error that the message reports, if any.</param>
 public sealed record ChangeResult(Severity Severity, string Text, ErrorKind ErrorKind = ErrorKind.Other)
 {
     /// <summary>Describes a result. Pass the <c>From</c> overload for its reply type, which the compiler then requires.</summary>

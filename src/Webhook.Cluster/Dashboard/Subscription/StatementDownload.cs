@@ -1,4 +1,4 @@
-using Microsoft.AspNetCore.Authorization;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
@@ -18,8 +18,7 @@ internal static class StatementDownload
         $"./subscriptions/{subscriptionId}/statement/{month.Year}/{month.Month}";
 
     private static async Task<IResult> GetAsync(
-        string id, int year, int month, HttpContext context, SubscriptionClient client, IAuthorizationService rights,
-        StatementReader statements)
+        string id, int year, int month, HttpContext context, SubscriptionClient client, EventOperations events)
     {
         if (year is < 2000 or > 9000 || month is < 1 or > 12)
         {
@@ -27,13 +26,12 @@ internal static class StatementDownload
         }
 
         var view = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
-        if (!view.IsRejected && !(await rights.AuthorizeAsync(context.User, view.Value, Policies.ViewOwn)).Succeeded)
-        {
-            return Results.NotFound();
-        }
-
         var since = new DateTimeOffset(year, month, 1, 0, 0, 0, TimeSpan.Zero);
-        return (view.Rejection ?? await statements.OpenAsync(id, since, since.AddMonths(1), context.RequestAborted)) switch
+        var statement = view.IsRejected
+            ? view.Rejection
+            : await events.OpenStatementAsync(
+                Caller.From(context, Via.Dashboard), view.Value, since, since.AddMonths(1), context.RequestAborted);
+        return statement switch
         {
             { Value: { } lines } => StatementCsv.ToFile(id, lines),
             { Rejection: { Reason: CommandError.Unavailable } rejected } =>

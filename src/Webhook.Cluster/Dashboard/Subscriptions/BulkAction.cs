@@ -1,5 +1,4 @@
-using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain.Commands;
 
@@ -10,43 +9,30 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 /// <param name="Verb">The verb in menu and button labels.</param>
 /// <param name="Effect">The explanation in the confirmation dialog.</param>
 /// <param name="NarrowFilter">Narrows the filter to the subscriptions that the action applies to.</param>
-/// <param name="Apply">Applies the action to one subscription, and returns the rejection if there is one.</param>
 public sealed record BulkAction(
-    string Name,
-    string Verb,
-    string Effect,
-    Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter,
-    Func<IServiceProvider, string, CancellationToken, Task<CommandRejected?>> Apply)
+    string Name, string Verb, string Effect, Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter)
 {
+    internal delegate Task<CommandRejected?> Change(
+        SubscriptionOperations subscriptions, EventOperations events, Caller caller, string id, CancellationToken stop);
+
     public static IReadOnlyList<BulkAction> All { get; } =
     [
+        new("pause", "Pause", "New events are queued, but nothing is delivered until you resume.", filter => filter)
+        {
+            Apply = async (subscriptions, _, caller, id, stop) => (await subscriptions.PauseAsync(caller, id, stop)).Rejection,
+        },
+        new("resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", filter => filter)
+        {
+            Apply = async (subscriptions, _, caller, id, stop) => (await subscriptions.ResumeAsync(caller, id, stop)).Rejection,
+        },
         new(
-            "pause",
-            "Pause",
-            "New events are queued, but nothing is delivered until you resume.",
-            filter => filter,
-            Ask("pause", id => new PauseSubscription(id))),
-        new(
-            "resume",
-            "Resume",
-            "Delivery is attempted immediately, and retry counts are reset.",
-            filter => filter,
-            Ask("resume", id => new ResumeSubscription(id))),
-        new(
-            "replay",
-            "Replay",
-            "Each subscription's parked events are added to the end of its queue and delivered again.",
-            filter => filter with { WithParked = true },
-            (services, id, cancellation) =>
-                RunAsync(services, "replay", id, () => services.GetRequiredService<Replayer>().AllParkedAsync(id, cancellation))),
+            "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
+            filter => filter with { WithParked = true })
+        {
+            Apply = async (_, events, caller, id, stop) => (await events.ReplayParkedAsync(caller, id, stop)).Rejection,
+        },
     ];
 
-    private static Func<IServiceProvider, string, CancellationToken, Task<CommandRejected?>> Ask(
-        string name, Func<string, ISubscriptionMessage<SubscriptionView>> command
-    ) => (services, id, cancellation) =>
-        RunAsync(services, name, id, () => services.GetRequiredService<SubscriptionClient>().AskAsync(command(id), cancellation));
-
-    private static async Task<CommandRejected?> RunAsync<T>(
-        IServiceProvider services, string name, string id, Func<Task<Result<T>>> change)
-        where T : class => (await services.GetRequiredService<OperatorActions>().ChangeAsync(name, id, change)).Rejection;
+    /// <summary>Applies the action to one subscription, and returns the rejection if there is one.</summary>
+    internal Change Apply { get; private init; } = null!;
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Components;
 using MudBlazor;
 using Webhook.Cluster.Dashboard.Layout;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Persistence;
 
@@ -78,9 +79,10 @@ public sealed partial class BulkDialog
             stop.Cancel();
         };
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = false });
-        // Audit each subscription separately, so that the change appears on that subscription's page.
-        _run = new BulkRun(Search, (id, token) => Action.Apply(Services, id, token));
-        var run = OperatorActions.ChangeAsync<BulkRun>($"{Action.Name} all", FilterText, async () =>
+        // Each subscription also gets its own audit entry, which appears on that subscription's page.
+        _run = new BulkRun(Search, (id, token) => Action.Apply(Operations, Events, Caller, id, token));
+        var operation = Operation.Bulk with { Name = $"{Action.Name} all", Detail = FilterText };
+        var run = Runner.RunAsync<BulkRun>(Caller, operation, OperationTarget.None, async () =>
         {
             await _run.RunAsync(Filter, stop.Token);
             return _run;

@@ -5,8 +5,6 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Dashboard.Subscriptions;
 
 /// <summary>Applies a change to every subscription that matches a filter, with bounded concurrency.</summary>
-/// <param name="search">Finds the matching subscriptions.</param>
-/// <param name="change">Applies the change to one subscription, and returns the rejection if there is one.</param>
 internal sealed class BulkRun(SubscriptionListSearch search, Func<string, CancellationToken, Task<CommandRejected?>> change)
 {
     /// <summary>

@@ -40,15 +40,10 @@ internal static class EventDropper
         return await DropManyAsync(client, id, eventIds?.Intersect(parked, StringComparer.Ordinal) ?? parked, cancellation);
     }
 
-    /// <summary>Drops events by id or sequence number, or all parked events if <paramref name="references"/> is null.</summary>
+    /// <summary>Drops queued or parked events by id or sequence number.</summary>
     public static async Task<Result<EventsDropped>> DropManyAsync(
-        SubscriptionClient client, string id, IEnumerable<string>? references, CancellationToken cancellation)
+        SubscriptionClient client, string id, IEnumerable<string> references, CancellationToken cancellation)
     {
-        if (references is null)
-        {
-            return await DropParkedAsync(client, id, null, cancellation);
-        }
-
         var (dropped, notFound) = (0, new List<string>());
         foreach (var batch in references.Distinct(StringComparer.Ordinal).Chunk(MaxInFlight))
         {

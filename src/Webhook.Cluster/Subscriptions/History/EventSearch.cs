@@ -15,12 +15,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
     /// <summary>The sections of an unfiltered list, in order.</summary>
     private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
 
-    /// <summary>Returns one page of events.</summary>
-    /// <param name="id">The subscription id.</param>
-    /// <param name="filter">The search criteria.</param>
-    /// <param name="after">The previous page's <see cref="EventList.Next"/>, or null for the first page.</param>
-    /// <param name="limit">The page size. Delivered events may exceed it slightly.</param>
-    /// <param name="cancellation">Cancels the search.</param>
+    /// <summary>Returns a page of events. Delivered events may exceed <paramref name="limit"/> slightly.</summary>
     public async Task<Result<EventList>> PageAsync(
         string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
@@ -40,14 +35,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             }
 
             var reply = await ReadSectionAsync(
-                id,
-                filter with
-                {
-                    State = Sections[section],
-                },
-                cursor == 0 ? null : cursor,
-                limit - events.Count,
-                cancellation);
+                id, filter with { State = Sections[section] }, cursor == 0 ? null : cursor, limit - events.Count, cancellation);
             if (reply.Value is not { } page)
             {
                 return reply;

@@ -13,11 +13,7 @@ public sealed class StatementReader(
 
     private static readonly TimeSpan DefaultRange = TimeSpan.FromDays(31);
 
-    /// <summary>Opens a statement, whose lines are read while they are enumerated.</summary>
-    /// <param name="id">The subscription id.</param>
-    /// <param name="since">The earliest acceptance time. Defaults to 31 days before <paramref name="until"/>.</param>
-    /// <param name="until">The exclusive end of the range. Defaults to now.</param>
-    /// <param name="cancellation">Cancels the read.</param>
+    /// <summary>Opens the statement of a time range, by default the last 31 days. Its lines are read lazily.</summary>
     public async Task<Result<IAsyncEnumerable<StatementLine>>> OpenAsync(
         string id, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation)
     {

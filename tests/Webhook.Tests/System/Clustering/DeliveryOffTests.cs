@@ -34,7 +34,7 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
             string[] texts =
             [
                 problem.ToString(),
-                (await node.Services.GetRequiredService<TestMail>().SendAsync("someone@example.com", default))!.Answer,
+                (await node.Services.GetRequiredService<TestMail>().SendAsync("someone@example.com", default)).Value!.Answer,
                 await node.Http.GetStringAsync(new Uri("/healthz/ready", UriKind.Relative)),
             ];
             Assert.All(texts, text => Assert.Contains("Delivery is off", text, StringComparison.Ordinal));

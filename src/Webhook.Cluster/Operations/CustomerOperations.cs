@@ -1,0 +1,54 @@
+using Webhook.Cluster.Mail;
+using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Operations;
+
+/// <summary>Operations on a customer's access: portal links, invitations and the contact address.</summary>
+internal sealed class CustomerOperations(
+    OperationRunner runner, SubscriptionClient client, LinkIssuer links, ContactVerification verification, ContactTable contacts)
+{
+    /// <summary>Creates a portal link. <paramref name="origin"/> is its base URL, unless a public URL is configured.</summary>
+    public Task<Result<IssuedLink>> CreateLinkAsync(
+        Caller caller, OperationTarget target, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.CreateLink, target,
+            async () => await links.IssueAsync(target.Id, validFor, await NameOfAsync(caller), origin, cancellation));
+
+    public Task<Result<IssuedLink>> InviteAsync(
+        Caller caller, string id, TimeSpan validFor, string origin, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.CreateLink with { Detail = "invitation" }, id,
+            async () => await links.InviteAsync(id, validFor, await NameOfAsync(caller), origin, cancellation));
+
+    public Task<Result<LinksRevoked>> RevokeLinksAsync(Caller caller, string id, CancellationToken cancellation = default) =>
+        runner.RunAsync(caller, Operation.RevokeLinks, id, () => links.RevokeAsync(id, cancellation));
+
+    public Task<Result<VerificationEmailSent>> SendVerificationEmailAsync(Caller caller, OperationTarget target) =>
+        RunOnCurrentAsync(caller, Operation.SendVerificationEmail, target, verification.SendEmailAsync);
+
+    /// <summary>Verifies the contact address without asking its owner, if it is still <paramref name="email"/>.</summary>
+    public Task<Result<SubscriptionView>> VerifyContactAsync(Caller caller, OperationTarget target, string email, bool force) =>
+        RunOnCurrentAsync(caller, Operation.VerifyContact, target, view => verification.MarkVerifiedAsync(view, email, force));
+
+    /// <summary>Verifies the address in <paramref name="view"/>, whose owner has opened an emailed link.</summary>
+    public Task<Result<SubscriptionView>> ConfirmContactAsync(
+        Caller caller, SubscriptionView view, CancellationToken cancellation) =>
+        runner.RunAsync<SubscriptionView>(caller, Operation.ConfirmContact, view, async () =>
+        {
+            await contacts.SaveStatusAsync(view.Id, CustomerLinks.HashContact(view)!, isVerified: true, cancellation);
+            return view;
+        });
+
+    private static async Task<string> NameOfAsync(Caller caller) => (await caller.GetUserAsync()).Identity?.Name ?? "";
+
+    private Task<Result<T>> RunOnCurrentAsync<T>(
+        Caller caller, Operation operation, OperationTarget target, Func<SubscriptionView, Task<Result<T>>> work)
+        where T : class =>
+        runner.RunAsync<T>(caller, operation, target, async () =>
+        {
+            var view = await client.AskAsync(new GetSubscription(target.Id), CancellationToken.None);
+            return view.IsRejected ? view.Rejection : await work(view.Value);
+        });
+}

@@ -1,0 +1,91 @@
+using System.Text;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Operations;
+
+/// <summary>Operations on a subscription's events. A reference is an event id, or a sequence number such as <c>#17</c>.</summary>
+internal sealed class EventOperations(
+    OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
+    Replayer replayer)
+{
+    public Task<Result<EventList>> ListAsync(
+        Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => search.PageAsync(target.Id, filter, after, limit, cancellation));
+
+    public Task<Result<EventDetail>> GetAsync(
+        Caller caller, OperationTarget target, string reference, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => search.GetAsync(target.Id, reference, cancellation));
+
+    public Task<Result<EventsCompared>> CompareAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => refused.CompareAsync(target.Id, cancellation));
+
+    public Task<Result<IReadOnlyList<RefusedEvent>>> ListRefusedAsync(
+        Caller caller, OperationTarget target, int limit, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => refused.NewestAsync(target.Id, limit, cancellation));
+
+    public Task<Result<IAsyncEnumerable<StatementLine>>> OpenStatementAsync(
+        Caller caller, OperationTarget target, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => statements.OpenAsync(target.Id, since, until, cancellation));
+
+    /// <summary>Applies a transformation to a stored event, or to the sample if <paramref name="eventId"/> is null.</summary>
+    public Task<Result<Preview>> PreviewAsync(
+        Caller caller, string id, string? expression, string? eventId, CancellationToken cancellation) =>
+        runner.RunAsync<Preview>(caller, Operation.Preview, id, async () =>
+            SettingsRules.CheckTransformation(expression) is { } tooLong ? tooLong
+            : eventId is null ? (await client.AskAsync(new GetSubscription(id), cancellation))
+                .Map(_ => TransformationPreview.Apply(id, expression, SampleLesson.Payload, eventId))
+            : (await search.GetAsync(id, eventId, cancellation))
+                .Map(e => TransformationPreview.Apply(id, expression, Encoding.UTF8.GetBytes(e.Payload.GetRawText()), eventId)));
+
+    public Task<Result<Replayed>> ReplayAsync(
+        Caller caller, OperationTarget target, IReadOnlyList<string> references, CancellationToken cancellation = default) =>
+        RunReplayAsync(caller, target, nameOnPage: null, () => replayer.ByIdAsync(target.Id, references, cancellation));
+
+    public Task<Result<Replayed>> ReplayParkedAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        RunReplayAsync(caller, target, "replay of all parked", () => replayer.AllParkedAsync(target.Id, cancellation));
+
+    public Task<Result<Replayed>> ReplayBetweenAsync(
+        Caller caller, OperationTarget target, DateTimeOffset since, DateTimeOffset until,
+        CancellationToken cancellation = default) =>
+        RunReplayAsync(
+            caller, target, "replay of a time range", () => replayer.BetweenAsync(target.Id, since, until, cancellation));
+
+    /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>.</summary>
+    public Task<Result<Replayed>> CountBetweenAsync(
+        Caller caller, OperationTarget target, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
+        runner.RunAsync(
+            caller, Operation.Replay.AsDryRun(), target, () => replayer.CountBetweenAsync(target.Id, since, until, cancellation));
+
+    public Task<Result<EventView>> DropAsync(Caller caller, string id, string reference, CancellationToken cancellation) =>
+        runner.RunAsync(
+            caller, Operation.Drop with { Detail = reference }, id,
+            () => EventDropper.DropAsync(client, id, reference, cancellation));
+
+    public Task<Result<EventsDropped>> DropManyAsync(
+        Caller caller, string id, IReadOnlyList<string> references, CancellationToken cancellation) =>
+        runner.RunAsync(
+            caller, Operation.Drop, id, () => EventDropper.DropManyAsync(client, id, references, cancellation), Describe);
+
+    /// <summary>Drops the given parked events, or all if null. An event that was replayed since its selection is kept.</summary>
+    public Task<Result<EventsDropped>> DropParkedAsync(
+        Caller caller, OperationTarget target, IReadOnlyList<string>? ids, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.Drop, target, () => EventDropper.DropParkedAsync(client, target.Id, ids, cancellation), Describe);
+
+    private static Operation Describe(EventsDropped dropped) => Operation.Drop with { Detail = $"events: {dropped.Dropped}" };
+
+    private Task<Result<T>> ViewAsync<T>(Caller caller, OperationTarget target, Func<Task<Result<T>>> read)
+        where T : class => runner.RunAsync(caller, Operation.ViewEvents, target, read);
+
+    /// <summary>Released audit logs name the kind of replay only if it was started on a subscription's page.</summary>
+    private Task<Result<Replayed>> RunReplayAsync(
+        Caller caller, OperationTarget target, string? nameOnPage, Func<Task<Result<Replayed>>> replay)
+    {
+        var operation = Operation.Replay with { Name = (target.Shown is null ? null : nameOnPage) ?? Operation.Replay.Name };
+        return runner.RunAsync(caller, operation, target, replay, done => operation with { Detail = $"events: {done.Queued}" });
+    }
+}

@@ -1,0 +1,54 @@
+using Webhook.Cluster.Security;
+
+namespace Webhook.Cluster.Operations;
+
+/// <summary>
+/// States who may do what. <see cref="OperationRunner"/> enforces the policy; routes and buttons refer to the same entry.
+/// </summary>
+/// <param name="Name">The name in the audit log, which is released; null if the operation changes nothing.</param>
+/// <param name="Policy">One of <see cref="Policies"/>.</param>
+internal sealed record Operation(string? Name, string Policy)
+{
+    public static readonly Operation SendEvent = new(null, Policies.SendEvents);
+    public static readonly Operation ViewStatus = new(null, Policies.ViewStatus);
+    public static readonly Operation ViewEvents = new(null, Policies.ViewOwn);
+    public static readonly Operation Preview = new(null, Policies.Operate);
+
+    public static readonly Operation Create = new("create", Policies.Operate);
+    public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };
+    public static readonly Operation ChangeSettings = new("change of settings", Policies.ChangeOwn);
+    public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
+    public static readonly Operation RotateSecret = new("new signing secret", Policies.ChangeOwn);
+    public static readonly Operation Cancel = new("cancel", Policies.Operate);
+    public static readonly Operation Pause = new("pause", Policies.Operate);
+    public static readonly Operation RetryNow = new("resume", Policies.ChangeOwn);
+    public static readonly Operation EndPause = RetryNow with { Policy = Policies.Operate };
+    public static readonly Operation Test = new("test", Policies.ChangeOwn);
+    public static readonly Operation Check = new("check", Policies.ChangeOwn);
+    public static readonly Operation Replay = new("replay", Policies.ChangeOwn);
+    public static readonly Operation Drop = new("drop", Policies.Operate) { AllowsCancelled = true };
+
+    public static readonly Operation CreateLink = new("new link", Policies.Operate);
+    public static readonly Operation RevokeLinks = new("revoke links", Policies.Operate);
+    public static readonly Operation SendVerificationEmail = new("send verification email", Policies.ChangeOwn);
+    public static readonly Operation VerifyContact = new("verify contact", Policies.Operate);
+    public static readonly Operation ConfirmContact = VerifyContact with { Policy = Policies.ChangeOwn, AllowsCancelled = true };
+
+    public static readonly Operation Bulk = new("all", Policies.Operate);
+    public static readonly Operation EraseLearner = new("erase a learner", Policies.Operate);
+    public static readonly Operation TestMail = new("test mail", Policies.Operate);
+    public static readonly Operation Leave = new("leave", Policies.Operate);
+    public static readonly Operation Down = Leave with { Name = "down" };
+
+    /// <summary>Additional text for the audit entry.</summary>
+    public string? Detail { get; init; }
+
+    /// <summary>Whether a page may make this change to a cancelled subscription.</summary>
+    public bool AllowsCancelled { get; private init; }
+
+    /// <summary>Whether an invitation for the subscription's id satisfies the policy.</summary>
+    public bool AllowsInvitation { get; private init; }
+
+    /// <summary>Needs the same permission, but is not audited.</summary>
+    public Operation AsDryRun() => this with { Name = null };
+}

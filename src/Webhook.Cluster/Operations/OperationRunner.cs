@@ -1,0 +1,116 @@
+using System.Security.Claims;
+using Microsoft.AspNetCore.Authorization;
+using Webhook.Cluster.Security;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Operations;
+
+/// <summary>Checks the permission for an operation, runs it, and writes its audit entry.</summary>
+internal sealed class OperationRunner(
+    SubscriptionClient client, IAuthorizationService authorizer, AuditWriter audit, ILoggerFactory logs)
+{
+    public static readonly CommandRejected NotAllowed = new(
+        CommandError.Conflict, null, "Your session has expired or lacks permission. Sign in again.");
+
+    public static readonly CommandRejected NotVisible = new(
+        CommandError.NotFound, null, "Your link is not valid for this subscription. Request a new link.");
+
+    private const string Done = "done";
+
+    /// <summary>The result logged when a change throws. The change may have been applied in full or in part.</summary>
+    private const string Stopped = "stopped";
+
+    private readonly ILogger _log = logs.CreateLogger(AuditLog.Category);
+
+    public async Task<bool> IsAllowedAsync(Caller caller, Operation operation, OperationTarget target) =>
+        (operation.AllowsInvitation && caller.Invitation?.SubscriptionId == target.Id)
+        || (await authorizer.AuthorizeAsync(await caller.GetUserAsync(), target.Shown, operation.Policy)).Succeeded;
+
+    /// <summary>
+    /// Runs <paramref name="work"/> if the caller may. <paramref name="describe"/> completes the audit entry from the reply.
+    /// </summary>
+    public async Task<Result<T>> RunAsync<T>(
+        Caller caller, Operation operation, OperationTarget target, Func<Task<Result<T>>> work,
+        Func<T, Operation>? describe = null)
+        where T : class
+    {
+        var user = await caller.GetUserAsync();
+        var isAllowed = await IsAllowedAsync(caller, operation, target);
+        var outcome = Stopped;
+        try
+        {
+            var result = !isAllowed ? (operation.Name is null ? NotVisible : NotAllowed)
+                : target.Shown is { } shown ? await RunOnShownAsync(operation, shown, work)
+                : await work();
+            outcome = result.Rejection?.Reason.ToString() ?? Done;
+            operation = result.IsRejected || describe is null ? operation : describe(result.Value);
+            return result;
+        }
+        finally
+        {
+            Record(caller, user, operation, target.Id, outcome);
+        }
+    }
+
+    /// <summary>
+    /// A page may be out of date: the id may now belong to another customer, or the subscription may be cancelled, so that a
+    /// change would start a new generation.
+    /// </summary>
+    private async Task<Result<T>> RunOnShownAsync<T>(Operation operation, SubscriptionView shown, Func<Task<Result<T>>> work)
+        where T : class
+    {
+        try
+        {
+            var now = await client.AskAsync(new GetSubscription(shown.Id), CancellationToken.None);
+            return now.IsRejected ? now.Rejection
+                : now.Value.Generation != shown.Generation ? NotVisible
+                : now.Value.Phase == Phase.Cancelled && operation is { Name: not null, AllowsCancelled: false }
+                    ? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled.")
+                : await work();
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            return new CommandRejected(CommandError.Unavailable, null, "The database is unavailable. Try again.");
+        }
+    }
+
+    /// <summary>Audits a change unless it certainly had no effect. <see cref="AuditLog"/> writes the API's log lines.</summary>
+    private void Record(Caller caller, ClaimsPrincipal user, Operation operation, string id, string outcome)
+    {
+        if (operation.Name is not { } change)
+        {
+            return;
+        }
+
+        var (key, isCustomer) = (CustomerSession.GetKeyName(user, id) ?? "", CustomerSession.IsCustomer(user, id));
+        if (caller.Via == Via.Dashboard)
+        {
+            // The target may be unvalidated user input, so line breaks are removed before logging.
+            _log.LogInformation(
+                "{Key} ran {Change} on {Target} in the dashboard{By}: {Result}", key, change,
+                (id.Length > 0 ? id : operation.Detail)?.ReplaceLineEndings(" "), isCustomer ? " (customer portal)" : "",
+                outcome);
+        }
+
+        if (outcome is not (Done or Stopped or nameof(CommandError.Unavailable)))
+        {
+            return;
+        }
+
+        var source = isCustomer && caller.Via == Via.Dashboard ? $"link issued by {key}" : null;
+        if (caller.Invitation is { } invitation)
+        {
+            (isCustomer, source) = (true, $"invitation issued by {invitation.IssuedBy}");
+            _log.LogInformation(
+                "Invited customer ran {Change} on {Target} ({Detail}): {Result}", change, id, source,
+                outcome == Done ? AuditEntry.Done : AuditEntry.Unknown);
+        }
+
+        audit.Add(
+            isCustomer ? AuditEntry.PortalLink : key, change, id,
+            string.Join(", ", new[] { operation.Detail, source }.OfType<string>()), isConfirmed: outcome == Done);
+    }
+}

@@ -1,0 +1,116 @@
+using Webhook.Cluster.Mail;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Delivery;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Operations;
+
+/// <summary>Operations on a subscription's settings and delivery.</summary>
+internal sealed class SubscriptionOperations(
+    OperationRunner runner, SubscriptionClient client, SettingsWriter settings, ContactVerification verification,
+    DeliveryOptions delivery)
+{
+    /// <summary>Returns the subscription and its latest attempts, including the endpoint's responses.</summary>
+    public async Task<Result<SubscriptionDetail>> ReadAsync(Caller caller, string id, CancellationToken cancellation = default)
+    {
+        var view = await client.AskAsync(new GetSubscription(id), cancellation);
+        return view.IsRejected ? view.Rejection
+            : !await runner.IsAllowedAsync(caller, Operation.ViewEvents, view.Value) ? OperationRunner.NotVisible
+            : (await client.AskAsync(new GetAttempts(id), cancellation))
+                .Map(latest => new SubscriptionDetail(view.Value, latest.Attempts));
+    }
+
+    /// <summary>
+    /// Creates a subscription or changes its settings. With <paramref name="onlyNew"/>, never changes an active subscription.
+    /// </summary>
+    public Task<Result<SettingsSaved>> PutAsync(
+        Caller caller, OperationTarget target, SettingsChange change, bool? discard = null, bool onlyNew = false,
+        CancellationToken cancellation = default)
+    {
+        var (id, isForOperators) = (target.Id, change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven);
+        var operation = onlyNew
+            ? Operation.Create
+            : (isForOperators ? Operation.ChangeOperatorSettings : Operation.ChangeSettings) with { Detail = change.Given };
+        return runner.RunAsync(caller, operation, target, SaveAsync, saved => saved.Created ? Operation.Create : operation);
+
+        async Task<Result<SettingsSaved>> SaveAsync()
+        {
+            var command = onlyNew ? new CreateSubscription(id, change, discard) : new PutSubscription(id, change, discard);
+            var stored = Ids.CheckAnySubscriptionId(id) is { } error
+                ? new CommandRejected(CommandError.Invalid, "id", error)
+                : await settings.StoreAsync(command, cancellation);
+            var email = !stored.IsRejected && change.ContactEmail.IsGiven
+                ? await OnContactSetAsync(caller, stored.Value.View, cancellation)
+                : null;
+            return stored.Map(value => new SettingsSaved(value.Created, value.View, email));
+        }
+    }
+
+    /// <summary>Creates an invited customer's subscription, unless the id has ever existed. Cannot be cancelled.</summary>
+    public Task<Result<SubscriptionStored>> AcceptInvitationAsync(Caller caller, string id, SettingsChange change) =>
+        runner.RunAsync(
+            caller, Operation.AcceptInvitation, id, () => settings.StoreAsync(new AcceptInvitation(id, change), default));
+
+    public Task<Result<SigningSecretCreated>> RotateSecretAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(caller, Operation.RotateSecret, target, () => settings.CreateSecretAsync(target.Id, cancellation));
+
+    public Task<Result<SubscriptionView>> CancelAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(caller, Operation.Cancel, target, () => client.AskAsync(new CancelSubscription(target.Id), cancellation));
+
+    public Task<Result<SubscriptionView>> PauseAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(caller, Operation.Pause, target, () => client.AskAsync(new PauseSubscription(target.Id), cancellation));
+
+    /// <summary>Retries now, and ends a pause if the caller may.</summary>
+    public Task<Result<SubscriptionView>> ResumeAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync<SubscriptionView>(caller, Operation.RetryNow, target, async () =>
+        {
+            var keepsPause = !await runner.IsAllowedAsync(caller, Operation.EndPause, target);
+            // compat: 0.5
+            // Check for a pause here too, because the actor may run on an older node that ignores ByCustomer.
+            return keepsPause
+                && await client.AskAsync(new GetSubscription(target.Id), cancellation) is { Value.Phase: Phase.Paused }
+                    ? CommandRejected.PausedByOperator
+                    : await client.AskAsync(new ResumeSubscription(target.Id) { ByCustomer = keepsPause }, cancellation);
+        });
+
+    public Task<Result<TestSent>> TestAsync(Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.Test, target, () => client.AskAsync(new SendTest(target.Id), cancellation, delivery.TestTimeout));
+
+    public Task<Result<EndpointChecked>> CheckAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
+        runner.RunAsync(
+            caller, Operation.Check, target,
+            () => client.AskAsync(new CheckEndpoint(target.Id), cancellation, CheckSender.Timeout(delivery)));
+
+    /// <summary>Only a person who is waiting for the verification email gets one: a script may set many addresses.</summary>
+    private async Task<Result<VerificationEmailSent>?> OnContactSetAsync(
+        Caller caller, SubscriptionView saved, CancellationToken cancellation)
+    {
+        try
+        {
+            await verification.ResetIfChangedAsync(saved, cancellation);
+            return caller.Via == Via.Dashboard && await verification.IsNeededAsync(saved)
+                ? await verification.SendEmailAsync(saved)
+                : null;
+        }
+        catch (Exception e) when (Database.IsFault(e))
+        {
+            // The settings were saved anyway. The new contact gets the next reminder, and can be verified later.
+            return null;
+        }
+    }
+}
+
+/// <summary>Saved settings. <paramref name="Verification"/> is null unless an email to a new contact address was due.</summary>
+internal sealed record SettingsSaved(bool Created, SubscriptionView View, Result<VerificationEmailSent>? Verification);
+
+/// <summary>A subscription with its latest attempts, newest first.</summary>
+internal sealed record SubscriptionDetail(SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts);

@@ -1,0 +1,148 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Security.Claims;
+using System.Text.RegularExpressions;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Tests.Operations;
+
+public sealed class OperationRunnerTests
+{
+    private const string Url = "https://example.com/hook";
+
+    private static readonly Caller Operator = Staff(ApiRole.Operator);
+
+    [Fact]
+    public async Task A_change_is_audited_once_with_the_released_values_of_its_interface()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var (subscriptions, events) = (Get<SubscriptionOperations>(node), Get<EventOperations>(node));
+        var view = await CreateAsync(node, "a");
+        var invited = Anonymous with { Invitation = new Invitation("b", "ops", 0) };
+
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/a/replay", """{"all":true}""");
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/a", """{"max_in_flight":2}""");
+        await events.ReplayParkedAsync(Operator, "a");
+        await events.ReplayParkedAsync(Operator, view);
+        await events.CountBetweenAsync(Operator, view, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue, default);
+        await events.ReplayBetweenAsync(CustomerOf(view), view, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue);
+        await subscriptions.PauseAsync(CustomerOf(view), view);
+        await subscriptions.AcceptInvitationAsync(invited, "b", SettingsChange.None with { CallbackUrl = Url });
+        await Assert.ThrowsAsync<TaskCanceledException>(
+            () => Get<OperationRunner>(node).RunAsync<SubscriptionView>(Operator, Operation.Cancel, "a", () => throw new TaskCanceledException()));
+
+        string[] expected =
+        [
+            "loopback|create|a||done",
+            "loopback|replay|a|events: 0|done",
+            "loopback|change of settings|a|max_in_flight|done",
+            "staff|replay|a|events: 0|done",
+            "staff|replay of all parked|a|events: 0|done",
+            $"{AuditEntry.PortalLink}|replay of a time range|a|events: 0, link issued by ops|done",
+            $"{AuditEntry.PortalLink}|create|b|invitation issued by ops|done",
+            "staff|cancel|a||unknown",
+        ];
+        await Eventually.TrueAsync(async () => (await EntriesAsync()).Contains(expected[^1]), "the last entry is written");
+        Assert.Equal(expected, await EntriesAsync());
+
+        async Task<string[]> EntriesAsync() =>
+        [
+            .. (await node.GetAsync("/v1/audit")).GetProperty("changes").EnumerateArray().Reverse()
+                .Select(entry => string.Join('|', new[] { "by", "change", "subscription", "detail", "result" }.Select(name => entry.GetProperty(name).GetString()))),
+        ];
+    }
+
+    [Fact]
+    public async Task An_operation_checks_its_permission_whatever_the_page_offers()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var (subscriptions, events) = (Get<SubscriptionOperations>(node), Get<EventOperations>(node));
+        var (view, other) = (await CreateAsync(node, "a"), await CreateAsync(node, "b"));
+        var (customer, url) = (CustomerOf(view), SettingsChange.None with { CallbackUrl = Url });
+
+        Assert.Null((await subscriptions.PutAsync(customer, view, url)).Rejection);
+        Assert.Null((await events.CompareAsync(Staff(ApiRole.Support), view, default)).Rejection);
+        Assert.All(
+            new[]
+            {
+                (await subscriptions.PutAsync(customer, other, url)).Rejection,
+                (await subscriptions.PutAsync(customer, "a", url)).Rejection,
+                (await subscriptions.PutAsync(customer, view, SettingsChange.None with { MaxInFlight = 2 })).Rejection,
+                (await subscriptions.CancelAsync(customer, view)).Rejection,
+                (await events.DropParkedAsync(customer, view, null)).Rejection,
+                (await events.ReplayParkedAsync(Staff(ApiRole.Support), view)).Rejection,
+                (await subscriptions.AcceptInvitationAsync(Anonymous with { Invitation = new Invitation("c", "ops", 0) }, "d", url)).Rejection,
+                (await subscriptions.TestAsync(Anonymous with { Invitation = new Invitation("a", "ops", 0) }, view)).Rejection,
+            },
+            rejection => Assert.Same(OperationRunner.NotAllowed, rejection));
+        Assert.Same(OperationRunner.NotVisible, (await events.CompareAsync(customer, other, default)).Rejection);
+        Assert.Same(OperationRunner.NotVisible, (await subscriptions.ReadAsync(Staff(ApiRole.Reader), "a")).Rejection);
+
+        await subscriptions.PauseAsync(Operator, view);
+        Assert.Equal(CommandRejected.PausedByOperator, (await subscriptions.ResumeAsync(customer, view)).Rejection);
+        Assert.Equal(Phase.Idle, (await subscriptions.ResumeAsync(Operator, view)).Value?.Phase);
+    }
+
+    [Fact]
+    public async Task An_outdated_page_neither_reactivates_a_subscription_nor_reaches_its_next_generation()
+    {
+        await using var node = await ApiNode.StartAsync();
+        var subscriptions = Get<SubscriptionOperations>(node);
+        var view = await CreateAsync(node, "a");
+        var url = SettingsChange.None with { CallbackUrl = Url };
+
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/a");
+        Assert.Equal(CommandError.Conflict, (await subscriptions.PutAsync(CustomerOf(view), view, url)).Rejection?.Reason);
+        await CreateAsync(node, "a");
+        Assert.Same(OperationRunner.NotVisible, (await subscriptions.PutAsync(CustomerOf(view), view, url)).Rejection);
+        Assert.Same(OperationRunner.NotVisible, (await Get<EventOperations>(node).CompareAsync(CustomerOf(view), view, default)).Rejection);
+    }
+
+    [Fact]
+    public async Task A_reader_key_reaches_only_the_routes_listed_for_readers()
+    {
+        await using var node = await ApiNode.StartAsync(
+            "--Webhook:ApiKeys:0:Name=monitor", "--Webhook:ApiKeys:0:Key=reader-key-of-this-test", "--Webhook:ApiKeys:0:Role=reader");
+        node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", "reader-key-of-this-test");
+        var reached = new List<string>();
+        foreach (var route in Get<EndpointDataSource>(node).Endpoints.OfType<RouteEndpoint>())
+        {
+            if (route.RoutePattern.RawText is { } pattern && pattern.StartsWith("/v1", StringComparison.Ordinal))
+            {
+                var method = new HttpMethod(route.Metadata.GetMetadata<HttpMethodMetadata>()!.HttpMethods[0]);
+                if ((await node.CallAsync(method, Regex.Replace(pattern, "{.*?}", "a"))).Status != HttpStatusCode.Forbidden)
+                {
+                    reached.Add(route.Metadata.GetMetadata<IEndpointNameMetadata>()!.EndpointName);
+                }
+            }
+        }
+
+        Assert.Equal(
+            ["GetCluster", "GetContact", "GetSubscription", "ListAttempts", "ListChanges", "ListRejections", "ListSubscriptions"],
+            reached.Order(StringComparer.Ordinal));
+    }
+
+    private static Caller Anonymous => new(Via.Link, () => Task.FromResult(new ClaimsPrincipal()));
+
+    private static Caller Staff(ApiRole role) =>
+        OnPage(new ClaimsIdentity([new Claim(ClaimTypes.Name, "staff"), new Claim(ClaimTypes.Role, role.ToString())], Session.SchemeName));
+
+    private static Caller CustomerOf(SubscriptionView view) =>
+        OnPage(CustomerSession.Create(new CustomerLink(view.Id, view.Generation, "ops", 0), DateTimeOffset.MaxValue, DateTimeOffset.UtcNow));
+
+    private static Caller OnPage(ClaimsIdentity session) => new(Via.Dashboard, () => Task.FromResult(new ClaimsPrincipal(session)));
+
+    private static T Get<T>(ApiNode node)
+        where T : notnull => node.Services.GetRequiredService<T>();
+
+    private static async Task<SubscriptionView> CreateAsync(ApiNode node, string id)
+    {
+        await node.CreateAsync(id, Url);
+        return (await Get<SubscriptionOperations>(node).ReadAsync(Operator, id)).Value!.View;
+    }
+}

@@ -103,6 +103,28 @@ tests:
 
   - interval: 30s
     input_series:
+      - { series: 'webhook_health{check="schema",instance="a"}', values: '0x10' }
+      - { series: 'webhook_health{check="keys",instance="b"}', values: '0x10' }
+      - { series: 'webhook_health{check="keys",instance="starts"}', values: '0 1x9' }
+      - { series: 'webhook_health{check="sharding",instance="c"}', values: '1x2 0x8' }
+    alert_rule_test:
+      - { eval_time: 30s, alertname: WebhookNodeCannotWork, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: WebhookNodeCannotWork
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a, check: schema }
+            exp_annotations: { summary: 'a is failing its schema check. Its /healthz/ready names the fix.', runbook: docs/monitoring.md#webhooknodecannotwork }
+          - exp_labels: { severity: critical, instance: b, check: keys }
+            exp_annotations: { summary: 'b is failing its keys check. Its /healthz/ready names the fix.', runbook: docs/monitoring.md#webhooknodecannotwork }
+      - { eval_time: 1m, alertname: WebhookShardingStuck, exp_alerts: [] }
+      - eval_time: 2m
+        alertname: WebhookShardingStuck
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: c }
+            exp_annotations: { summary: 'Sharding is not replying on c: some or all subscriptions have stopped.', runbook: docs/monitoring.md#webhookshardingstuck }
+
+  - interval: 30s
+    input_series:
       - { series: 'webhook_memory_used{instance="a"}', values: '0.4x4 0.6x40' }
       - { series: 'webhook_cluster_unreachable{instance="a"}', values: '0x2 1x10' }
       - { series: 'up{job="webhook",instance="b"}', values: '1x2 0x10' }

@@ -83,6 +83,23 @@ groups:
           summary: "{{ $labels.instance }} is accepting events but cannot deliver them because of a local fault. Its log names the cause."
           runbook: docs/monitoring.md#webhooknodecannotsend
 
+      - alert: WebhookNodeCannotWork
+        # The keys and tables are also unchecked while a starting node waits for its database.
+        expr: min by (instance, check) (webhook_health{check=~"schema|keys"}) == 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} is failing its {{ $labels.check }} check. Its /healthz/ready names the fix."
+          runbook: docs/monitoring.md#webhooknodecannotwork
+
+      - alert: WebhookShardingStuck
+        # The check itself fails only after a minute.
+        expr: min by (instance) (webhook_health{check="sharding"}) == 0
+        labels: { severity: critical }
+        annotations:
+          summary: "Sharding is not replying on {{ $labels.instance }}: some or all subscriptions have stopped."
+          runbook: docs/monitoring.md#webhookshardingstuck
+
       - alert: WebhookNodeUnreachable
         expr: max(webhook_cluster_unreachable) > 0
         for: 30s

@@ -1,45 +1,122 @@
 using System.CommandLine;
+using Webhook.Domain.Verification;
+using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>database migrate | verify</c>.</summary>
+/// <summary><c>database migrate | verify | repair | remove | add-key</c>.</summary>
 internal static class DatabaseCommands
 {
+    private static readonly Argument<string> Id = new("id") { Description = "Subscription id" };
+
+    private delegate Task<int> Work(IServiceProvider node, ParseResult parsed, CancellationToken cancellation);
+
     public static Command Create(NodeFactory createNode, VerifierFactory? createVerifier)
     {
-        var migrate = new Command(
-            "migrate",
-            "Create missing tables and exit. Takes a node's settings; use it when nodes may not create tables")
+        return new Command("database", "Migrate, verify and repair the database")
+        {
+            OnNode(
+                new(
+                    "migrate",
+                    "Create missing tables and exit. Takes a node's settings; use it when nodes may not create tables"),
+                "check or create the tables", MigrateAsync),
+            DatabaseVerifyCommand.Create(createVerifier),
+            OnNode(
+                new("repair", "Rebuild corrupt sharding records. Takes a node's settings; loses no events"),
+                "rebuild the sharding records", RepairAsync),
+            OnNode(
+                new("remove", "Delete a damaged subscription with all its events. Takes a node's settings")
+                {
+                    Id, Confirmation.Yes,
+                },
+                "remove the subscription", RemoveAsync),
+            OnNode(
+                new("add-key", "Add an encryption key when all existing keys are lost. Takes a node's settings")
+                {
+                    Confirmation.Yes,
+                },
+                "add a key", AddKeyAsync),
+        };
+
+        Command OnNode(Command command, string goal, Work work)
         {
             // Unmatched tokens are passed to the node as settings.
-            TreatUnmatchedTokensAsErrors = false,
-        };
-        migrate.SetAction((parsed, cancellation) => MigrateAsync(createNode, [.. parsed.UnmatchedTokens], cancellation));
-        var verify = DatabaseVerifyCommand.Create(createVerifier);
-        return new Command("database", "Migrate and verify the database") { migrate, verify };
+            command.TreatUnmatchedTokensAsErrors = false;
+            command.SetAction((parsed, cancellation) => RunAsync(createNode, parsed, goal, work, cancellation));
+            return command;
+        }
     }
 
-    private static async Task<int> MigrateAsync(
-        NodeFactory createNode, string[] settings, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        NodeFactory createNode, ParseResult parsed, string goal, Work work, CancellationToken cancellation)
     {
         try
         {
+            if (parsed.GetResult(Id) is not null && Ids.CheckAnySubscriptionId(parsed.GetValue(Id)) is not null)
+            {
+                return Fail("The first argument is not a subscription id. Put the id before any settings.");
+            }
+
             // The node is built for its services, but never started.
-            await using var node = createNode(settings, argumentsOnly: false);
-            await node.Services.GetRequiredService<ITableCreator>().CreateAsync(cancellation);
-            Console.WriteLine("All tables exist.");
-            return 0;
-        }
-        catch (InvalidSettingsException invalid)
-        {
-            Console.Error.WriteLine(invalid.Message);
-            return 1;
+            await using var node = createNode([.. parsed.UnmatchedTokens], argumentsOnly: false);
+            return await work(node.Services, parsed, cancellation);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            Console.Error.WriteLine($"Failed to check or create the tables: {DatabaseFault.Describe(e)}.");
-            return 1;
+            return Fail($"Failed to {goal}: {DatabaseFault.Describe(e)}.");
         }
+        catch (Exception e) when (
+            e is InvalidSettingsException or DeclinedException or InvalidDataException or IOException
+                or UnauthorizedAccessException)
+        {
+            return Fail(e.Message);
+        }
+    }
+
+    private static async Task<int> MigrateAsync(IServiceProvider node, ParseResult parsed, CancellationToken cancellation)
+    {
+        await node.GetRequiredService<ITableCreator>().CreateAsync(cancellation);
+        return Succeed("All tables exist.");
+    }
+
+    private static async Task<int> RepairAsync(IServiceProvider node, ParseResult parsed, CancellationToken cancellation)
+    {
+        var rebuilt = await node.GetRequiredService<IDatabaseRepair>().RebuildShardingAsync(cancellation);
+        return Succeed(
+            rebuilt.Count == 0
+                ? "The sharding records are sound. Nothing was changed."
+                : $"Rebuilt the records of {string.Join(", ", rebuilt)}. Running nodes recover within a minute.");
+    }
+
+    private static async Task<int> RemoveAsync(IServiceProvider node, ParseResult parsed, CancellationToken cancellation)
+    {
+        var id = parsed.GetRequiredValue(Id);
+        var effect = $"This deletes {id} for good, with its settings, queued events and history.";
+        var repair = node.GetRequiredService<IDatabaseRepair>();
+        return await repair.RemoveAsync(id, () => Confirmation.Ask(parsed, effect), cancellation)
+            ? Succeed($"Removed {id}. Create the subscription again, then resend its undelivered events.")
+            : Fail($"Nothing was removed: {id} has no damaged records. To end a working subscription, use subscription cancel.");
+    }
+
+    private static Task<int> AddKeyAsync(IServiceProvider node, ParseResult parsed, CancellationToken cancellation)
+    {
+        const string effect = "Nodes with these settings will start, and deliveries that need the lost keys will fail.";
+        return Task.FromResult(
+            node.GetRequiredService<IDatabaseRepair>().AddKey(() => Confirmation.Ask(parsed, effect))
+                ? Succeed("Added a key. Run database verify to list the subscriptions whose secrets must be set again.")
+                : Succeed("No key was added, because nodes with these settings do not need one."));
+    }
+
+    private static int Succeed(string message)
+    {
+        Console.WriteLine(message);
+        return 0;
+    }
+
+    private static int Fail(string message)
+    {
+        Console.Error.WriteLine(message);
+        return 1;
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using Spectre.Console;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Persistence;
 
@@ -33,11 +34,22 @@ internal static class DatabaseVerifyCommand
         {
             var verifier = createVerifier(settings);
             Console.WriteLine(TerminalText.Escape($"Verifying {verifier.Location}"));
+            var shared = await verifier.VerifySharedDataAsync(cancellation);
+            if (shared.MissingKeys.Count > 0)
+            {
+                // Without its key, the journal would be scanned once for each subscription.
+                PrintEach("Damaged", shared.MissingKeys);
+                Console.WriteLine("An interrupted restore leaves tables without keys. Restore again. No records were checked.");
+                return Damaged;
+            }
+
+            PrintEach("Damaged: sharding", shared.ShardingDamage);
+            PrintEach("Warning", shared.Warnings);
             var totals = Console.IsOutputRedirected
                 ? await VerifyAsync(verifier, static _ => { }, Console.WriteLine, cancellation)
                 : await VerifyWithProgressAsync(verifier, cancellation);
-            Print(totals);
-            return totals.Damaged > 0 ? Damaged : Sound;
+            Print(totals with { Warnings = totals.Warnings + shared.Warnings.Count }, shared);
+            return totals.Damaged > 0 || shared.ShardingDamage.Count > 0 ? Damaged : Sound;
         }
         catch (Exception e)
         {
@@ -87,13 +99,24 @@ internal static class DatabaseVerifyCommand
             report.Warnings.ForEach(text => print(TerminalText.Escape($"Warning: {report.Id}: {text}")));
             totals = new Totals(
                 totals.Subscriptions + 1, totals.Damaged + Math.Sign(report.Damage.Count),
-                totals.Warnings + report.Warnings.Count, totals.Secrets + report.Secrets, totals.Events.Add(report.Balance));
+                totals.Warnings + report.Warnings.Count, totals.Secrets + report.Secrets, totals.Events.Add(report.Balance),
+                Later(totals.NewestRecordAt, report.NewestRecordAt));
         }
 
         return totals;
     }
 
-    private static void Print(Totals totals)
+    private static DateTimeOffset Later(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
+
+    private static void PrintEach(string label, IEnumerable<string> findings)
+    {
+        foreach (var finding in findings)
+        {
+            Console.WriteLine($"{label}: {finding}");
+        }
+    }
+
+    private static void Print(Totals totals, DatabaseReport shared)
     {
         var events = totals.Events;
         (string Label, long Count)[] lines =
@@ -115,18 +138,38 @@ internal static class DatabaseVerifyCommand
         }
 
         Console.WriteLine();
-        Console.WriteLine(
-            totals.Damaged > 0 ? $"The database has {Count(totals.Damaged, "damaged subscription")}."
-            : totals.Subscriptions == 0 ? "The database has no subscriptions. If you expected some, check the connection string."
-            : totals.Warnings > 0 ? $"The database is sound, with {Count(totals.Warnings, "warning")}."
-            : "The database is sound.");
+        if (Later(totals.NewestRecordAt, shared.NewestRecordAt) is { Ticks: > 0 } newest)
+        {
+            var time = newest.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+            Console.WriteLine($"Newest record: {time} UTC ({TimeText.Format(newest, DateTimeOffset.UtcNow)})");
+        }
+
+        if (shared.ShardingDamage.Count > 0)
+        {
+            Console.WriteLine("The database has corrupt sharding records. Run \"webhook database repair\" to rebuild them.");
+        }
+
+        if (totals.Damaged > 0)
+        {
+            Console.WriteLine($"The database has {Count(totals.Damaged, "damaged subscription")}.");
+        }
+        else if (shared.ShardingDamage.Count == 0)
+        {
+            Console.WriteLine(
+                totals.Subscriptions == 0
+                    ? "The database has no subscriptions. If you expected some, check the connection string."
+                : totals.Warnings > 0 ? $"The database is sound, with {Count(totals.Warnings, "warning")}."
+                : "The database is sound.");
+        }
+
         Console.WriteLine("The loss of the latest records, as in a restore or a failover, may be undetectable.");
     }
 
     private static string Count(long count, string noun) =>
         string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
-    private readonly record struct Totals(long Subscriptions, long Damaged, long Warnings, long Secrets, EventBalance Events);
+    private readonly record struct Totals(
+        long Subscriptions, long Damaged, long Warnings, long Secrets, EventBalance Events, DateTimeOffset NewestRecordAt);
 }
 
 /// <summary>Creates the verifier for the database that <paramref name="settings"/> and the usual configuration name.</summary>

@@ -69,6 +69,12 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Starts a transaction whose queries all see the same snapshot.</summary>
     internal abstract string BeginConsistentRead { get; }
 
+    /// <summary>Selects the name of each table.</summary>
+    internal abstract string TablesQuery { get; }
+
+    /// <summary>Selects the table, key and column name for each column of each unique key.</summary>
+    internal abstract string UniqueKeysQuery { get; }
+
     public static DatabaseEngine? Find(string provider) => All.FirstOrDefault(engine => engine.Provider == provider);
 
     public static DatabaseEngine Get(string provider) =>

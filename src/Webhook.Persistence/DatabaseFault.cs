@@ -17,6 +17,8 @@ public static class DatabaseFault
     /// <summary>MySQL error code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
     private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
+    private const string NeedsMigration = "a column or table is missing; run \"database migrate\"";
+
     /// <summary>Returns a lower-case description without a final period, for use after a colon.</summary>
     public static string Describe(Exception failure)
     {
@@ -30,6 +32,21 @@ public static class DatabaseFault
 
         return failure.GetType().Name;
     }
+
+    /// <summary>Whether <paramref name="failure"/> means that a table or column is missing, or may not be used.</summary>
+    public static bool IsSchemaError(Exception failure) => failure switch
+    {
+        PostgresException error => error.SqlState
+            is PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn
+                or PostgresErrorCodes.InsufficientPrivilege,
+        MySqlException error => error.ErrorCode
+            is MySqlErrorCode.NoSuchTable or MySqlErrorCode.BadFieldError or MySqlErrorCode.TableAccessDenied
+                or MySqlErrorCode.ColumnAccessDenied,
+        // SQLite has one error code for all invalid statements.
+        SqliteException error => error.Message.Contains("no such ", StringComparison.Ordinal)
+            || error.Message.Contains("has no column", StringComparison.Ordinal),
+        _ => false,
+    };
 
     /// <summary>Returns the inner exception, or the first inner exception of an <see cref="AggregateException"/>.</summary>
     public static Exception? GetInner(Exception e) =>
@@ -92,7 +109,7 @@ public static class DatabaseFault
             PostgresErrorCodes.DiskFull => "the server's disk is full",
             PostgresErrorCodes.AdminShutdown or PostgresErrorCodes.CrashShutdown or PostgresErrorCodes.CannotConnectNow =>
                 "the server is starting up or shutting down",
-            PostgresErrorCodes.UndefinedTable => "a table is missing; restart the node, or run \"database migrate\"",
+            PostgresErrorCodes.UndefinedTable or PostgresErrorCodes.UndefinedColumn => NeedsMigration,
             PostgresErrorCodes.ProtocolViolation
                 when error.MessageText.Contains("startup parameter", StringComparison.Ordinal) =>
                 $"the connection pooler returned \"{error.MessageText}\"; remove Options and Search Path from "
@@ -124,7 +141,7 @@ public static class DatabaseFault
             MySqlErrorCode.PacketTooLarge => "a statement is too large; raise the server's max_allowed_packet",
             MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull => "the server's disk is full",
             MySqlErrorCode.ServerShutdown or MySqlErrorCode.NormalShutdown => "the server is shutting down",
-            MySqlErrorCode.NoSuchTable => "a table is missing; restart the node, or run \"database migrate\"",
+            MySqlErrorCode.NoSuchTable or MySqlErrorCode.BadFieldError => NeedsMigration,
             // MySQL does not log these errors, so the server log would not help.
             _ => "the server returned an error; look up the code in its manual",
         };
@@ -143,6 +160,7 @@ public static class DatabaseFault
     {
         _ when error.SqliteExtendedErrorCode == SqliteConnections.Moved =>
             "the file was deleted or replaced while the node was running; restore the correct file and restart the node",
+        _ when IsSchemaError(error) => NeedsMigration,
         5 or 6 => "the file is locked by another process",
         8 => "the file is read-only; give the node's user write access to the file and its directory",
         10 => "disk I/O error; check the disk, and make sure the file is not on a network share",

@@ -44,6 +44,8 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         _connection = _engine.CreateUnpooledConnection(settings.ToString());
     }
 
+    internal DatabaseEngine Engine => _engine;
+
     /// <summary>Whether <paramref name="failure"/> means that the pages just read are corrupt. Others may be readable.</summary>
     public static bool IsCorruption(Exception failure) => failure is SqliteException { SqliteErrorCode: SqliteCorrupt };
 

@@ -7,6 +7,7 @@ public interface ITableCreator
 {
     /// <summary>Creates missing tables and migrates tables from earlier versions.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable or denied permission.</exception>
+    /// <exception cref="InvalidDataException">A column or key is missing that no migration adds.</exception>
     Task CreateAsync(CancellationToken cancellationToken);
 }
 
@@ -41,6 +42,8 @@ public sealed class TableDefinition(
     /// <summary>Returns the <c>CREATE TABLE IF NOT EXISTS</c> statement, which is not safe to run concurrently.</summary>
     internal string GetCreateStatement(DatabaseEngine engine) =>
         $"CREATE TABLE IF NOT EXISTS {name} ({getColumns(engine)}){engine.TableOptions}";
+
+    internal TableShape GetShape(DatabaseEngine engine) => TableShape.Parse(name, getColumns(engine));
 
     internal Task MigrateAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken) =>
         migrate?.Invoke(connection, engine, cancellationToken) ?? Task.CompletedTask;

@@ -1,3 +1,5 @@
+using Webhook.Cluster.Clustering;
+
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
@@ -28,9 +30,7 @@ public static class FailPoint
     {
         if (Armed is { } armed && armed.Name == name && Interlocked.Increment(ref _passes) == armed.Pass)
         {
-            using var self = System.Diagnostics.Process.GetCurrentProcess();
-            self.Kill();
-            Thread.Sleep(Timeout.Infinite);
+            ProcessExit.Now(ProcessExit.Killed);
         }
     }
 

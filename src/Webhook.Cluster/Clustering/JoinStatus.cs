@@ -42,8 +42,11 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
     private long _since = clock.GetTimestamp();
     private long? _warnedAt;
 
+    /// <summary>A problem with the node's tables or encryption keys, which explains more than any obstacle; else null.</summary>
+    internal string? Blocker { get; set; }
+
     /// <summary>The problem and its fix. Contains no addresses, because the health check needs no API key.</summary>
-    public string Reason => _obstacle switch
+    public string Reason => Blocker ?? _obstacle switch
     {
         JoinObstacle.DatabaseUnusable =>
             "This node cannot read and write its database. Check that the database is available and that "

@@ -1,5 +1,3 @@
-using Akka;
-using Akka.Actor;
 using Akka.Configuration;
 
 namespace Webhook.Cluster.Clustering;
@@ -10,9 +8,6 @@ namespace Webhook.Cluster.Clustering;
 /// </summary>
 public static class PeerFailure
 {
-    /// <summary>How long a downed node may take to shut down gracefully.</summary>
-    private static readonly TimeSpan ShutdownTimeout = TimeSpan.FromSeconds(10);
-
     /// <summary>
     /// The default and minimum <c>stable-after</c>. Fencing relies on the minimum, since nodes can differ while the setting is
     /// being changed.
@@ -31,18 +26,4 @@ public static class PeerFailure
           down-all-when-unstable = {{(long)(2.5 * stableAfter.TotalMilliseconds)}}ms
         }
         """);
-
-    /// <summary>
-    /// Forces a downed node to exit if its graceful shutdown hangs. By then, its subscriptions run on other nodes.
-    /// </summary>
-    public static void ExitWhenDowned(CoordinatedShutdown shutdown) =>
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "end-though-downed", () =>
-        {
-            if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason { ExitCode: var code })
-            {
-                _ = Task.Delay(ShutdownTimeout).ContinueWith(_ => Environment.Exit(code), TaskScheduler.Default);
-            }
-
-            return Task.FromResult(Done.Instance);
-        });
 }

@@ -37,10 +37,10 @@ public sealed class ProcessPauseGuard : IDisposable
     }
 
     /// <summary>
-    /// Creates a guard that kills this process (exit code 137), because a graceful shutdown could still write to the database. A
+    /// Creates a guard that ends this process (exit code 137), because a graceful shutdown could still write to the database. A
     /// supervisor must restart the node.
     /// </summary>
-    public static ProcessPauseGuard StartForProcess(TimeSpan limit) => new(limit, TimeProvider.System, Kill);
+    public static ProcessPauseGuard StartForProcess(TimeSpan limit) => new(limit, TimeProvider.System, Exit);
 
     /// <summary>Call this before each database statement.</summary>
     /// <exception cref="InvalidOperationException">The process was paused for too long and is about to exit.</exception>
@@ -90,14 +90,7 @@ public sealed class ProcessPauseGuard : IDisposable
         }
     }
 
-    private static void Kill(TimeSpan pause)
-    {
-        Console.Error.WriteLine(
-            $"This node was paused for {pause.TotalSeconds:0.0} s, so other nodes may now own its subscriptions. Exiting.");
-        // Blocks for at most one second if the output is not being read.
-        Console.Error.Flush();
-        using var self = System.Diagnostics.Process.GetCurrentProcess();
-        self.Kill();
-        Thread.Sleep(Timeout.Infinite);
-    }
+    private static void Exit(TimeSpan pause) => ProcessExit.Now(
+        ProcessExit.Killed,
+        $"This node was paused for {pause.TotalSeconds:0.0} s, so other nodes may now own its subscriptions. Exiting.");
 }

@@ -49,6 +49,9 @@ internal static class ActorSetup
                             region);
                     var state = services.GetRequiredService<NodeState>();
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
+                    var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
+                    _ = ExitRules.RequireAsync(
+                        system, region, gateway, persistence.JournalFor(null), persistence.SnapshotStoreFor(null));
                 });
 
     private static SubscriptionServices CreateSubscriptionServices(ActorSystem system, IServiceProvider services)

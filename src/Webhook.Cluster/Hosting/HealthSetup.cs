@@ -2,6 +2,7 @@ using Akka.Cluster;
 using Akka.Hosting;
 using Microsoft.AspNetCore.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Domain;
 using Webhook.Persistence;
@@ -10,7 +11,7 @@ namespace Webhook.Cluster.Hosting;
 
 /// <summary>
 /// The health checks. A node is live while its actor system runs. It is ready when it is an <c>Up</c> cluster member, its journal
-/// works, and it has memory for new events.
+/// works, its tables and encryption keys are usable, and it has memory for new events.
 /// </summary>
 public static class HealthSetup
 {
@@ -35,6 +36,26 @@ public static class HealthSetup
                 HealthStatus.Unhealthy,
                 [Ready])
             .WithHealthCheck("memory", (_, _, _) => Task.FromResult(Memory(memory)), HealthStatus.Unhealthy, [Ready]);
+
+    /// <summary>Adds the checks of the tables, the encryption keys and sharding.</summary>
+    internal static IServiceCollection AddWebhookReadiness(this IServiceCollection services)
+    {
+        services.AddHealthChecks()
+            .Add(new("schema", s => new KnownResult(s.GetRequiredService<Prerequisites>().SchemaHealth), null, [Ready]))
+            .Add(new("keys", s => new KnownResult(s.GetRequiredService<Prerequisites>().KeysHealth), null, [Ready]))
+            .Add(new("sharding", s => s.GetRequiredService<ShardingMonitor>(), null, [Ready]));
+        // A failed request cannot tell a missing table or key from an unavailable database.
+        services.PostConfigure<ProblemDetailsOptions>(problems => problems.CustomizeProblemDetails += context =>
+        {
+            if (context.ProblemDetails.Status == StatusCodes.Status503ServiceUnavailable
+                && context.HttpContext.RequestServices.GetRequiredService<Prerequisites>().Problem is { } problem)
+            {
+                context.ProblemDetails.Detail = problem;
+            }
+        });
+        return services.AddSingleton<ShardingMonitor>().AddSingleton<Prerequisites>()
+            .AddHostedService(s => s.GetRequiredService<Prerequisites>());
+    }
 
     /// <summary>
     /// Maps <c>/healthz/live</c> and <c>/healthz/ready</c>, which return 200 or 503 with the status and any problems. These
@@ -85,5 +106,11 @@ public static class HealthSetup
         context.Response.ContentType = "text/plain";
         return context.Response.WriteAsync(
             string.Join('\n', failing.Select(check => check.Description).OfType<string>().Prepend(report.Status.ToString())));
+    }
+
+    private sealed class KnownResult(HealthCheckResult result) : IHealthCheck
+    {
+        public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken) =>
+            Task.FromResult(result);
     }
 }

@@ -21,18 +21,22 @@ public static partial class Node
             var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
             using var configuration = WebApplication.CreateBuilder(host).Configuration;
             var (options, _) = ReadOptions(args, configuration, argumentsOnly: false);
-            var persistence = options.Persistence;
-            var connectionString = ConnectionStrings.Resolve(persistence);
-            return new DatabaseVerifier(
-                DatabaseEngine.Get(persistence.Provider).DescribeLocation(connectionString),
-                () => new ReadOnlyDatabase(persistence.Provider, connectionString),
-                database => new ReadOnlyKeyRing(options.Secrets, ConnectionStrings.FolderPath(persistence), database),
-                persistence.Statement,
-                TimeProvider.System);
+            return CreateVerifier(options);
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
             throw new InvalidSettingsException(error);
         }
     }
+
+    internal static DatabaseVerifier CreateVerifier(WebhookOptions options) => new(
+        DatabaseEngine.Get(options.Persistence.Provider).DescribeLocation(ConnectionStrings.Resolve(options.Persistence)),
+        () => OpenReadOnly(options.Persistence),
+        database => new ReadOnlyKeyRing(options.Secrets, ConnectionStrings.FolderPath(options.Persistence), database),
+        SchemaCreationService.AllTables,
+        options.Persistence.Statement,
+        TimeProvider.System);
+
+    internal static ReadOnlyDatabase OpenReadOnly(PersistenceOptions options) =>
+        new(options.Provider, ConnectionStrings.Resolve(options));
 }

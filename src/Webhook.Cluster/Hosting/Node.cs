@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Hosting;
 using Webhook.Cli;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard;
@@ -11,6 +12,7 @@ using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
+using Webhook.Domain.Verification;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Hosting;
@@ -47,17 +49,19 @@ public static partial class Node
             var system = node.Services.GetRequiredService<ActorSystem>();
             Akka.Cluster.Cluster.Get(system).RegisterOnMemberUp(() => LogReady(node));
             var shutdown = CoordinatedShutdown.Get(system);
-            PeerFailure.ExitWhenDowned(shutdown);
+            ExitRules.LimitShutdown(shutdown);
+            var hasCrashed = false;
+            using var stopping = node.Lifetime.ApplicationStopping.Register(() => hasCrashed = HasCrashedService(node));
             await node.WaitForShutdownAsync();
             await TelemetrySetup.ShutDownAsync(node.Services);
-            if (shutdown.ShutdownReason is AnotherNodeReason reason)
+            if (shutdown.ShutdownReason is AnotherNodeReason or StoppedActorReason)
             {
-                Console.Error.WriteLine(reason);
+                Console.Error.WriteLine(shutdown.ShutdownReason);
             }
 
-            // Use Akka's exit code for the shutdown reason. It is nonzero if the node was downed, so that the process supervisor
+            // The exit code is nonzero if the node was downed or a background service crashed, so that the process supervisor
             // restarts the node.
-            return shutdown.ShutdownReason?.ExitCode ?? 0;
+            return shutdown.ShutdownReason is { ExitCode: not 0 and var code } ? code : hasCrashed ? 1 : 0;
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
@@ -134,6 +138,7 @@ public static partial class Node
         builder.Services.AddWebhookSecurity(options, database).AddWebhookDelivery(options.Delivery)
             .AddWebhookClustering(options).AddWebhookStorage().AddWebhookSubscriptions(options).AddWebhookMail(options)
             .AddWebhookApi().AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
+        builder.Services.AddWebhookReadiness().AddSingleton<IDatabaseRepair, DatabaseRepair>();
         builder.Services.AddWebhookTelemetry(options.Remoting.PublicAddress, builder.Configuration);
         builder.Services.AddAkka(NetworkSetup.SystemName, (akka, services) =>
         {
@@ -147,7 +152,7 @@ public static partial class Node
             AddPetabridgeCmd(akka);
         });
         builder.Services.AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
-            .AddHostedService<GracefulLeaveService>();
+            .AddHostedService(s => s.GetRequiredService<ShardingMonitor>()).AddHostedService<GracefulLeaveService>();
         builder.Services.AddWebhookSweeps(options);
         replace(builder.Services);
 
@@ -212,6 +217,10 @@ public static partial class Node
 
         return (options, warnings);
     }
+
+    /// <summary>Whether a background service has thrown, which makes the host stop.</summary>
+    private static bool HasCrashedService(WebApplication node) =>
+        node.Services.GetServices<IHostedService>().Any(service => service is BackgroundService { ExecuteTask.IsFaulted: true });
 
     private static void LogReady(WebApplication node)
     {

@@ -38,6 +38,9 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     /// <summary>How long startup waits for the tables before continuing without them.</summary>
     private static readonly TimeSpan StartupTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>All tables besides the journal's that any node may have.</summary>
+    internal static IEnumerable<TableDefinition> AllTables => Tables.Append(DatabaseKeyRepository.Table);
+
     /// <inheritdoc />
     public override async Task StartAsync(CancellationToken cancellationToken)
     {
@@ -53,7 +56,16 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         {
             await database.EnsureAsync(DatabaseKeyRepository.Table, cancellationToken);
         }
+
+        if (await SchemaCheck.FindProblemsAsync(database, TablesOf(database), cancellationToken) is { Count: > 0 } problems)
+        {
+            throw new InvalidDataException(
+                $"A migration cannot repair this database: {string.Join("; ", problems)}. Restore a complete backup.");
+        }
     }
+
+    /// <summary>All tables besides the journal's that a node on <paramref name="database"/> needs.</summary>
+    internal static IEnumerable<TableDefinition> TablesOf(Database database) => database.Engine.IsEmbedded ? Tables : AllTables;
 
     /// <summary>Creates any missing tables.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable, or the user lacks permission.</exception>

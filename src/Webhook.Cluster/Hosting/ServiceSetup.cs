@@ -70,7 +70,7 @@ internal static class ServiceSetup
         .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
             s,
             new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
-                s.GetRequiredService<JournalHealthCheck>().CheckAsync)))
+                s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))
         .AddSingleton<NodeShutdown>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
             s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))

@@ -6,8 +6,25 @@ public interface IDatabaseVerifier
     /// <summary>Names the database, without credentials.</summary>
     string Location { get; }
 
+    /// <summary>Checks what belongs to no subscription. Throws if the database or its keys cannot be read.</summary>
+    Task<DatabaseReport> VerifySharedDataAsync(CancellationToken cancellation);
+
     /// <summary>Streams one report for each subscription. Throws if the database or its keys cannot be read.</summary>
     IAsyncEnumerable<SubscriptionReport> VerifyAsync(Action<VerificationProgress> onProgress, CancellationToken cancellation);
+}
+
+/// <summary>The result of verifying the tables' keys, the sharding records and the encryption keys.</summary>
+public sealed record DatabaseReport
+{
+    /// <summary>Describes each missing primary key. If there is any, nothing else was checked.</summary>
+    public IReadOnlyList<string> MissingKeys { get; init; } = [];
+
+    public IReadOnlyList<string> ShardingDamage { get; init; } = [];
+
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <summary>When the newest sharding record was written; the default value if there is none.</summary>
+    public DateTimeOffset NewestRecordAt { get; init; }
 }
 
 /// <summary>How far a verification has got.</summary>

@@ -14,6 +14,9 @@ public sealed record SubscriptionReport(string Id)
 
     /// <summary>The number of secrets that were decrypted.</summary>
     public int Secrets { get; set; }
+
+    /// <summary>When the newest record was written; the default value if there is none.</summary>
+    public DateTimeOffset NewestRecordAt { get; set; }
 }
 
 /// <summary>What happened to the accepted events. Each event counts once.</summary>

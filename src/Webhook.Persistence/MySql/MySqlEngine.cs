@@ -41,6 +41,14 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
 
     internal override string BeginConsistentRead => "START TRANSACTION WITH CONSISTENT SNAPSHOT, READ ONLY";
 
+    internal override string TablesQuery =>
+        "SELECT CAST(table_name AS CHAR) FROM information_schema.tables WHERE table_schema = DATABASE()";
+
+    internal override string UniqueKeysQuery => """
+        SELECT CAST(table_name AS CHAR), CAST(index_name AS CHAR), CAST(column_name AS CHAR)
+        FROM information_schema.statistics WHERE table_schema = DATABASE() AND non_unique = 0
+        """;
+
     public override string? Validate(string connectionString) =>
         new MySqlConnectionStringBuilder(connectionString) is { Server.Length: 0 } or { Database.Length: 0 }
             ? "has no server or no database. Include at least Server=…;Database=…;User ID=…."

@@ -56,6 +56,16 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     internal override string BeginConsistentRead => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
+    internal override string TablesQuery =>
+        "SELECT relname::text FROM pg_class WHERE relkind IN ('r', 'p') AND pg_table_is_visible(oid)";
+
+    internal override string UniqueKeysQuery => """
+        SELECT t.relname::text, i.indexrelid::text, a.attname::text
+        FROM pg_index i JOIN pg_class t ON t.oid = i.indrelid
+          JOIN pg_attribute a ON a.attrelid = t.oid AND a.attnum = ANY (i.indkey)
+        WHERE i.indisunique AND i.indisvalid AND t.relnamespace <> 'pg_catalog'::regnamespace AND pg_table_is_visible(t.oid)
+        """;
+
     public override string? Validate(string connectionString) =>
         new NpgsqlConnectionStringBuilder(connectionString).Host is null
             ? "has no host. Include at least Host=…;Database=…;Username=…."

@@ -34,6 +34,13 @@ internal sealed class SqliteEngine() : DatabaseEngine(DatabaseProvider.Sqlite, "
 
     internal override string BeginConsistentRead => "BEGIN";
 
+    internal override string TablesQuery => "SELECT name FROM sqlite_master WHERE type = 'table'";
+
+    internal override string UniqueKeysQuery => """
+        SELECT t.name, i.name, c.name FROM sqlite_master t, pragma_index_list(t.name) i, pragma_index_info(i.name) c
+        WHERE t.type = 'table' AND i."unique" = 1
+        """;
+
     public override string Resolve(string? configured, Func<string, string> expandPath)
     {
         var settings = new SqliteConnectionStringBuilder(

@@ -10,7 +10,7 @@ namespace Webhook.Tests.Api;
 public sealed class DatabaseFaultTests
 {
     [Fact]
-    public async Task Database_outage_returns_a_retryable_503_instead_of_500()
+    public async Task Missing_tables_return_a_retryable_503_that_names_the_fix()
     {
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("customer-1", "https://example.com/hook");
@@ -21,7 +21,7 @@ public sealed class DatabaseFaultTests
             using var answer = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
             Assert.Equal((path, HttpStatusCode.ServiceUnavailable), (path, answer.StatusCode));
             Assert.NotNull(answer.Headers.RetryAfter);
-            Assert.Contains("The database is unavailable", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+            Assert.Contains("database migrate", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
 
         using var statement = await node.Http.GetAsync(new Uri("/subscriptions/customer-2/statement/2026/1", UriKind.Relative));

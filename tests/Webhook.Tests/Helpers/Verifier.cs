@@ -1,3 +1,4 @@
+using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Verification;
 using Webhook.Domain.Verification;
@@ -13,7 +14,7 @@ internal static class Verifier
         NodeDatabase database, string? dataFolder = null, DateTimeOffset? now = null, Action<VerificationProgress>? onProgress = null) =>
         await new DatabaseVerifier(
                 "", () => new ReadOnlyDatabase(database.Provider, database.ConnectionString), connection => new ReadOnlyKeyRing(new SecretsOptions(), dataFolder, connection),
-                TimeSpan.FromDays(90), new LaterClock(now - DateTimeOffset.UtcNow ?? default))
+                SchemaCreationService.AllTables, TimeSpan.FromDays(90), new LaterClock(now - DateTimeOffset.UtcNow ?? default))
             .VerifyAsync(onProgress ?? (_ => { }), CancellationToken.None).ToListAsync();
 
     /// <summary>All damage and warnings, each with its subscription.</summary>

@@ -21,8 +21,10 @@ internal sealed class DatabaseErrorHandler(ILogger<DatabaseErrorHandler> log) : 
         log.LogWarning(
             "Database error during {Method} {Path}; returning 503: {Fault}", httpContext.Request.Method,
             httpContext.Request.Path.ToUriComponent(), exception.Message);
-        await Problem.Create(StatusCodes.Status503ServiceUnavailable, null, "The database is unavailable. Retry shortly.")
-            .ExecuteAsync(httpContext);
+        var detail = DatabaseFault.IsSchemaError(exception)
+            ? "A table or column is missing from the database, or may not be used. Run \"webhook database migrate\"."
+            : "The database is unavailable. Retry shortly.";
+        await Problem.Create(StatusCodes.Status503ServiceUnavailable, null, detail).ExecuteAsync(httpContext);
         return true;
     }
 }

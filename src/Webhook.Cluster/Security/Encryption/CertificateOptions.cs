@@ -29,6 +29,9 @@ public sealed class SecretsOptions : CertificateOptions
 
     /// <summary>Whether a certificate protects the keys.</summary>
     internal bool IsProtected => !string.IsNullOrEmpty(CertificatePath);
+
+    /// <summary>All certificates, the current one first. Loaded once, so a replaced file cannot lock a node out.</summary>
+    internal X509Certificate2[] Certificates => field ??= IsProtected ? [Load(), .. Previous.Select(c => c.Load())] : [];
 }
 
 /// <summary>The <c>Webhook:Remoting:Tls</c> configuration section. If it is set, remoting uses mutual TLS.</summary>

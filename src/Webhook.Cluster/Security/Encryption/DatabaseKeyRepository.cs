@@ -4,15 +4,15 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
-using Microsoft.AspNetCore.DataProtection.Repositories;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security.Encryption;
 
 /// <summary>Stores the key ring in the database, so that all nodes share it. Keys are never deleted.</summary>
 /// <param name="database">The journal's database.</param>
-/// <param name="newKey">Creates an immediately active key, and returns its name and stored XML.</param>
-public sealed class DatabaseKeyRepository(Database database, Func<(string Name, XElement Key)> newKey) : IXmlRepository
+/// <param name="newKey">Given the stored keys, returns a key to add, with its name; null if none is needed.</param>
+internal sealed class DatabaseKeyRepository(Database database, Func<IReadOnlyList<string>, (string Name, XElement Key)?> newKey)
+    : IKeyStore
 {
     public const string Name = "webhook_keys";
 
@@ -28,9 +28,8 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
     private readonly TableDefinition _definition = new(Name, ColumnsFor, async (connection, _, cancellation) =>
     {
         var keys = await connection.GetTable<KeyRecord>().Select(r => r.Xml).ToListAsync(cancellation);
-        if (!keys.Exists(xml => IsUsable(XElement.Parse(xml), DateTimeOffset.UtcNow)))
+        if (newKey(keys) is var (name, key))
         {
-            var (name, key) = newKey();
             await connection.InsertAsync(KeyRecord.Create(name, key), token: cancellation);
         }
     });
@@ -42,7 +41,7 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
     /// Reads all keys, and restores any that the database has lost (after a failover to a lagging standby, for example), since
     /// secrets may have been encrypted with them.
     /// </summary>
-    public IReadOnlyCollection<XElement> GetAllElements()
+    public IReadOnlyList<string> ReadAll()
     {
         using var connection = Connect();
         // Without a transaction, a MySQL connection pooler may route the read to a lagging replica.
@@ -56,24 +55,17 @@ public sealed class DatabaseKeyRepository(Database database, Func<(string Name, 
 
         transaction.Commit();
         stored.ForEach(r => _known[r.Name] = r);
-        return stored.ConvertAll(r => XElement.Parse(r.Xml));
+        return stored.ConvertAll(r => r.Xml);
     }
 
     /// <inheritdoc />
-    public void StoreElement(XElement element, string friendlyName)
+    public void Add(string name, XElement key)
     {
         using var connection = Connect();
-        var key = KeyRecord.Create(friendlyName, element);
-        connection.Insert(key);
-        _known[friendlyName] = key;
+        var record = KeyRecord.Create(name, key);
+        connection.Insert(record);
+        _known[name] = record;
     }
-
-    /// <summary>
-    /// Whether <paramref name="key"/> is active and unexpired. Revocation records are stored alongside keys and have neither
-    /// date.
-    /// </summary>
-    private static bool IsUsable(XElement key, DateTimeOffset now) =>
-        (DateTimeOffset?)key.Element("activationDate") <= now && (DateTimeOffset?)key.Element("expirationDate") > now;
 
     private DataConnection Connect()
     {

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
@@ -11,10 +12,7 @@ namespace Webhook.Cluster.Security.Encryption;
 /// The Data Protection keys that encrypt secrets. They are stored next to the SQLite file, or in the shared database. Keys rotate
 /// automatically every 90 days. Old keys are never deleted, because secrets can stay in the journal for years.
 /// </summary>
-/// <param name="options">The certificate that protects the keys.</param>
-/// <param name="dataFolder">The folder of the SQLite file; null for a database server.</param>
-/// <param name="database">Stores the keys if <paramref name="dataFolder"/> is null.</param>
-public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database database)
+public sealed class KeyRing : IXmlRepository
 {
     /// <summary>The name of the key folder next to the SQLite file.</summary>
     public const string FolderName = "keys";
@@ -25,38 +23,65 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
     /// </summary>
     private const string ApplicationName = "Webhook.Actors";
 
-    /// <summary>
-    /// One repository for all Data Protection providers, so that it can restore a lost key that any of them has read.
-    /// </summary>
-    private DatabaseKeyRepository Repository => field ??= new DatabaseKeyRepository(database, NewKey);
+    private readonly SecretsOptions _options;
+    private readonly KeyReader _reader;
+
+    /// <summary>Shared by all Data Protection providers, so it can restore a lost key that any of them has read.</summary>
+    private readonly IKeyStore _store;
+
+    /// <summary>Reads and writes nothing yet.</summary>
+    /// <param name="options">The certificate that protects the keys.</param>
+    /// <param name="dataFolder">The folder of the SQLite file; null for a database server.</param>
+    /// <param name="database">Stores the keys if <paramref name="dataFolder"/> is null.</param>
+    public KeyRing(SecretsOptions options, string? dataFolder, Database database)
+    {
+        _options = options;
+        _reader = new KeyReader(options);
+        Folder = dataFolder is null ? null : Path.Combine(dataFolder, FolderName);
+        _store = Folder is null ? new DatabaseKeyRepository(database, NewKeyIfNeeded) : new KeyFolder(Folder);
+    }
 
     /// <summary>Whether a certificate protects the keys.</summary>
-    internal bool IsProtected => options.IsProtected;
+    internal bool IsProtected => _options.IsProtected;
 
     /// <summary>The key folder; null if the keys are in the database.</summary>
-    internal string? Folder => dataFolder is null ? null : Path.Combine(dataFolder, FolderName);
+    internal string? Folder { get; }
 
     /// <summary>Creates a provider that reads the keys on first use.</summary>
     public IDataProtectionProvider Load(ILoggerFactory logs) => Services(logs).GetRequiredService<IDataProtectionProvider>();
+
+    /// <summary>Returns the usable keys. Throws if none is readable, because Data Protection would then create one.</summary>
+    public IReadOnlyCollection<XElement> GetAllElements() =>
+        Read() is { IsLockedOut: false } keys ? keys.Usable : throw new CryptographicException(StoredKeys.LockedOutText);
+
+    /// <inheritdoc />
+    public void StoreElement(XElement element, string friendlyName) => _store.Add(friendlyName, element);
+
+    /// <summary>Builds Data Protection's services for <paramref name="keys"/>, without automatic key creation.</summary>
+    internal static ServiceProvider ServicesFor(IXmlRepository keys, SecretsOptions options)
+    {
+        var services = new ServiceCollection();
+        AddProtection(services, keys, options);
+        services.Configure<KeyManagementOptions>(management => management.AutoGenerateKeys = false);
+        return services.BuildServiceProvider();
+    }
+
+    internal StoredKeys Read() => _reader.Read(_store.ReadAll());
 
     /// <summary>Restores keys that the database has lost.</summary>
     internal void RestoreLostKeys()
     {
         if (Folder is null)
         {
-            Repository.GetAllElements();
+            _store.ReadAll();
         }
     }
 
-    /// <summary>
-    /// Whether any stored key is unencrypted. Configuring a certificate does not encrypt existing keys, and the newest of them
-    /// stays in use until the next rotation.
-    /// </summary>
-    internal bool HasUnencryptedKeys(ILoggerFactory logs)
+    /// <summary>Adds a key even if no existing key is readable.</summary>
+    internal void AddKey()
     {
-        using var services = Services(logs);
-        return services.GetRequiredService<IOptions<KeyManagementOptions>>().Value.XmlRepository!.GetAllElements()
-            .Any(key => key.Descendants("masterKey").Any());
+        var (name, key) = NewKey();
+        _store.Add(name, key);
     }
 
     /// <summary>
@@ -74,59 +99,32 @@ public sealed class KeyRing(SecretsOptions options, string? dataFolder, Database
     /// <summary>Registers Data Protection with this key ring. Dashboard cookies, drafts and portal links also use it.</summary>
     internal void AddTo(IServiceCollection services)
     {
-        if (Folder is { } folder)
-        {
-            AddProtection(services, options).PersistKeysToFileSystem(Create(folder));
-        }
-        else
-        {
-            AddProtection(services, options);
-            services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = Repository);
-        }
+        // A folder that cannot be created fails the startup.
+        (_store as KeyFolder)?.Create();
+        AddProtection(services, this, _options);
     }
 
-    /// <summary>Registers Data Protection, without choosing where keys are stored.</summary>
-    internal static IDataProtectionBuilder AddProtection(IServiceCollection services, SecretsOptions options)
+    private static void AddProtection(IServiceCollection services, IXmlRepository keys, SecretsOptions options)
     {
         var protection = services.AddDataProtection().SetApplicationName(ApplicationName);
-        if (options.IsProtected)
+        services.Configure<KeyManagementOptions>(management => management.XmlRepository = keys);
+        if (options.Certificates is [var newest, ..] all)
         {
-            var newest = options.Load();
-            protection.ProtectKeysWithCertificate(newest);
-            protection.UnprotectKeysWithAnyCertificate([newest, .. options.Previous.Select(c => c.Load())]);
+            protection.ProtectKeysWithCertificate(newest).UnprotectKeysWithAnyCertificate(all);
         }
-
-        return protection;
     }
 
-    /// <summary>
-    /// Creates a key in its stored form. Data Protection cannot create a key without storing it, so the key is captured in a
-    /// temporary repository.
-    /// </summary>
+    private (string Name, XElement Key)? NewKeyIfNeeded(IReadOnlyList<string> stored) =>
+        _reader.Read(stored) is { IsLockedOut: false } keys && !keys.HasActiveKey(DateTimeOffset.UtcNow) ? NewKey() : null;
+
+    /// <summary>Creates a key in its stored form. Data Protection cannot create a key without storing it somewhere.</summary>
     private (string Name, XElement Key) NewKey()
     {
-        var capture = new SingleKey();
-        var services = new ServiceCollection();
-        AddProtection(services, options);
-        services.Configure<KeyManagementOptions>(keys => keys.XmlRepository = capture);
-        using var provider = services.BuildServiceProvider();
+        var capture = new MemoryKeys();
+        using var provider = ServicesFor(capture, _options);
         var now = DateTimeOffset.UtcNow;
-        provider.GetRequiredService<IKeyManager>()
+        var key = provider.GetRequiredService<IKeyManager>()
             .CreateNewKey(now, now + provider.GetRequiredService<IOptions<KeyManagementOptions>>().Value.NewKeyLifetime);
-        return capture.Stored!.Value;
-    }
-
-    private static DirectoryInfo Create(string folder) =>
-        OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(folder)
-            : Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-
-    private sealed class SingleKey : IXmlRepository
-    {
-        public (string Name, XElement Key)? Stored { get; private set; }
-
-        public IReadOnlyCollection<XElement> GetAllElements() => [];
-
-        public void StoreElement(XElement element, string friendlyName) => Stored = (friendlyName, element);
+        return ($"key-{key.KeyId:D}", capture.GetAllElements().Single());
     }
 }

@@ -22,7 +22,7 @@ internal sealed class KeyRingInitializer(KeyRing keys, SecretVault vault, ILogge
         try
         {
             vault.Encrypt(new Secret("first use"));
-            if (keys.IsProtected && keys.HasUnencryptedKeys(logs))
+            if (keys.IsProtected && keys.Read().Usable.Any(StoredKeys.IsUnencrypted))
             {
                 log.LogWarning(
                     "Encryption keys created before Webhook:Secrets:CertificatePath was set are still unencrypted in {Place}. "
@@ -32,8 +32,7 @@ internal sealed class KeyRingInitializer(KeyRing keys, SecretVault vault, ILogge
         }
         catch (Exception e) when (e is CryptographicException or IOException || Database.IsFault(e))
         {
-            log.LogError(
-                e, "Failed to read the encryption keys. Until they are readable, setting or delivering with secrets will fail");
+            log.LogError(e, "Failed to read the encryption keys. The node will not be ready until they are readable");
         }
 
         return Task.CompletedTask;

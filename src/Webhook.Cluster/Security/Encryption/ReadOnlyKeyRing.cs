@@ -4,7 +4,6 @@ using System.Xml;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.DataProtection.KeyManagement;
-using Microsoft.AspNetCore.DataProtection.Repositories;
 using Webhook.Persistence;
 using Secret = Webhook.Domain.Secret;
 
@@ -53,6 +52,10 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         }
     }
 
+    /// <summary>Whether there are keys, but a node with these settings could read none.</summary>
+    public async Task<bool> IsLockedOutAsync(CancellationToken cancellation) =>
+        new KeyReader(options).Read(await ReadKeysAsync(cancellation)).IsLockedOut;
+
     public void Dispose() => _services.ForEach(services => services.Dispose());
 
     private async Task<(SecretVault? Vault, string? Problem)> LoadAsync(Guid id, CancellationToken cancellation)
@@ -60,14 +63,13 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         var location = Folder ?? $"the table {DatabaseKeyRepository.Name}";
         try
         {
-            var stored = (await ReadKeysAsync(cancellation)).ConvertAll(xml => XElement.Parse(xml));
-            var collection = new ServiceCollection();
-            KeyRing.AddProtection(collection, options).DisableAutomaticKeyGeneration();
-            collection.Configure<KeyManagementOptions>(keys => keys.XmlRepository = new FixedKeys(stored));
-            var services = collection.BuildServiceProvider();
+            var stored = (await ReadKeysAsync(cancellation)).ConvertAll(KeyReader.TryParse);
+            var needed = stored.OfType<XElement>().Where(e => e.Name != "key" || (string?)e.Attribute("id") == $"{id}");
+            var services = KeyRing.ServicesFor(new MemoryKeys(needed), options);
             _services.Add(services);
             return services.GetRequiredService<IKeyManager>().GetAllKeys().FirstOrDefault(key => key.KeyId == id) switch
             {
+                null when stored.Contains(null) => (null, $"a key in {location} is corrupt"),
                 null => (null, $"key {id} is missing from {location}"),
                 { IsRevoked: true } => (null, $"key {id} was revoked"),
                 var key when key.CreateEncryptor() is null => throw new CryptographicException(),
@@ -95,12 +97,5 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         return await database.HasTableAsync(DatabaseKeyRepository.Name, cancellation)
             ? await database.QueryAsync(sql, [], row => row.GetString(0), cancellation).ToListAsync(cancellation)
             : [];
-    }
-
-    private sealed class FixedKeys(IReadOnlyCollection<XElement> keys) : IXmlRepository
-    {
-        public IReadOnlyCollection<XElement> GetAllElements() => keys;
-
-        public void StoreElement(XElement element, string friendlyName) => throw new NotSupportedException();
     }
 }

@@ -17,13 +17,43 @@ namespace Webhook.Cluster.Subscriptions.Verification;
 /// <param name="location">Names the database.</param>
 /// <param name="connect">Creates the connection.</param>
 /// <param name="openKeys">Creates the key ring.</param>
+/// <param name="tables">The tables besides the journal's.</param>
 /// <param name="statementRetention">How long events appear in delivery statements.</param>
 /// <param name="clock">Decides what may have expired.</param>
 internal sealed class DatabaseVerifier(
     string location, Func<ReadOnlyDatabase> connect, Func<ReadOnlyDatabase, ReadOnlyKeyRing> openKeys,
-    TimeSpan statementRetention, TimeProvider clock) : IDatabaseVerifier
+    IEnumerable<TableDefinition> tables, TimeSpan statementRetention, TimeProvider clock) : IDatabaseVerifier
 {
     public string Location => location;
+
+    public async Task<DatabaseReport> VerifySharedDataAsync(CancellationToken cancellation)
+    {
+        await using var database = connect();
+        using var keys = openKeys(database);
+        var stored = await StoredSubscriptions.OpenAsync(database, cancellation);
+        if (await SchemaCheck.FindMissingKeysAsync(database, tables, cancellation) is { Count: > 0 } missing)
+        {
+            return new DatabaseReport { MissingKeys = missing };
+        }
+
+        var stores = await ShardingCheck.RunAsync(database, stored, cancellation);
+        return new DatabaseReport
+        {
+            ShardingDamage = [.. stores.Select(store => store.Problem).OfType<string>()],
+            Warnings = await keys.IsLockedOutAsync(cancellation) ? [StoredKeys.LockedOutText] : [],
+            NewestRecordAt = stores.Max(store => store.NewestRecordAt),
+        };
+    }
+
+    /// <summary>Whether a subscription's records are damaged. Its secrets don't count, because they can be set again.</summary>
+    public async Task<bool> HasDamagedRecordsAsync(string id, CancellationToken cancellation)
+    {
+        await using var database = connect();
+        var stored = await StoredSubscriptions.OpenAsync(database, cancellation);
+        var report = new SubscriptionReport(id);
+        await database.ReadConsistentlyAsync(() => RecoverAsync(stored, report, static () => { }, cancellation), cancellation);
+        return report.Damage.Count > 0;
+    }
 
     public async IAsyncEnumerable<SubscriptionReport> VerifyAsync(
         Action<VerificationProgress> onProgress, [EnumeratorCancellation] CancellationToken cancellation)
@@ -70,9 +100,10 @@ internal sealed class DatabaseVerifier(
     private async Task<SubscriptionState?> RecoverAsync(
         StoredSubscriptions stored, SubscriptionReport report, Action onRecord, CancellationToken cancellation)
     {
+        var persistenceId = SubscriptionActor.PersistenceIdOf(report.Id);
         try
         {
-            var snapshot = await stored.ReadSnapshotAsync(report.Id, cancellation);
+            var snapshot = await stored.ReadSnapshotAsync(persistenceId, cancellation);
             var start = snapshot is null ? SubscriptionState.Initial : TryRead<SubscriptionSnapshot>(snapshot)?.State;
             if (start is null || start.Sequence != (snapshot?.SequenceNumber ?? 0))
             {
@@ -82,8 +113,9 @@ internal sealed class DatabaseVerifier(
             }
 
             var check = new JournalCheck(report, start, clock.GetUtcNow() - statementRetention);
-            await foreach (var row in stored.ReadRecordsAsync(report.Id, cancellation))
+            await foreach (var row in stored.ReadRecordsAsync(persistenceId, 0, cancellation))
             {
+                report.NewestRecordAt = row.CreatedAt > report.NewestRecordAt ? row.CreatedAt : report.NewestRecordAt;
                 if (row.IsDeleted || row.Manifest == JournalRecords.Deleted)
                 {
                     check.AddDeleted(row.SequenceNumber);

@@ -56,23 +56,24 @@ internal sealed class StoredSubscriptions(ReadOnlyDatabase database, bool hasLis
     }
 
     /// <summary>Reads the snapshot from which a node would recover. Returns null if there is none.</summary>
-    public async Task<StoredRow?> ReadSnapshotAsync(string id, CancellationToken cancellation) =>
+    public async Task<StoredRow?> ReadSnapshotAsync(string persistenceId, CancellationToken cancellation) =>
         await database
             .QueryAsync(
                 "SELECT sequence_number, manifest, serializer_id, snapshot FROM snapshot WHERE persistence_id = @p0 "
                     + "ORDER BY sequence_number DESC LIMIT 1",
-                [Prefix + id], ReadRow, cancellation)
+                [persistenceId], ReadRow, cancellation)
             .FirstOrDefaultAsync(cancellation);
 
-    /// <summary>Streams all records, oldest first, with one record in memory at a time.</summary>
-    public async IAsyncEnumerable<StoredRow> ReadRecordsAsync(string id, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Streams the records after <paramref name="after"/>, oldest first, with one record in memory at a time.</summary>
+    public async IAsyncEnumerable<StoredRow> ReadRecordsAsync(
+        string persistenceId, long after, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var sql = "SELECT sequence_number, manifest, identifier, message, deleted, writer_uuid FROM journal "
+        var sql = "SELECT sequence_number, manifest, identifier, message, deleted, writer_uuid, created FROM journal "
             + $"WHERE persistence_id = @p0 AND sequence_number > @p1 ORDER BY sequence_number LIMIT {PageSize}";
-        for (var (after, count) = (0L, PageSize); count == PageSize;)
+        for (var count = PageSize; count == PageSize;)
         {
             count = 0;
-            await foreach (var row in database.QueryAsync(sql, [Prefix + id, after], ReadRecord, cancellation))
+            await foreach (var row in database.QueryAsync(sql, [persistenceId, after], ReadRecord, cancellation))
             {
                 (after, count) = (row.SequenceNumber, count + 1);
                 yield return row;
@@ -88,8 +89,12 @@ internal sealed class StoredSubscriptions(ReadOnlyDatabase database, bool hasLis
         row.GetInt64(0), row.IsDBNull(1) ? "" : row.GetString(1), row.IsDBNull(2) ? 0 : row.GetInt32(2),
         row.IsDBNull(3) ? [] : row.GetFieldValue<byte[]>(3));
 
-    private static StoredRow ReadRecord(DbDataReader row) =>
-        ReadRow(row) with { IsDeleted = row.GetBoolean(4), Writer = row.IsDBNull(5) ? null : row.GetString(5) };
+    private static StoredRow ReadRecord(DbDataReader row) => ReadRow(row) with
+    {
+        IsDeleted = row.GetBoolean(4),
+        Writer = row.IsDBNull(5) ? null : row.GetString(5),
+        CreatedAt = new DateTimeOffset(Math.Clamp(row.GetInt64(6), 0, DateTimeOffset.MaxValue.Ticks), TimeSpan.Zero),
+    };
 
     private ValueTask<long> ReadNumberAsync(string sql, object[] values, CancellationToken cancellation) =>
         database.QueryAsync(sql, values, row => row.GetInt64(0), cancellation).FirstOrDefaultAsync(cancellation);
@@ -118,4 +123,6 @@ internal sealed record StoredRow(long SequenceNumber, string Manifest, int Seria
     public bool IsDeleted { get; init; }
 
     public string? Writer { get; init; }
+
+    public DateTimeOffset CreatedAt { get; init; }
 }

@@ -53,6 +53,66 @@ public sealed class KeyRingTests : IDisposable
         Assert.ThrowsAny<Exception>(() => Vault(Options(first)).Decrypt(clear));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_that_can_read_no_key_creates_none_even_if_all_have_expired(bool inDatabase)
+    {
+        using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
+        var right = Options(authority.Issue("right"));
+        var now = DateTimeOffset.UtcNow;
+        using (var services = Ring(right, inDatabase).Services(NullLoggerFactory.Instance))
+        {
+            services.GetRequiredService<IKeyManager>().CreateNewKey(now.AddDays(-100), now.AddDays(-10));
+        }
+
+        if (inDatabase)
+        {
+            using var connection = _folder.OpenDatabase().Connect();
+            connection.Execute($"DELETE FROM {DatabaseKeyRepository.Name} WHERE rowid = 1");
+        }
+
+        foreach (var wrong in new[] { Options(authority.Issue("wrong")), Options() })
+        {
+            var failure = Assert.ThrowsAny<CryptographicException>(() => Vault(wrong, inDatabase).Encrypt(Clear));
+            Assert.Contains("Webhook:Secrets:CertificatePath", failure.Message, StringComparison.Ordinal);
+            Assert.Equal(1, inDatabase ? CountKeys() : KeyFiles().Length);
+        }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_node_with_a_certificate_decrypts_with_an_unencrypted_key_but_never_encrypts_with_it(bool inDatabase)
+    {
+        using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
+        var certified = Options(authority.Issue("first"));
+        var old = Vault(Options(), inDatabase).Encrypt(Clear);
+        var secret = Vault(certified, inDatabase).Encrypt(Clear);
+        Assert.Equal(Clear, Vault(certified, inDatabase).Decrypt(old));
+        Assert.ThrowsAny<CryptographicException>(() => Vault(Options(), inDatabase).Decrypt(secret));
+
+        // A node without the certificate adds an unencrypted key, which is the newest.
+        Ring(Options(), inDatabase).AddKey();
+        Assert.Equal(KeyIdOf(secret), KeyIdOf(Vault(certified, inDatabase).Encrypt(Clear)));
+        Assert.Equal(3, inDatabase ? CountKeys() : KeyFiles().Length);
+    }
+
+    [Fact]
+    public void Unreadable_and_corrupt_keys_do_not_affect_the_others()
+    {
+        using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
+        var right = Options(authority.Issue("right"));
+        var secret = Vault(right).Encrypt(Clear);
+        Ring(Options(authority.Issue("wrong"))).AddKey();
+        File.WriteAllText(Path.Combine(_folder.Path, KeyRing.FolderName, "key-cut-off.xml"), "<key id=");
+
+        Assert.Equal(Clear, Vault(right).Decrypt(secret));
+        Assert.Equal(KeyIdOf(secret), KeyIdOf(Vault(right).Encrypt(Clear)));
+        Assert.Equal(2, Ring(right).Read().Unreadable.Count);
+        Assert.Equal(3, KeyFiles().Length);
+    }
+
     [Fact]
     public void Expired_certificate_still_encrypts_and_decrypts_the_keys()
     {
@@ -138,7 +198,7 @@ public sealed class KeyRingTests : IDisposable
 
     private string[] KeyFiles() => Directory.GetFiles(Path.Combine(_folder.Path, KeyRing.FolderName));
 
-    private SecretVault Vault(SecretsOptions options) => new(() => Ring(options).Load(NullLoggerFactory.Instance), TimeProvider.System);
+    private SecretVault Vault(SecretsOptions options, bool inDatabase = false) => new(() => Ring(options, inDatabase).Load(NullLoggerFactory.Instance), TimeProvider.System);
 
     private string[] WarningsOfAStart(SecretsOptions options)
     {
@@ -148,7 +208,7 @@ public sealed class KeyRingTests : IDisposable
         return [.. log];
     }
 
-    private KeyRing Ring(SecretsOptions options) => new(options, _folder.Path, _folder.OpenDatabase());
+    private KeyRing Ring(SecretsOptions options, bool inDatabase = false) => new(options, inDatabase ? null : _folder.Path, _folder.OpenDatabase());
 
     private static SecretsOptions Options(string? certificate = null, params string[] previous) => new()
     {

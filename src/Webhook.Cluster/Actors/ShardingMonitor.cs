@@ -1,0 +1,91 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Sharding;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Actors.Serialization;
+using Webhook.Cluster.Clustering;
+
+namespace Webhook.Cluster.Actors;
+
+/// <summary>
+/// Checks that the shard coordinator and this node's shards reply. The node is only degraded if they don't, because its other
+/// shards may still work, and a restart would not repair their records.
+/// </summary>
+internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider clock) : BackgroundService, IHealthCheck
+{
+    private const string Coordinator = "the shard coordinator";
+    private const int MaxNamed = 5;
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Longer than the three seconds for which a region waits for its shards.</summary>
+    private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
+
+    private volatile IReadOnlyList<string> _stuck = [];
+
+    public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
+        Task.FromResult(
+            _stuck is { Count: > 0 } stuck
+                ? HealthCheckResult.Degraded(
+                    $"Sharding is stuck: no reply for over a minute from {string.Join(", ", stuck.Take(MaxNamed))}"
+                        + (stuck.Count > MaxNamed ? $" and {stuck.Count - MaxNamed} more" : "")
+                        + ". If the database is available, run \"database verify\" to look for corrupt sharding records, and "
+                        + "\"database repair\" to rebuild them.")
+                : HealthCheckResult.Healthy());
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        var system = services.GetRequiredService<ActorSystem>();
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        var region = await services.GetRequiredService<IRequiredActor<SubscriptionActor>>().GetAsync(stoppingToken);
+        var silence = new ShardingSilence(clock);
+        using var timer = new PeriodicTimer(Interval, clock);
+        while (await timer.WaitForNextTickAsync(stoppingToken) && !cluster.IsTerminated)
+        {
+            if (cluster.SelfMember.Status != MemberStatus.Up)
+            {
+                continue;
+            }
+
+            var regions = TryAsync(region.Ask<CurrentRegions>(GetCurrentRegions.Instance, Timeout, stoppingToken));
+            var shards = await TryAsync(region.Ask<ShardRegionStats>(GetShardRegionStats.Instance, Timeout, stoppingToken));
+            var silent = shards?.Failed.Select(NameOf).ToList() ?? [];
+            if (await regions is not { Regions.Count: > 0 } || await IsCoordinatorStoreDownAsync(system, stoppingToken))
+            {
+                silent.Add(Coordinator);
+            }
+
+            _stuck = silence.Observe(silent, shards?.Stats.Keys.Select(NameOf) ?? []);
+        }
+    }
+
+    private static string NameOf(string shard) => $"shard {shard}";
+
+    private static async Task<T?> TryAsync<T>(Task<T> query)
+        where T : class
+    {
+        try
+        {
+            return await query;
+        }
+        catch (AskTimeoutException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>
+    /// Whether this node hosts the coordinator, and the coordinator's store is waiting for a restart, as it does when it cannot
+    /// read its records. Such a coordinator keeps replying until it has to allocate a shard.
+    /// </summary>
+    private static async Task<bool> IsCoordinatorStoreDownAsync(ActorSystem system, CancellationToken cancellation)
+    {
+        const string supervisor = $"{ShardingRecords.CoordinatorId}/RememberEntitiesStore";
+        return await IdentifyAsync(supervisor) is { Subject: not null }
+            && await IdentifyAsync($"{supervisor}/coordinator") is { Subject: null };
+
+        Task<ActorIdentity?> IdentifyAsync(string path) =>
+            TryAsync(system.ActorSelection(path).Ask<ActorIdentity>(new Identify(null), Timeout, cancellation));
+    }
+}

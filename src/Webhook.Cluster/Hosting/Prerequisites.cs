@@ -1,0 +1,123 @@
+using System.Security.Cryptography;
+using Akka.Actor;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Security.Encryption;
+using Webhook.Domain;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Hosting;
+
+/// <summary>
+/// Checks that the tables exist and the encryption keys are readable. Until they are, the node is not ready, and does not join a
+/// cluster, which would give it shards. A member that fails a check keeps its shards, and with them its queued events.
+/// </summary>
+/// <remarks>While the database is unavailable, each check keeps its last result.</remarks>
+internal sealed partial class Prerequisites(
+    Database database, KeyRing keys, SecretVault vault, JournalHealthCheck journal, JoinStatus join, TimeProvider clock,
+    ILogger<Prerequisites> log) : BackgroundService
+{
+    private const string FolderProblem =
+        "The encryption keys cannot be used. Give the node's user read and write access to the keys folder next to the database.";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(1);
+
+    // Null until the first check has finished.
+    private volatile Result? _schema;
+    private volatile Result? _keys;
+    private string _unreadable = "";
+
+    /// <summary>The problem and its fix; null if none is known.</summary>
+    public string? Problem => _schema?.Problem ?? _keys?.Problem;
+
+    public HealthCheckResult SchemaHealth => ToHealth(_schema, "The tables have not been checked yet.");
+
+    public HealthCheckResult KeysHealth => ToHealth(_keys, "The encryption keys have not been checked yet.");
+
+    private bool AreMet => _schema is { Problem: null } && _keys is { Problem: null };
+
+    /// <summary>Reports healthy if the prerequisites are met and the database is writable.</summary>
+    public async Task<HealthCheckResult> CheckBeforeJoinAsync(ActorSystem system, CancellationToken cancellationToken)
+    {
+        var result = Problem is null ? await journal.CheckAsync(system, cancellationToken) : HealthCheckResult.Unhealthy();
+        return result.Status == HealthStatus.Healthy && !AreMet ? HealthCheckResult.Unhealthy() : result;
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (true)
+        {
+            // Reading the keys creates their table, so that check comes first.
+            _keys = await Task.Run(CheckKeys, stoppingToken).WaitAsync(stoppingToken) ?? _keys;
+            _schema = await CheckSchemaAsync(stoppingToken) ?? _schema;
+            join.Blocker = Problem;
+            await Task.Delay(AreMet ? Interval : RetryInterval, clock, stoppingToken);
+        }
+    }
+
+    private static HealthCheckResult ToHealth(Result? result, string notChecked) =>
+        result is { Problem: null } ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(result?.Problem ?? notChecked);
+
+    private async Task<Result?> CheckSchemaAsync(CancellationToken stopping)
+    {
+        try
+        {
+            var problems = await SchemaCheck.FindProblemsAsync(database, SchemaCreationService.TablesOf(database), stopping);
+            return new Result(
+                problems.Count == 0 ? null
+                : $"The database is not usable: {string.Join("; ", problems)}. Run \"webhook database migrate\" as the user that "
+                    + "owns the tables. If a restore was interrupted, restore again.");
+        }
+        catch (Exception e)
+        {
+            stopping.ThrowIfCancellationRequested();
+            LogNotChecked("tables", DatabaseFault.Describe(e));
+            return null;
+        }
+    }
+
+    private Result? CheckKeys()
+    {
+        try
+        {
+            var stored = keys.Read();
+            if (stored.IsLockedOut)
+            {
+                return new Result(StoredKeys.LockedOutText);
+            }
+
+            var unreadable = string.Join(", ", stored.Unreadable.Order(StringComparer.Ordinal));
+            if (unreadable != _unreadable && unreadable.Length > 0)
+            {
+                LogUnreadable(unreadable);
+            }
+
+            _unreadable = unreadable;
+            // Data Protection decrypts nothing until it has a key for encryption, which it may have to create.
+            vault.Encrypt(new Secret("check"));
+            return new Result(null);
+        }
+        catch (Exception e) when (keys.Folder is not null && e is CryptographicException or UnauthorizedAccessException)
+        {
+            return new Result(FolderProblem);
+        }
+        catch (Exception e)
+        {
+            LogNotChecked("encryption keys", DatabaseFault.Describe(e));
+            return null;
+        }
+    }
+
+    [LoggerMessage(LogLevel.Debug, "Failed to check the {Subject}; will retry: {Fault}")]
+    private partial void LogNotChecked(string subject, string fault);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Some encryption keys cannot be read: {Keys}. Deliveries that need them will fail; \"database verify\" names the "
+            + "subscriptions. Check Webhook:Secrets:CertificatePath and Webhook:Secrets:Previous"
+    )]
+    private partial void LogUnreadable(string keys);
+
+    private sealed record Result(string? Problem);
+}

@@ -1,0 +1,52 @@
+using System.Xml.Linq;
+using Microsoft.AspNetCore.DataProtection.Repositories;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Webhook.Cluster.Security.Encryption;
+
+/// <summary>Where the key ring is stored.</summary>
+internal interface IKeyStore
+{
+    /// <summary>Returns the XML of each key and revocation. It is not parsed, so that a corrupt key hides no other.</summary>
+    IReadOnlyList<string> ReadAll();
+
+    void Add(string name, XElement key);
+}
+
+/// <summary>Stores each key in its own file.</summary>
+internal sealed class KeyFolder(string path) : IKeyStore
+{
+    /// <summary>A file that this user may not read is returned as empty, and so counts as an unreadable key.</summary>
+    public IReadOnlyList<string> ReadAll() => [.. Create().EnumerateFiles("*.xml").Select(Read)];
+
+    public void Add(string name, XElement key) =>
+        new FileSystemXmlRepository(Create(), NullLoggerFactory.Instance).StoreElement(key, name);
+
+    /// <summary>Creates the folder, for its owner only, unless it exists.</summary>
+    public DirectoryInfo Create() =>
+        OperatingSystem.IsWindows()
+            ? Directory.CreateDirectory(path)
+            : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+
+    private static string Read(FileInfo file)
+    {
+        try
+        {
+            return File.ReadAllText(file.FullName);
+        }
+        catch (UnauthorizedAccessException)
+        {
+            return "";
+        }
+    }
+}
+
+/// <summary>Holds keys in memory, for a Data Protection provider that must not touch the stored key ring.</summary>
+internal sealed class MemoryKeys(params IEnumerable<XElement> keys) : IXmlRepository
+{
+    private readonly List<XElement> _keys = [.. keys];
+
+    public IReadOnlyCollection<XElement> GetAllElements() => _keys;
+
+    public void StoreElement(XElement element, string friendlyName) => _keys.Add(element);
+}

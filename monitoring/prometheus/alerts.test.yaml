@@ -169,6 +169,22 @@ tests:
 
   - interval: 1m
     input_series:
+      # One node leaves service discovery, and the other fails before it leaves. Later, a job with another name finds a node.
+      - { series: 'up{job="webhook",instance="a"}', values: '1x2 stale' }
+      - { series: 'up{job="webhook",instance="b"}', values: '1x2 0x6 stale' }
+      - { series: 'webhook_health{check="member",job="webhook",instance="b"}', values: '1x2 stale' }
+      - { series: 'webhook_health{check="member",job="pods",instance="c"}', values: '_x15 1x10' }
+    alert_rule_test:
+      - { eval_time: 11m, alertname: WebhookNoNodes, exp_alerts: [] }
+      - eval_time: 13m
+        alertname: WebhookNoNodes
+        exp_alerts:
+          - exp_labels: { severity: critical, job: webhook }
+            exp_annotations: { summary: 'Prometheus is finding no nodes to scrape, so the other node alerts cannot fire.', runbook: docs/monitoring.md#webhooknonodes }
+      - { eval_time: 20m, alertname: WebhookNoNodes, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_certificate_remaining_seconds{certificate="https",instance="a"}', values: '1296000x5 864000x5' }
     alert_rule_test:
       - { eval_time: 5m, alertname: WebhookCertificateEnding, exp_alerts: [] }

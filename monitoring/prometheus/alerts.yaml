@@ -125,6 +125,15 @@ groups:
           summary: "{{ $labels.instance }} is not responding to Prometheus scrapes."
           runbook: docs/monitoring.md#webhooknodedown
 
+      - alert: WebhookNoNodes
+        # WebhookNodeDown needs a target. The second condition keeps this alert quiet if the scrape job has another name.
+        expr: absent(up{job="webhook"}) and on () absent(webhook_health)
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Prometheus is finding no nodes to scrape, so the other node alerts cannot fire."
+          runbook: docs/monitoring.md#webhooknonodes
+
       - alert: WebhookCertificateEnding
         expr: webhook_certificate_remaining_seconds < 14 * 86400
         labels: { severity: warning }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Microsoft.AspNetCore.HttpOverrides;
+using Microsoft.Extensions.Options;
 using Webhook.Cluster.Api;
 using Webhook.Delivery;
 
@@ -10,6 +11,12 @@ namespace Webhook.Cluster.Hosting;
 internal static partial class ReverseProxies
 {
     private const int MaxLoggedProxies = 16;
+
+    /// <summary>
+    /// Disables the middleware that <c>ASPNETCORE_FORWARDEDHEADERS_ENABLED</c> adds, because it trusts every client.
+    /// </summary>
+    public static void DisableAutomaticForwarding(this IServiceCollection services) =>
+        services.PostConfigure<ForwardedHeadersOptions>(options => options.ForwardedHeaders = ForwardedHeaders.None);
 
     /// <summary>Applies forwarded headers for the rest of the pipeline. Logs one warning for each untrusted proxy.</summary>
     public static void UseReverseProxies(this WebApplication app)
@@ -25,11 +32,22 @@ internal static partial class ReverseProxies
         }
 
         var unknown = new ConcurrentDictionary<IPAddress, bool>();
-        app.UseForwardedHeaders(options);
+        var forwarder = new ForwardedHeadersMiddleware(
+            _ => Task.CompletedTask, app.Services.GetRequiredService<ILoggerFactory>(),
+            new OptionsWrapper<ForwardedHeadersOptions>(options));
         app.Use((context, next) =>
         {
-            // The middleware removes the headers that it applies, so a remaining header came from an untrusted proxy.
-            if (context.Request.Headers.ContainsKey("X-Forwarded-Proto") && context.Connection.RemoteIpAddress is { } address
+            // Check the peer here, because the middleware trusts every client if it knows no proxy.
+            var isTrusted = IsIn(options.KnownIPNetworks, context.Connection.RemoteIpAddress);
+            if (isTrusted)
+            {
+                forwarder.ApplyForwarders(context);
+            }
+
+            // The middleware removes what it applies, so a remaining scheme came from an untrusted proxy further out.
+            var headers = context.Request.Headers;
+            var isIgnored = isTrusted ? headers.ContainsKey(options.ForwardedProtoHeaderName) : HasForwardedHeader(headers);
+            if (isIgnored && context.Connection.RemoteIpAddress is { } address
                 && unknown.Count < MaxLoggedProxies && unknown.TryAdd(address, true))
             {
                 LogUntrustedProxy(app.Logger, address);
@@ -57,6 +75,17 @@ internal static partial class ReverseProxies
 
         return next(context);
     });
+
+    private static bool IsIn(IList<System.Net.IPNetwork> networks, IPAddress? address) =>
+        address is not null
+        && networks.Any(network =>
+            network.Contains(address) || (address.IsIPv4MappedToIPv6 && network.Contains(address.MapToIPv4())));
+
+    private static bool HasForwardedHeader(IHeaderDictionary headers) =>
+        headers.ContainsKey(ForwardedHeadersDefaults.XForwardedForHeaderName)
+        || headers.ContainsKey(ForwardedHeadersDefaults.XForwardedProtoHeaderName)
+        || headers.ContainsKey(ForwardedHeadersDefaults.XForwardedHostHeaderName)
+        || headers.ContainsKey(ForwardedHeadersDefaults.XForwardedPrefixHeaderName);
 
     [LoggerMessage(
         LogLevel.Warning,

@@ -23,6 +23,7 @@ internal static class SecuritySetup
             .AddSingleton<SessionValidator>();
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());
+        services.DisableAutomaticForwarding();
         services.AddRateLimiter(ApiLimits.Configure);
         services.AddWebhookAuthentication();
         services.AddWebhookPolicies();

@@ -24,8 +24,6 @@ public sealed class ApiNode : IAsyncDisposable
             "--Webhook:Http:Url=http://127.0.0.1:0",
             "--Webhook:Remoting:Port=0",
             $"--Webhook:Persistence:ConnectionString=Data Source={(folder ?? _ownFolder)!.File}",
-            "--Webhook:Delivery:AllowHttp=true",
-            "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8",
             "--Logging:LogLevel:Default=Warning",
             .. settings,
         ], replace);
@@ -46,7 +44,13 @@ public sealed class ApiNode : IAsyncDisposable
     public static Task<ApiNode> StartAsync(TempFolder? folder, params string[] settings) => StartAsync(folder, static _ => { }, settings);
 
     /// <summary>The same with services of the test's in the place of the node's own.</summary>
-    public static async Task<ApiNode> StartAsync(TempFolder? folder, Action<IServiceCollection> replace, params string[] settings)
+    public static Task<ApiNode> StartAsync(TempFolder? folder, Action<IServiceCollection> replace, params string[] settings) =>
+        LaunchAsync(folder, replace, ["--Webhook:Delivery:AllowHttp=true", "--Webhook:Delivery:AllowedNetworks:0=127.0.0.0/8", .. settings]);
+
+    /// <summary>A node with the default settings, except for its ports and its file. It cannot deliver to the tests' endpoints.</summary>
+    public static Task<ApiNode> StartWithDefaultsAsync(Action<IServiceCollection> replace) => LaunchAsync(folder: null, replace, []);
+
+    private static async Task<ApiNode> LaunchAsync(TempFolder? folder, Action<IServiceCollection> replace, string[] settings)
     {
         var node = new ApiNode(folder, replace, settings);
         await node._node.StartAsync();

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Hosting;
@@ -96,13 +97,35 @@ public sealed partial class ReverseProxyTests
         Assert.Equal(HttpStatusCode.Unauthorized, await GuessAsync(browser, "203.0.113.8"));
     }
 
-    [Fact]
-    public async Task Untrusted_client_cannot_spoof_its_IP_address()
+    [Theory]
+    [InlineData]
+    [InlineData("--Webhook:Http:TrustedProxies:0=10.0.0.0/8")]
+    public async Task Untrusted_client_cannot_spoof_its_IP_address(params string[] settings)
     {
-        await using var node = await StartAsync("10.0.0.0/8");
+        await using var node = await ApiNode.StartAsync([.. KeyedNode.Keys, .. settings]);
         var caller = 0;
 
         await LockedOutAsync(() => GuessAsync(node.Http, $"203.0.113.{++caller % 250}"));
+    }
+
+    [Fact]
+    public async Task Only_a_proxy_that_is_not_trusted_is_logged()
+    {
+        using var trustingLog = new LogLines();
+        using var defaultLog = new LogLines();
+        await RequestThroughProxyAsync(trustingLog, "--Webhook:Http:TrustedProxies:0=127.0.0.1");
+        await RequestThroughProxyAsync(defaultLog);
+        Assert.DoesNotContain(trustingLog, line => line.Contains("TrustedProxies", StringComparison.Ordinal));
+        Assert.Contains("127.0.0.1", Assert.Single(defaultLog, line => line.Contains("TrustedProxies", StringComparison.Ordinal)), StringComparison.Ordinal);
+
+        static async Task RequestThroughProxyAsync(LogLines log, params string[] settings)
+        {
+            await using var node = await ApiNode.StartAsync(null, services => services.AddSingleton<ILoggerProvider>(log), [.. KeyedNode.Keys, .. settings]);
+            await using var proxy = await ProxyAsync(node);
+            using var browser = Browser(proxy);
+            Assert.Equal(HttpStatusCode.Unauthorized, await GuessAsync(browser, "203.0.113.7, 203.0.113.8"));
+            Assert.Equal(HttpStatusCode.Unauthorized, await GuessAsync(browser, "203.0.113.9"));
+        }
     }
 
     /// <summary>Guesses keys continuously, because the rate limit recovers over time.</summary>

@@ -1,0 +1,141 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Webhook.Cluster.Security;
+using Webhook.Harness.Nodes;
+
+namespace Webhook.Tests.Security;
+
+/// <summary>The guards of a node that nobody has configured. Other fixtures allow plain HTTP and loopback endpoints.</summary>
+public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : IClassFixture<DefaultGuardTests.DefaultNode>
+{
+    private readonly ApiNode _node = fixture.Node;
+
+    [Theory]
+    [InlineData("""{"callback_url":"http://127.0.0.1/"}""", "callback_url")]
+    [InlineData("""{"callback_url":"https://127.0.0.1/","oauth":{"token_url":"http://127.0.0.1/","client_id":"a","client_secret":"b"}}""", "oauth.token_url")]
+    public async Task Plain_HTTP_URL_is_rejected(string settings, string field)
+    {
+        var (status, problem) = await _node.CallAsync(HttpMethod.Put, "/v1/subscriptions/plain", settings);
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, field), (status, problem.GetProperty("field").GetString()));
+        Assert.Contains("https", problem.GetProperty("detail").GetString(), StringComparison.OrdinalIgnoreCase);
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", false)]
+    [InlineData("localhost", false)]
+    [InlineData("[::ffff:127.0.0.1]", false)]
+    [InlineData("localhost", true)]
+    public async Task No_delivery_test_check_or_token_request_connects_to_loopback(string host, bool usesOAuth)
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var (id, url) = ($"blocked-{Guid.NewGuid():N}", $"https://{host}:{((IPEndPoint)listener.LocalEndpoint).Port}/");
+        await _node.CreateAsync(id, url);
+        if (usesOAuth)
+        {
+            await _node.OkAsync(
+                HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(new { oauth = new { token_url = url, client_id = "a", client_secret = "secret-of-this-test" } }));
+        }
+
+        await _node.SendAsync(id, "event-1");
+        JsonElement[] results =
+        [
+            await _node.AwaitAsync(id, view => view.GetProperty("phase").GetString() == "Waiting", "the attempt has failed"),
+            await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/test"),
+            await _node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{id}/check"),
+        ];
+        Assert.All(results, result => Assert.Contains("reserved", result.GetRawText(), StringComparison.OrdinalIgnoreCase));
+        Assert.False(listener.Pending());
+    }
+
+    [Theory]
+    [InlineData("GET", "/v1/subscriptions")]
+    [InlineData("GET", "/metrics")]
+    [InlineData("GET", "/")]
+    [InlineData("POST", "/_blazor/negotiate?negotiateVersion=1")]
+    public async Task Foreign_host_or_origin_is_rejected_whatever_the_forwarded_host_says(string method, string path)
+    {
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(_node.Http, method, path));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Host", "other.example"), ("X-Forwarded-Host", "localhost")));
+        Assert.Equal(HttpStatusCode.BadRequest, await StatusAsync(_node.Http, method, path, ("Origin", "http://localhost:1"), ("X-Forwarded-Host", "localhost:1")));
+    }
+
+    [Fact]
+    public async Task Portal_link_ignores_forwarded_headers_and_their_sender_is_logged_once()
+    {
+        await _node.CreateAsync("linked", "https://127.0.0.1/");
+        using var client = new HttpClient { BaseAddress = _node.Http.BaseAddress };
+        foreach (var (name, value) in new[] { ("X-Forwarded-Host", "localhost:1"), ("X-Forwarded-Prefix", "/forged"), ("X-Forwarded-Proto", "https") })
+        {
+            client.DefaultRequestHeaders.Add(name, value);
+            using var response = await client.PostAsync(new Uri("/v1/subscriptions/linked/link", UriKind.Relative), null);
+            var link = JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("link").GetString();
+            Assert.StartsWith($"{client.BaseAddress}link#", link, StringComparison.Ordinal);
+            Assert.Single(fixture.Log, line => line.Contains("TrustedProxies", StringComparison.Ordinal));
+        }
+    }
+
+    [Fact]
+    public async Task Oversized_headers_and_bodies_are_rejected()
+    {
+        Assert.Equal(HttpStatusCode.RequestHeaderFieldsTooLarge, await StatusAsync(_node.Http, "GET", "/v1/subscriptions", ("X-Padding", new string('x', 33 * 1024))));
+        using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/subscriptions/large")
+        {
+            Content = new ByteArrayContent(new byte[ApiLimits.MaxBodyBytes + 1]) { Headers = { { "Content-Type", "application/json" } } },
+            Headers = { ExpectContinue = true },
+        };
+        using var client = new HttpClient(new SocketsHttpHandler { Expect100ContinueTimeout = TimeSpan.FromMinutes(1) }) { BaseAddress = _node.Http.BaseAddress };
+        using var response = await client.SendAsync(request);
+        Assert.Equal(HttpStatusCode.RequestEntityTooLarge, response.StatusCode);
+    }
+
+    [Fact]
+    public async Task Environment_variables_of_ASP_NET_Core_neither_trust_forwarded_headers_nor_add_a_listener()
+    {
+        var port = Ports.Free();
+        using var node = new NodeProcess(new NodeSetup
+        {
+            Environment = new Dictionary<string, string>
+            {
+                ["ASPNETCORE_FORWARDEDHEADERS_ENABLED"] = "true",
+                ["ASPNETCORE_URLS"] = $"http://127.0.0.1:{port}",
+            },
+        });
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("linked", "https://127.0.0.1/");
+        using var client = node.Setup.Connect();
+        client.DefaultRequestHeaders.Add("X-Forwarded-Proto", "https");
+        using var response = await client.PostAsync(new Uri("/v1/subscriptions/linked/link", UriKind.Relative), null);
+        Assert.StartsWith("http://", JsonElement.Parse(await response.Content.ReadAsStringAsync()).GetProperty("link").GetString(), StringComparison.Ordinal);
+
+        // Throws if the node is listening on the port.
+        using var listener = new TcpListener(IPAddress.Loopback, port);
+        listener.Start();
+    }
+
+    private static async Task<HttpStatusCode> StatusAsync(HttpClient client, string method, string path, params (string Name, string Value)[] headers)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), path);
+        foreach (var (name, value) in headers)
+        {
+            request.Headers.Add(name, value);
+        }
+
+        using var response = await client.SendAsync(request);
+        return response.StatusCode;
+    }
+
+    public sealed class DefaultNode : IAsyncLifetime
+    {
+        public ApiNode Node { get; private set; } = null!;
+
+        internal LogLines Log { get; } = new();
+
+        public async Task InitializeAsync() => Node = await ApiNode.StartWithDefaultsAsync(services => services.AddSingleton<ILoggerProvider>(Log));
+
+        public async Task DisposeAsync() => await Node.DisposeAsync();
+    }
+}

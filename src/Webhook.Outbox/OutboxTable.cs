@@ -81,7 +81,9 @@ internal sealed class OutboxTable
             await _database.WriteAsync(
                 sql =>
                     $"UPDATE lesson_outbox SET event_id = @owner, expires_at = {sql.NowPlus(Lease)} "
-                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at < {sql.NowPlus(TimeSpan.Zero)})",
+                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at < {sql.NowPlus(TimeSpan.Zero)} "
+                        // A lease that ends this late was written before the database's clock was set back.
+                        + $"OR expires_at > {sql.NowPlus(2 * Lease)})",
                 [("owner", owner)], cancellation).ConfigureAwait(false) > 0;
     }
 

@@ -72,6 +72,7 @@ internal static class ServiceSetup
             new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
                 s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))
         .AddSingleton<NodeShutdown>()
+        .AddSingleton<ISweepGate, MemberSweepGate>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
             s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
         .AddSingleton<ClusterReports>()

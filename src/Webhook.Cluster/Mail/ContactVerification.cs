@@ -46,8 +46,9 @@ internal sealed partial class ContactVerification(
 
         var (contact, now) = (CustomerLinks.HashContact(view)!, clock.GetUtcNow());
         var before = await contacts.ReadLimitAsync(view.Id, default);
-        if (before.AllowedAt(contact) is var allowedAt && allowedAt > now)
+        if (!before.Allows(contact, now))
         {
+            var allowedAt = before.AllowedAt(contact);
             return Conflict($"Verification emails are rate-limited. You can request another {TimeText.Format(allowedAt, now)}.");
         }
 

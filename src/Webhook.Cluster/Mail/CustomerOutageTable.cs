@@ -22,14 +22,13 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
     /// <summary>Returns one page of subscriptions that may need an email or an updated outage record, ordered by id.</summary>
     /// <param name="after">Paging cursor: the last id of the previous page.</param>
     /// <param name="limit">The page size.</param>
-    /// <param name="notifiedBefore">
-    /// Includes subscriptions with parked events if their last parked-events email predates this time.
-    /// </param>
+    /// <param name="now">The current time, which decides whether an email about parked events may be due.</param>
     /// <param name="cancellationToken">Cancels the query.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<CustomerOutageRow>> PageAsync(
-        string after, int limit, DateTimeOffset notifiedBefore, CancellationToken cancellationToken)
+        string after, int limit, DateTimeOffset now, CancellationToken cancellationToken)
     {
+        var notifiedBefore = now - CustomerNotices.ParkedInterval;
         await database.EnsureAsync(Definition, cancellationToken);
         await database.EnsureAsync(ContactTable.Definition, cancellationToken);
         return await list.ReadAsync<IReadOnlyList<CustomerOutageRow>>(
@@ -51,7 +50,9 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                                 && (r.Row.Phase == nameof(Phase.Suspended)
                                     || (r.Row.FailingSince != null && r.Row.Undelivered > 0)
                                     || (r.Row.Parked > 0
-                                        && (r.Contact.Id == null || r.Contact.ParkedNotifiedAt <= notifiedBefore.UtcTicks))))))
+                                        && (r.Contact.Id == null
+                                            || r.Contact.ParkedNotifiedAt <= notifiedBefore.UtcTicks
+                                            || r.Contact.ParkedNotifiedAt > now.UtcTicks))))))
                     .OrderBy(r => r.Row.Id).Take(limit).ToListAsync(cancellationToken);
                 return found.ConvertAll(r => new CustomerOutageRow(
                     r.Row.ToRow(),

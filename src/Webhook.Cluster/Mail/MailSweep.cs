@@ -58,7 +58,7 @@ internal sealed partial class MailSweep(
             return;
         }
 
-        foreach (var (id, _) in _postponed.Where(p => p.Value <= start).ToList())
+        foreach (var (id, _) in _postponed.Where(p => StoredTime.IsDue(p.Value, RetryDelay, start)).ToList())
         {
             _postponed.Remove(id);
         }
@@ -88,8 +88,7 @@ internal sealed partial class MailSweep(
         await using var server = connect();
         while (true)
         {
-            var page = await outages.PageAsync(
-                scan.DoneUpTo, PageSize, Clock.GetUtcNow() - CustomerNotices.ParkedInterval, cancellationToken);
+            var page = await outages.PageAsync(scan.DoneUpTo, PageSize, Clock.GetUtcNow(), cancellationToken);
             foreach (var found in page)
             {
                 if (scan.Remaining == 0)

@@ -25,17 +25,20 @@ internal sealed class OverdueSearch(SubscriptionListTable table, Database databa
             connection => connection.QueryToListAsync<Row>(Query(limit), cancellationToken, new DataParameter("after", after)),
             cancellationToken);
         return (
-            [.. rows.Where(row => IsOverdue(row, now - GracePeriod)).Select(row => row.Id)],
+            [.. rows.Where(row => IsOverdue(row, now)).Select(row => row.Id)],
             rows.Count < limit ? null : rows[^1].Id);
     }
 
-    private bool IsOverdue(Row row, DateTimeOffset cutoff) => row switch
+    private bool IsOverdue(Row row, DateTimeOffset now) => row switch
     {
-        { DueAt: { } dueAt } => dueAt < cutoff,
+        // A row from the future was written before the clock was set back, so its due time is too late.
+        { DueAt: { } dueAt } => dueAt < now - GracePeriod || row.UpdatedAt > now + GracePeriod,
         // The list shows Delivering as Idle.
-        { Phase: nameof(Phase.Idle), Undelivered: > 0 } => row.UpdatedAt < cutoff,
+        { Phase: nameof(Phase.Idle), Undelivered: > 0 } => StoredTime.HasElapsed(row.UpdatedAt, GracePeriod, now),
         // The row is stale and may omit a queued event: passivation would have updated it by now.
-        _ => row.NewerRecordAt < (cutoff - cluster.PassivateAfter).UtcTicks,
+        { NewerRecordAt: { } ticks } =>
+            StoredTime.HasElapsed(new DateTimeOffset(ticks, TimeSpan.Zero), GracePeriod + cluster.PassivateAfter, now),
+        _ => false,
     };
 
     private string Query(int limit)

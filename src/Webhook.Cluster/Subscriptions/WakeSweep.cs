@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Cluster;
 using Akka.Cluster.Sharding;
 using Akka.Hosting;
 using Webhook.Cluster.Actors;
@@ -16,7 +15,6 @@ internal sealed partial class WakeSweep(
     SweepTable sweeps,
     OverdueSearch search,
     SubscriptionDirectory directory,
-    ActorSystem system,
     IRequiredActor<SubscriptionActor> region,
     WebhookMeter meter,
     TimeProvider clock,
@@ -34,8 +32,7 @@ internal sealed partial class WakeSweep(
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var now = Clock.GetUtcNow();
-        if (Akka.Cluster.Cluster.Get(system).SelfMember.Status != MemberStatus.Up
-            || await sweeps.TryClaimAsync(Sweep.Wake, now, now + (Interval / 2), cancellationToken) is not { } turn)
+        if (await sweeps.TryClaimAsync(Sweep.Wake, now, now + (Interval / 2), cancellationToken) is not { } turn)
         {
             return;
         }

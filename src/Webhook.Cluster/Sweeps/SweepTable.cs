@@ -2,6 +2,7 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Sweeps;
@@ -28,7 +29,7 @@ public enum Sweep
 /// <summary>
 /// Stores each sweep's progress. A node claims the next page with a conditional update, so no two nodes process the same page.
 /// </summary>
-public sealed class SweepTable(Database database)
+public sealed class SweepTable(Database database, ISweepGate gate)
 {
     public const string Name = "webhook_sweeps";
 
@@ -39,15 +40,24 @@ public sealed class SweepTable(Database database)
         AddRowsAsync);
 
     /// <summary>Claims a sweep for this node until <paramref name="end"/>.</summary>
-    /// <returns>The sweep's progress, or null if the sweep is not due or another node claimed it first.</returns>
+    /// <returns>The sweep's progress, or null if this node may not claim it now or another node claimed it first.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<SweepProgress?> TryClaimAsync(
         Sweep sweep, DateTimeOffset now, DateTimeOffset end, CancellationToken cancellationToken)
     {
         var current = await ReadAsync(sweep, cancellationToken);
         var claimed = current with { DueAt = end };
-        return current.IsDue(now) && await TrySaveAsync(sweep, current, claimed, cancellationToken) ? claimed : null;
+        return MayClaim(current, end - now, now) && await TrySaveAsync(sweep, current, claimed, cancellationToken)
+            ? claimed
+            : null;
     }
+
+    /// <summary>Whether this node can do the sweep, and the sweep is due.</summary>
+    /// <param name="progress">The stored progress.</param>
+    /// <param name="maxWait">The longest time by which a node postpones this sweep.</param>
+    /// <param name="now">The current time.</param>
+    public bool MayClaim(SweepProgress progress, TimeSpan maxWait, DateTimeOffset now) =>
+        gate.IsOpen && StoredTime.IsDue(progress.DueAt, maxWait, now);
 
     public async Task<SweepProgress> ReadAsync(Sweep sweep, CancellationToken cancellationToken)
     {
@@ -68,6 +78,7 @@ public sealed class SweepTable(Database database)
         await database.WriteAsync(
             async connection => moved = await connection.GetTable<SweepRow>()
                 .Where(r => r.Id == (int)sweep && r.DoneUpTo == from.DoneUpTo && r.DueAt == from.DueAt.UtcTicks)
+                .Set(r => r.OpenedAt, to.OpenedAt.UtcTicks)
                 .Set(r => r.DoneUpTo, to.DoneUpTo)
                 .Set(r => r.DueAt, to.DueAt.UtcTicks)
                 .UpdateAsync(cancellationToken),
@@ -106,10 +117,4 @@ public sealed class SweepTable(Database database)
 /// <param name="OpenedAt">When a node that runs this sweep first opened the database (UTC).</param>
 /// <param name="DoneUpTo">The last id processed; empty at the start of a sweep.</param>
 /// <param name="DueAt">When the sweep next runs (UTC).</param>
-public sealed record SweepProgress(DateTimeOffset OpenedAt, string DoneUpTo, DateTimeOffset DueAt)
-{
-    /// <summary>Longer than any sweep interval. A due time further ahead was written by a node with a wrong clock.</summary>
-    private static readonly TimeSpan MaxWait = TimeSpan.FromHours(12);
-
-    public bool IsDue(DateTimeOffset now) => now >= DueAt || DueAt - now > MaxWait;
-}
+public sealed record SweepProgress(DateTimeOffset OpenedAt, string DoneUpTo, DateTimeOffset DueAt);

@@ -82,7 +82,8 @@ public sealed class ActivityHistory : BackgroundService
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        for (var slot = Slot(); ; slot++)
+        // The bounds apply after a clock jump.
+        for (var slot = Slot(); ; slot = Math.Clamp(slot + 1, Slot() - Slots, Slot() + 1))
         {
             // Slots are aligned to the clock, so that the counts of all nodes can be added up.
             var end = DateTimeOffset.FromUnixTimeSeconds((slot + 1) * SlotSeconds);

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Globalization;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Domain;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Telemetry;
@@ -53,7 +54,8 @@ internal sealed partial class CertificateGauges : BackgroundService
         lock (_gate)
         {
             _https.Refresh();
-            if (_clock.GetUtcNow() - _warnedAt >= TimeSpan.FromDays(1) && Warnings is { Count: > 0 } warnings)
+            if (StoredTime.HasElapsed(_warnedAt, TimeSpan.FromDays(1), _clock.GetUtcNow())
+                && Warnings is { Count: > 0 } warnings)
             {
                 _warnedAt = _clock.GetUtcNow();
                 foreach (var warning in warnings)

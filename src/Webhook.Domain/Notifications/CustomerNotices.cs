@@ -73,6 +73,12 @@ public static class CustomerNotices
                 : (null, null);
         }
 
+        // If the clock was set back, the waits for a reminder and for the recovery email start again.
+        known = known with
+        {
+            NotifiedAt = known.NotifiedAt > now ? now : known.NotifiedAt,
+            RecoveringSince = known.RecoveringSince > now ? now : known.RecoveringSince,
+        };
         if (isDown)
         {
             return Remind(known with { RecoveringSince = null }, now);
@@ -94,15 +100,15 @@ public static class CustomerNotices
     /// them, if any.
     /// </summary>
     public static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? notifiedAt, DateTimeOffset now) =>
-        parked > 0 && phase != Phase.Cancelled && !(now - notifiedAt < ParkedInterval);
+        parked > 0 && phase != Phase.Cancelled && (notifiedAt is not { } at || StoredTime.HasElapsed(at, ParkedInterval, now));
 
     /// <summary>
     /// The phase alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
     /// </summary>
     private static bool IsDown(DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy) =>
         health.Phase == Phase.Suspended
-        || (health is { Phase: not Phase.Paused, Queued: > 0 }
-            && now - health.FailingSince >= policy.Interval * Math.Max(1, policy.Retries));
+        || (health is { Phase: not Phase.Paused, Queued: > 0, FailingSince: { } since }
+            && StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), now));
 
     private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>
         known.Messages <= Reminders.Length && now - known.NotifiedAt >= Reminders[known.Messages - 1]

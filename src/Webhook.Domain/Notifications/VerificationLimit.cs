@@ -26,6 +26,10 @@ public sealed record VerificationLimit(string SentTo, DateTimeOffset SentAt, int
         : contact == SentTo ? SentAt + ResendDelay
         : DateTimeOffset.MinValue;
 
+    /// <summary>Whether an email to <paramref name="contact"/> may be sent.</summary>
+    public bool Allows(string contact, DateTimeOffset now) =>
+        StoredTime.IsDue(AllowedAt(contact), Count >= MaxEmails ? ResetDelay : ResendDelay, now);
+
     /// <summary>Counts an email to <paramref name="contact"/>.</summary>
     public VerificationLimit Add(string contact, DateTimeOffset now) =>
         new(contact, now, now - SentAt >= ResetDelay ? 1 : Count + 1);

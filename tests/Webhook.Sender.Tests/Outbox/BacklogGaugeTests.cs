@@ -35,11 +35,12 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
         var database = await databases.NewAsync(ServiceDatabases.Sqlite);
         var table = new OutboxTable(database.Connect);
         await table.TryLeaseAsync("stuck", CancellationToken.None);
-        await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2100-01-01 00:00:00' WHERE id = 0");
         await database.CommitAsync(new LessonOutbox(database.Connect), Lessons.Sample("customer-1", "event-1"), Lessons.Sample("customer-2", "event-1"));
         await MeasureAsync(database, Start);
 
-        await using (await ServiceInstance.StartAsync(database.Connect, new FakeLessonEventSender()))
+        // The events stay in the table even if the lease expires on a busy machine.
+        var cluster = new FakeLessonEventSender { Answer = e => new Rejected(e.SubscriptionId, e.EventId, RejectReason.Overloaded, null, "Busy.") };
+        await using (await ServiceInstance.StartAsync(database.Connect, cluster))
         {
             await Eventually.TrueAsync(() => Scrape(table.DatabaseName).Count == 2, "both gauges are reported");
             var gauges = Scrape(table.DatabaseName);

@@ -37,6 +37,20 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     [InlineData(ServiceDatabases.Sqlite)]
     [InlineData(ServiceDatabases.PostgreSql)]
     [InlineData(ServiceDatabases.MariaDb)]
+    public async Task Lease_of_a_crashed_instance_ends_although_the_clock_was_set_back(string kind)
+    {
+        var database = await databases.NewAsync(kind);
+        var table = new OutboxTable(database.Connect);
+        await table.TryLeaseAsync("crashed", default);
+        await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2100-01-01 00:00:00' WHERE id = 0");
+        Assert.True(await table.TryLeaseAsync("next", default));
+        Assert.False(await table.TryLeaseAsync("standby", default));
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.Sqlite)]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
     public async Task Full_or_unresponsive_subscriptions_keep_their_order_and_do_not_block_others(string kind)
     {
         var database = await databases.NewAsync(kind);

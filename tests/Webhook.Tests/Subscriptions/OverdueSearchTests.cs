@@ -67,7 +67,12 @@ public sealed class OverdueSearchTests : IDisposable
         }
 
         Assert.Equal(["overdue-deferral", "overdue-retry", "queued", "stale"], found);
-        Assert.Empty((await search.PageAsync("", 100, start, CancellationToken.None)).SubscriptionIds);
+
+        // Times in the future mean that the clock was set back, so each such subscription that may have work is checked.
+        Assert.Equal(["busy"], (await search.PageAsync("", 100, start, CancellationToken.None)).SubscriptionIds);
+        Assert.Equal(
+            ["busy", "just-due", "not-due", "overdue-deferral", "overdue-retry", "queued", "stale"],
+            (await search.PageAsync("", 100, start.AddHours(-1), CancellationToken.None)).SubscriptionIds);
 
         static SubscriptionListRow Row(string id, Phase phase, int undelivered, DateTimeOffset? dueAt = null) =>
             new(id, "example.com", phase.ToString(), undelivered, 0, dueAt, 1, 5);

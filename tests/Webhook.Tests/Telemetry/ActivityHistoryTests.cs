@@ -54,6 +54,24 @@ public sealed class ActivityHistoryTests : IDisposable
     }
 
     [Fact]
+    public async Task Slots_keep_ending_after_the_clock_is_set_back()
+    {
+        await _history.StartAsync(default);
+        await SlotsAsync(2);
+        _clock.AdjustTime(_clock.GetUtcNow().AddYears(-1));
+        await SlotsAsync(6);
+        await _history.StopAsync(default);
+
+        Task SlotsAsync(int count) => Eventually.TrueAsync(
+            () =>
+            {
+                _clock.Advance(TimeSpan.FromSeconds(ActivityHistory.SlotSeconds));
+                return _history.Read().Counts(NodeActivity.Accepted).Count >= count;
+            },
+            $"there are {count} slots");
+    }
+
+    [Fact]
     public void An_hour_is_kept_and_no_more()
     {
         for (var i = 0; i < 2 * ActivityHistory.Slots; i++)

@@ -3,6 +3,7 @@ using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using LinqToDB.Mapping;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
@@ -40,8 +41,7 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
         await database.EnsureAsync(Definition, cancellationToken);
         var row = await database.ReadAsync(c => c.GetTable<TotalsRecord>().FirstAsync(cancellationToken), cancellationToken);
         var now = clock.GetUtcNow();
-        // A due time far ahead was written by a node with a wrong clock.
-        var isDue = row.DueAt <= now.UtcTicks || row.DueAt > (now + (2 * Lease)).UtcTicks;
+        var isDue = StoredTime.IsDue(new DateTimeOffset(row.DueAt, TimeSpan.Zero), Lease, now);
         var leaseEnd = (now + Lease).UtcTicks;
         try
         {

@@ -1,5 +1,6 @@
 using LinqToDB;
 using LinqToDB.Async;
+using Webhook.Cluster.Sweeps;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
 
@@ -13,6 +14,7 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 internal sealed class SubscriptionListBackfill(
     SubscriptionListTable table,
     SubscriptionClient client,
+    ISweepGate gate,
     TimeProvider clock,
     ILogger<SubscriptionListBackfill> log
 ) : BackgroundService
@@ -38,7 +40,12 @@ internal sealed class SubscriptionListBackfill(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        await Task.Delay(Delay, clock, stoppingToken);
+        do
+        {
+            await Task.Delay(Delay, clock, stoppingToken);
+        }
+        while (!gate.IsOpen);
+
         try
         {
             await RunAsync(stoppingToken);

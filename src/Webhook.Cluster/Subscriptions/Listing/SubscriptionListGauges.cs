@@ -74,7 +74,7 @@ internal sealed class SubscriptionListGauges : BackgroundService
     }
 
     private SubscriptionTotals? Fresh() =>
-        _totals is { } totals && _clock.GetUtcNow() - totals.CountedAt < MaxAge ? totals : null;
+        _totals is { } totals && !StoredTime.HasElapsed(totals.CountedAt, MaxAge, _clock.GetUtcNow()) ? totals : null;
 
     private IEnumerable<Measurement<long>> Subscriptions() =>
         Fresh() is { } totals

@@ -42,13 +42,21 @@ public sealed partial class RetentionSweep(
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         var progress = await sweeps.ReadAsync(Sweep.Retention, cancellationToken);
-        var endedBefore = Clock.GetUtcNow() - policy.Retention;
+        var now = Clock.GetUtcNow();
+        if (progress.OpenedAt > now && sweeps.MayClaim(progress, Interval, now))
+        {
+            // The clock was set back. The first sweep would otherwise be delayed by as much.
+            await sweeps.TrySaveAsync(Sweep.Retention, progress, progress with { OpenedAt = now }, cancellationToken);
+            return;
+        }
+
+        var endedBefore = now - policy.Retention;
         var writtenBefore = endedBefore - RetentionRules.LateAfter;
         var hasDeleted = progress.DoneUpTo.Length > 0;
         // compat: 0.3
         // Version 0.3 did not copy the payloads of late deliveries, so retention for its records starts when a newer node first
         // opens the database.
-        while (writtenBefore >= progress.OpenedAt && progress.IsDue(Clock.GetUtcNow()))
+        while (writtenBefore >= progress.OpenedAt && sweeps.MayClaim(progress, Interval, Clock.GetUtcNow()))
         {
             var (ids, next) = await search.PageAsync(progress.DoneUpTo, writtenBefore, cancellationToken);
             var moved = progress with

@@ -56,6 +56,21 @@ public sealed class CustomerNoticesTests
     }
 
     [Fact]
+    public void A_clock_that_is_set_back_does_not_delay_emails_by_as_much()
+    {
+        var future = Start.AddYears(1);
+        var failing = new DeliveryHealth(Phase.Delivering, future, 1, 0);
+        Assert.Equal(CustomerNotice.Outage, CustomerNotices.Next(null, failing, Start, Policy).Notice);
+        Assert.True(CustomerNotices.IsParkedDue(1, Phase.Idle, future, Start));
+
+        var (_, down) = CustomerNotices.Next(new CustomerOutage(future, 1), failing, Start, Policy);
+        Assert.Equal(CustomerNotice.OutageReminder, CustomerNotices.Next(down, failing, Start.AddDays(1), Policy).Notice);
+
+        var (_, recovering) = CustomerNotices.Next(new CustomerOutage(future, 1) { RecoveringSince = future }, Healthy, Start, Policy);
+        Assert.Equal(CustomerNotice.Recovered, CustomerNotices.Next(recovering, Healthy, Start + Interval, Policy).Notice);
+    }
+
+    [Fact]
     public void One_delivery_an_hour_is_no_recovery_for_a_busy_customer() => Assert.Single(
         Tell(TimeSpan.FromHours(12), at => at.Minutes == 59 ? (Phase.Idle, null) : (Phase.Waiting, Start.AddHours(at.Hours))));
 

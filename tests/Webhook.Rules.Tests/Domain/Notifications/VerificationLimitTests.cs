@@ -7,6 +7,13 @@ public sealed class VerificationLimitTests
     private static readonly DateTimeOffset Start = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
 
     [Fact]
+    public void A_clock_that_is_set_back_does_not_prolong_the_limit()
+    {
+        var limit = VerificationLimit.Unused.Add("same", Start);
+        Assert.Equal((false, true), (limit.Allows("same", Start), limit.Allows("same", Start.AddHours(-1))));
+    }
+
+    [Fact]
     public void The_same_address_must_wait_but_a_corrected_address_need_not()
     {
         Assert.True(VerificationLimit.Unused.AllowedAt("typo") <= Start);

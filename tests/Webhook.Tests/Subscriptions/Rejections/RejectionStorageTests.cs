@@ -74,7 +74,7 @@ public sealed class RejectionStorageTests : IDisposable
         await table.AddAsync([(Id, Invalid), (Id, Full(60))], default);
         var policy = new DeliveryPolicy(TimeSpan.FromMinutes(5), 3, 10, TimeSpan.FromDays(3), AllowHttp: false);
         var clock = new FakeTimeProvider(Now + policy.Statement + TimeSpan.FromSeconds(30));
-        using var sweep = new ExpirySweep(Sweep.Rejections, table, RejectionTable.GetLifetime(policy), new SweepTable(database), clock, NullLogger<ExpirySweep>.Instance);
+        using var sweep = new ExpirySweep(Sweep.Rejections, table, RejectionTable.GetLifetime(policy), new SweepTable(database, new Sweeps.OpenSweepGate()), clock, NullLogger<ExpirySweep>.Instance);
         await sweep.RunOnceAsync(default);
         Assert.Equal([Full(60)], await table.LatestAsync(Id, generation: null, 10, default));
     }

@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
+using Webhook.Persistence.MySql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
 
@@ -68,7 +69,7 @@ public static class DatabaseFault
                     + $"(MySQL error {error.Number})",
             MySqlException { ErrorCode: > MySqlErrorCode.None } error =>
                 $"{DescribeMySql(error.ErrorCode)} (MySQL error {error.Number})",
-            MySqlException broken => DatabaseRetry.IsTooLarge(broken)
+            MySqlException broken => MySqlErrors.IsTooLarge(broken)
                 ? DescribeMySql(MySqlErrorCode.PacketTooLarge)
                 : "the server did not respond, or the connection was lost",
             NpgsqlException { InnerException: null } clientError => DescribeNpgsql(clientError.Message),
@@ -129,13 +130,14 @@ public static class DatabaseFault
                 "access to the database was denied, or it does not exist; grant access, or check the Database option",
             MySqlErrorCode.TableAccessDenied or MySqlErrorCode.ColumnAccessDenied =>
                 "insufficient privileges; run \"database migrate\" as a user who can create tables, or grant the privilege",
-            MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.CannotExecuteInReadOnlyTransaction =>
-                "the server is read-only; connect to the primary",
+            _ when MySqlErrors.IsReadOnly(code) => "the server is read-only; connect to the primary",
+            MySqlErrors.OfflineMode => "the server is in offline mode; connect to the primary, or turn offline_mode off",
+            MySqlErrors.IdleTimeout => "the server closed an idle connection; if this recurs, raise its wait_timeout",
             MySqlErrorCode.ConnectionCountError or MySqlErrorCode.TooManyUserConnections =>
                 "too many connections; lower Maximum Pool Size, or raise the server's max_connections",
             MySqlErrorCode.UserLimitReached => "the user exceeded a resource limit; raise the limit with ALTER USER",
             MySqlErrorCode.UnknownCommand => "the server is not ready; it may still be joining its cluster",
-            MySqlErrorCode.QueryTimeout or DatabaseRetry.StatementTimeout =>
+            MySqlErrorCode.QueryTimeout or MySqlErrors.StatementTimeout =>
                 "a statement timed out; raise the server's max_execution_time (MariaDB: max_statement_time)",
             BinlogStatementUnsupported => "the server's binlog_format is STATEMENT; set it to ROW or MIXED, and restart the node",
             MySqlErrorCode.PacketTooLarge => "a statement is too large; raise the server's max_allowed_packet",

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net.Sockets;
 using MySqlConnector;
 using Npgsql;
+using Webhook.Persistence.MySql;
 
 namespace Webhook.Persistence;
 
@@ -12,15 +13,6 @@ internal static class DatabaseRetry
     private static readonly TimeSpan MinDelay = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MinTryTimeout = TimeSpan.FromSeconds(1);
-
-    /// <summary>MariaDB's error code for a killed connection. MySQL just closes the connection.</summary>
-    private const MySqlErrorCode ConnectionKilled = (MySqlErrorCode)1927;
-
-    /// <summary>MariaDB's error code for a statement timeout. MySQL uses <c>QueryTimeout</c>.</summary>
-    public const MySqlErrorCode StatementTimeout = (MySqlErrorCode)1969;
-
-    /// <summary>A Group Replication conflict: another member committed first.</summary>
-    private const MySqlErrorCode RolledBackByGroup = (MySqlErrorCode)3101;
 
     /// <summary>PostgreSQL's SQLSTATE for <c>transaction_timeout</c>.</summary>
     public const string TransactionTimeout = "25P04";
@@ -53,38 +45,11 @@ internal static class DatabaseRetry
                 when noHost.Message.Contains("suitable host", StringComparison.Ordinal) =>
                 true,
             NpgsqlException { InnerException: AggregateException perHost } => perHost.InnerExceptions.Any(IsTransient),
-            MySqlException error => error.IsTransient
-                || error.ErrorCode switch
-                {
-                    // MySqlConnector has no error code for a broken connection.
-                    MySqlErrorCode.None => error.InnerException is not null && !IsTooLarge(error),
-                    MySqlErrorCode.ServerShutdown
-                    or MySqlErrorCode.NormalShutdown
-                    or MySqlErrorCode.QueryInterrupted
-                    or MySqlErrorCode.QueryTimeout
-                    or StatementTimeout
-                    or ConnectionKilled => true,
-                    MySqlErrorCode.CommandTimeoutExpired
-                    or MySqlErrorCode.TooManyUserConnections
-                    or MySqlErrorCode.UserLimitReached
-                    or MySqlErrorCode.OptionPreventsStatement
-                    or MySqlErrorCode.CannotExecuteInReadOnlyTransaction => true,
-                    // A Galera node returns UnknownCommand while it is joining its cluster.
-                    MySqlErrorCode.CheckRead or RolledBackByGroup or MySqlErrorCode.UnknownCommand => true,
-                    _ => false,
-                },
+            MySqlException error => MySqlErrors.IsTransient(error),
             DbException other => other.IsTransient,
             // MySqlConnector lets some network errors through unwrapped.
             _ => failure is SocketException or IOException or TimeoutException,
         };
-
-    /// <summary>
-    /// Whether a statement exceeded <c>max_allowed_packet</c>. The server usually just closes the connection, and only the
-    /// driver's message gives the reason.
-    /// </summary>
-    public static bool IsTooLarge(MySqlException error) =>
-        error.ErrorCode == MySqlErrorCode.PacketTooLarge
-        || (error.ErrorCode == MySqlErrorCode.None && error.Message.Contains("max_allowed_packet", StringComparison.Ordinal));
 
     /// <summary>
     /// Runs <paramref name="work"/> with exponential backoff until it succeeds, fails permanently or times out.

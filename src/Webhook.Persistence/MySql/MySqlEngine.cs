@@ -31,9 +31,12 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     // MySQL proxies route reads outside a transaction to a replica, which may lag.
     internal override bool ReadsInTransaction => true;
 
+    // After a crash, the server rolls back prepared transactions that its binary log lacks, and replicas never get them.
     internal override string DurabilityRiskQuery => """
-        SELECT CONCAT('innodb_flush_log_at_trx_commit=', @@GLOBAL.innodb_flush_log_at_trx_commit) FROM DUAL
-        WHERE @@GLOBAL.innodb_flush_log_at_trx_commit <> 1
+        SELECT NULLIF(CONCAT_WS(' and ',
+          IF(@@GLOBAL.innodb_flush_log_at_trx_commit <> 1,
+            CONCAT('innodb_flush_log_at_trx_commit=', @@GLOBAL.innodb_flush_log_at_trx_commit), NULL),
+          IF(@@GLOBAL.log_bin AND @@GLOBAL.sync_binlog <> 1, CONCAT('sync_binlog=', @@GLOBAL.sync_binlog), NULL)), '')
         """;
 
     internal override string ReadOnlySessionSettings =>
@@ -86,8 +89,7 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     internal override void ClearPool(string connectionString) => MySqlConnections.ClearPool(connectionString);
 
     internal override bool IsReadOnlyError(DbException failure) =>
-        (failure as MySqlException)?.ErrorCode
-            is MySqlErrorCode.OptionPreventsStatement or MySqlErrorCode.CannotExecuteInReadOnlyTransaction;
+        failure is MySqlException error && MySqlErrors.IsReadOnly(error.ErrorCode);
 
     internal override bool IsMissingTable(DbException failure) =>
         failure is MySqlException { ErrorCode: MySqlErrorCode.NoSuchTable };

@@ -59,7 +59,7 @@ public sealed class MySqlJournal(Config config) : BatchingJournal(config)
     /// </summary>
     private protected override bool IsRecordError(Exception failure) =>
         failure is MySqlException error
-        && (error.ErrorCode == MySqlErrorCode.DuplicateKeyEntry || DatabaseRetry.IsTooLarge(error));
+        && (error.ErrorCode == MySqlErrorCode.DuplicateKeyEntry || MySqlErrors.IsTooLarge(error));
 
     /// <summary>
     /// Checks that the required records exist. Runs in the insert's transaction, because a proxy may route other reads to a

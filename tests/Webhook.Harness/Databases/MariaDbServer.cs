@@ -33,7 +33,7 @@ public sealed class MariaDbServer : IAsyncDisposable
     /// <summary>Creates the data folder and starts the server.</summary>
     /// <exception cref="InvalidOperationException">MariaDB could not be started.</exception>
     /// <exception cref="TimeoutException">It did not answer within 60 s.</exception>
-    public static async Task<MariaDbServer> StartNewAsync()
+    public static async Task<MariaDbServer> StartNewAsync(params string[] options)
     {
         var connection = new MySqlConnectionStringBuilder
         {
@@ -46,7 +46,7 @@ public sealed class MariaDbServer : IAsyncDisposable
         var server = new MariaDbServer(Directory.CreateTempSubdirectory("webhook-mariadb-").FullName, connection);
         try
         {
-            await server.StartAsync();
+            await server.StartAsync(options);
             return server;
         }
         catch
@@ -80,7 +80,7 @@ public sealed class MariaDbServer : IAsyncDisposable
         Directory.Delete(_folder, recursive: true);
     }
 
-    private async Task StartAsync()
+    private async Task StartAsync(string[] options)
     {
         // Run at each start, before the server lets anybody in.
         var users = Path.Combine(_folder, "users.sql");
@@ -98,7 +98,7 @@ public sealed class MariaDbServer : IAsyncDisposable
         [
             .. User.Launcher, "mariadbd", "--no-defaults", $"--datadir={DataFolder}", $"--port={_connection.Port}", $"--bind-address={_connection.Server}",
             $"--socket={Path.Combine(_folder, "socket")}", $"--pid-file={Path.Combine(_folder, "pid")}", $"--init-file={users}", "--skip-name-resolve",
-            "--max-connections=500",
+            "--max-connections=500", .. options,
         ];
         _process = Process.Start(new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, WorkingDirectory = "/" })!;
         _process.OutputDataReceived += (_, line) => _output.Add(line.Data);

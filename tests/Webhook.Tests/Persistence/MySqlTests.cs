@@ -156,6 +156,18 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     }
 
     [Fact]
+    public async Task A_binary_log_that_is_not_synced_with_each_commit_is_a_risk()
+    {
+        await using var server = await MariaDbServer.StartNewAsync("--log-bin", "--sync-binlog=0");
+        var database = Open((await server.NewDatabaseAsync()).ConnectionString);
+        Assert.Equal("sync_binlog=0", await database.FindDurabilityRiskAsync(default));
+        await database.ExecuteAsync("SET GLOBAL sync_binlog = 100, GLOBAL innodb_flush_log_at_trx_commit = 0", []);
+        Assert.Equal("innodb_flush_log_at_trx_commit=0 and sync_binlog=100", await database.FindDurabilityRiskAsync(default));
+        await database.ExecuteAsync("SET GLOBAL sync_binlog = 1, GLOBAL innodb_flush_log_at_trx_commit = 1", []);
+        Assert.Null(await database.FindDurabilityRiskAsync(default));
+    }
+
+    [Fact]
     public async Task Heartbeats_and_snapshot_deletions_do_not_wait_for_another_nodes_open_transaction()
     {
         var database = Open(_own.ConnectionString);
@@ -196,6 +208,14 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
     [InlineData(1047, "", true, "not ready")]
     [InlineData(1792, "", true, "read-only")]
     [InlineData(1969, "", true, "max_statement_time")]
+    [InlineData(4031, "", true, "wait_timeout")]
+    [InlineData(3032, "", true, "offline_mode")]
+    [InlineData(1836, "", true, "read-only")]
+    [InlineData(1159, "", true, "manual")]
+    [InlineData(3100, "", true, "manual")]
+    [InlineData(3169, "", true, "manual")]
+    [InlineData(4094, "", true, "manual")]
+    [InlineData(1153, "", false, "max_allowed_packet")]
     [InlineData(1234, "", false, "manual")]
     public async Task Transient_errors_are_recognized_and_descriptions_name_the_setting(int error, string message, bool passes, string expected)
     {

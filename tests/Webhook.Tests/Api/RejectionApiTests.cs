@@ -80,7 +80,7 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
             DeferredReason = refusal,
             ParkedReason = refusal,
         };
-        var shown = (SubscriptionView)ReaderView.Filter(view, new ClaimsPrincipal());
+        var shown = ReaderView.Filter(view, new ClaimsPrincipal());
         Assert.All([shown.DeferredReason, shown.ParkedReason], reason => Assert.Equal(refusal with { Excerpt = null }, reason));
     }
 }

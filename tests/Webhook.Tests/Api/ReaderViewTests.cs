@@ -1,0 +1,40 @@
+using System.Security.Claims;
+using Webhook.Cluster.Api;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Tests.Api;
+
+public sealed class ReaderViewTests
+{
+    /// <summary>These types are filtered as a whole, so a new field would reach readers. Check it in <see cref="ReaderView"/>, then list it here.</summary>
+    [Theory]
+    [InlineData(typeof(RetryView), "DueAt ErrorKind LastError Number Of")]
+    [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
+    [InlineData(typeof(AttemptRecord), "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
+    [InlineData(typeof(SubscriptionListRow), "DueAt FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase SequenceNumber Undelivered")]
+    public void Every_field_that_can_reach_a_reader_is_listed(Type type, string fields) =>
+        Assert.Equal(fields.Split(' '), type.GetProperties().Select(property => property.Name).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void A_reader_gets_the_listed_fields_of_a_subscription_and_no_others()
+    {
+        var at = DateTimeOffset.UnixEpoch;
+        var listed = new SubscriptionView("a", 2, "https://example.com/", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
+        {
+            FailingSince = at,
+            HeadersSet = ["X-Tenant"],
+            Transformation = "user",
+            ContactEmail = "ann@example.com",
+            OAuth = new OAuthView("https://example.com/token", "client", null),
+            PreviousSecretUntil = at,
+            Deferred = 1,
+            LastDeliveredAt = at,
+            OldestQueuedAt = at,
+            Behind = true,
+            Full = true,
+        };
+        var reader = new ClaimsPrincipal(new ClaimsIdentity([new Claim(ClaimTypes.Role, "Reader")]));
+        Assert.Equal(listed, ReaderView.Filter(listed with { Warning = "not listed" }, reader));
+    }
+}

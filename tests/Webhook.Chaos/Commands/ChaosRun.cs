@@ -4,7 +4,6 @@ using Webhook.Chaos.Faults;
 using Webhook.Chaos.Fleet;
 using Webhook.Chaos.Ledger;
 using Webhook.Chaos.Report;
-using Webhook.Harness.Databases;
 using Webhook.Harness.Waiting;
 
 namespace Webhook.Chaos.Commands;
@@ -21,6 +20,12 @@ internal sealed class ChaosRun(ChaosSettings settings)
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
         _progress.Log($"Use --seed {settings.Seed} to repeat this run's faults", "bold");
+        if (settings.Program is { } program && !File.Exists(program))
+        {
+            _progress.Log($"--program: {program} does not exist. Use the path of a build's Webhook.Cluster.dll.", "red");
+            return 2;
+        }
+
         var folder = settings.Folder is { } chosen ? Directory.CreateDirectory(chosen).FullName : Directory.CreateTempSubdirectory("webhook-chaos-").FullName;
         if (Directory.EnumerateFileSystemEntries(folder).Any())
         {
@@ -79,16 +84,18 @@ internal sealed class ChaosRun(ChaosSettings settings)
     private async Task<IReadOnlyList<string>> RunAsync(string folder, NetworkNamespaces? network, IReadOnlyList<FaultKind> kinds, CancellationToken cancellation)
     {
         var host = network?.Host ?? IPAddress.Loopback;
-        await using var database = await PostgresServer.StartNewAsync(host);
+        await using var database = await DatabasePair.StartAsync(host);
         await using var endpoints = await MisbehavingEndpoints.StartAsync(host);
-        await using var fleet = new NodeFleet(FleetSetup.Create(settings, network, database, folder), network, _subscriptions, _progress);
+        await using var fleet = new NodeFleet(FleetSetup.Create(settings, network, database, folder), network, _progress);
         await fleet.StartAsync(cancellation);
         _progress.Log($"{settings.Nodes} nodes are ready{(network is null ? "" : $" in network namespaces on {network.Network}")}");
-        foreach (var id in _subscriptions)
+        IReadOnlyList<string> all = [.. DirectSubscriptions.All, .. _subscriptions];
+        foreach (var id in all)
         {
             await fleet.CreateSubscriptionAsync(id, endpoints.UrlOf(id), cancellation);
         }
 
+        await using var direct = new DirectSender(fleet.Nodes.Select(n => n.ContactPoint), host, Path.Combine(folder, "sender-direct"));
         var senders = Enumerable.Range(0, Senders).Select(i => SenderProcess.Start(
             fleet.Nodes.Select(n => n.ContactPoint),
             _subscriptions.Where((_, s) => s % Senders == i),
@@ -98,17 +105,20 @@ internal sealed class ChaosRun(ChaosSettings settings)
         try
         {
             await Eventually.TrueAsync(
-                () => _subscriptions.All(id => endpoints.WasAttempted(id, LedgerEntry.IdOf(0))), () => "events are reaching all endpoints", NodeFleet.HealTimeout, cancellation);
-            var journal = new JournalAuditor(database.ConnectionString);
-            await using var retention = new RetentionAccelerator(database.ConnectionString, journal, _subscriptions);
+                () => _subscriptions.Concat(DirectSubscriptions.Down).All(id => endpoints.WasAttempted(id, LedgerEntry.IdOf(0))),
+                () => "events are reaching all endpoints",
+                NodeFleet.HealTimeout,
+                cancellation);
+            var journal = new JournalAuditor(database);
+            await using var retention = new RetentionAccelerator(database, journal, _subscriptions);
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
-            var injector = new FaultInjector(fleet, database, journal, untouched, senders, _progress);
+            var injector = new FaultInjector(fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), senders, _progress);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
-            var drain = await new FinalDrain(fleet, endpoints, senders, _subscriptions, _progress).RunAsync(cancellation);
+            var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);
             await endpoints.SaveAsync(Path.Combine(folder, "arrivals.tsv"));
             await journal.FindSecondWritersAsync(cancellation);
             var findings = Reconciliation.Reconcile(new Evidence(
-                [.. senders.SelectMany(s => s.ReadLedger())],
+                [.. senders.SelectMany(s => s.ReadLedger()), .. direct.ReadLedger()],
                 endpoints.Arrivals,
                 faults.Records,
                 [.. fleet.Nodes.SelectMany(n => n.UnplannedExits)],

@@ -9,11 +9,13 @@ internal sealed record ChaosSettings(
     double Minutes,
     int Nodes,
     IReadOnlyList<FaultKind> Kinds,
+    IReadOnlyList<TimeSpan> Lengths,
     int AtLeast,
     int SubscriptionsEach,
     TimeSpan Every,
     Scenario Scenario,
-    string? Folder)
+    string? Folder,
+    string? Program)
 {
     public const int Retries = 3;
 
@@ -24,7 +26,7 @@ internal sealed record ChaosSettings(
     public static readonly TimeSpan Timeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Short, so that subscriptions are passivated during faults.</summary>
-    public static readonly TimeSpan PassivateAfter = TimeSpan.FromSeconds(20);
+    public static readonly TimeSpan PassivateAfter = TimeSpan.FromSeconds(10);
 
     /// <summary>Shorter runs can end without a sweep, because a node first checks for one a minute after it starts.</summary>
     private const int MinutesForRetention = 5;
@@ -36,7 +38,7 @@ internal sealed record ChaosSettings(
         Scenario.RollingRestart => FaultPlan.RollingRestart(Nodes),
         Scenario.DatabaseDown => FaultPlan.DatabaseDown(),
         Scenario.LongFreeze => FaultPlan.LongFreezes(Nodes),
-        _ => FaultPlan.Random(Seed, possible),
+        _ => FaultPlan.Random(Seed, possible, Lengths),
     };
 
     public ScenarioLimits Limits => Scenario switch

@@ -7,9 +7,10 @@ using Webhook.Harness.Waiting;
 
 namespace Webhook.Chaos.Commands;
 
-/// <summary>After the last fault, repairs the endpoints, stops the senders and waits for the busy subscriptions' queues to empty.</summary>
+/// <summary>After the last fault, repairs the endpoints, stops the senders and waits for their subscriptions' queues to empty.</summary>
 internal sealed class FinalDrain(
-    NodeFleet fleet, MisbehavingEndpoints endpoints, IReadOnlyList<SenderProcess> senders, IReadOnlyList<string> subscriptions, Progress progress)
+    NodeFleet fleet, MisbehavingEndpoints endpoints, IReadOnlyList<SenderProcess> senders, DirectSender direct,
+    IReadOnlyList<string> subscriptions, Progress progress)
 {
     private static readonly TimeSpan DeliveryTimeout = TimeSpan.FromSeconds(120);
 
@@ -23,10 +24,10 @@ internal sealed class FinalDrain(
 
         endpoints.Repair();
         progress.Log("Stopping the senders and draining the queues");
-        var drained = await Task.WhenAll(senders.Select(s => s.StopAsync()));
+        var drained = await Task.WhenAll(senders.Select(s => s.StopAsync()).Append(direct.StopAsync()));
         if (drained.Contains(false))
         {
-            failures.Add($"A sender did not drain its outbox within {SenderProcess.DrainTimeout.TotalSeconds:0} s.");
+            failures.Add($"A sender did not get all its receipts within {SenderProcess.DrainTimeout.TotalSeconds:0} s.");
         }
 
         IReadOnlyList<HeldEvent> held = [];

@@ -13,9 +13,10 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
     private readonly Stopwatch _running = Stopwatch.StartNew();
     private readonly ConcurrentQueue<Arrival> _arrivals = new();
     private readonly ConcurrentDictionary<(string Subscription, string EventId), int> _attempts = new();
-    private readonly ConcurrentDictionary<string, bool> _received = new();
+    private readonly ConcurrentDictionary<(string Subscription, string EventId), bool> _received = new();
     private EndpointServer _server = null!;
     private volatile bool _isRepaired;
+    private volatile bool _isFaultActive;
 
     private MisbehavingEndpoints()
     {
@@ -36,8 +37,10 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
     /// <summary>Whether a request for the event has arrived, even if it has no response yet.</summary>
     public bool WasAttempted(string subscription, string eventId) => _attempts.ContainsKey((subscription, eventId));
 
-    /// <summary>Whether any event was delivered to the subscription's endpoint.</summary>
-    public bool HasReceived(string subscription) => _received.ContainsKey(subscription);
+    public bool HasReceived(string subscription, string eventId) => _received.ContainsKey((subscription, eventId));
+
+    /// <summary>The <see cref="Behaviour.Down"/> endpoints fail while a fault is active.</summary>
+    public void SetFaultActive(bool isActive) => _isFaultActive = isActive;
 
     /// <summary>Makes all endpoints return 200 immediately.</summary>
     public void Repair() => _isRepaired = true;
@@ -56,7 +59,7 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
         var attempt = _attempts.AddOrUpdate((subscription, eventId), 1, (_, n) => n + 1);
         var (status, delay, retryAfter) = _isRepaired
             ? new Response(StatusCodes.Status200OK)
-            : Behaviours.Respond(Behaviours.From(subscription), LedgerEntry.NumberOf(eventId), attempt, _running.Elapsed);
+            : Behaviours.Respond(Behaviours.From(subscription), LedgerEntry.NumberOf(eventId), attempt, _running.Elapsed, _isFaultActive);
         string? corruption = null;
         try
         {
@@ -84,7 +87,7 @@ internal sealed class MisbehavingEndpoints : IAsyncDisposable
         _arrivals.Enqueue(arrival);
         if (arrival.Delivered)
         {
-            _received[subscription] = true;
+            _received[(subscription, eventId)] = true;
         }
     }
 }

@@ -2,26 +2,29 @@ using Webhook.Chaos.Fleet;
 using Webhook.Chaos.Ledger;
 using Webhook.Chaos.Report;
 using Webhook.Cluster.Actors;
-using Webhook.Harness.Databases;
 
 namespace Webhook.Chaos.Faults;
 
-/// <summary>Injects one planned fault, then waits until the cluster has healed and the untouched subscriptions have delivered.</summary>
+/// <summary>Injects one planned fault, then waits until the cluster has healed and the waiting events have been delivered.</summary>
 internal sealed class FaultInjector(
-    NodeFleet fleet, PostgresServer database, JournalAuditor journal, UntouchedSubscriptions untouched, IReadOnlyList<SenderProcess> senders, Progress progress)
+    NodeFleet fleet, DatabasePair database, JournalAuditor journal, IReadOnlyList<string> busy, UntouchedSubscriptions untouched,
+    DirectTraffic direct, IReadOnlyList<SenderProcess> senders, Progress progress)
 {
     /// <summary>Resending starts this long before the standby began to lag, since the outboxes' SQLite keeps whole seconds.</summary>
     private static readonly TimeSpan ResendMargin = TimeSpan.FromSeconds(2);
+
+    private readonly LossReportCheck _lossReports = new(fleet);
 
     public async Task<FaultRecord> InjectAsync(PlannedFault fault, CancellationToken cancellation)
     {
         await Task.Delay(fault.Pause, cancellation);
         var steps = fault.Steps();
-        await using var databaseFault = await DatabaseFault.PrepareAsync(database, journal, steps.SingleOrDefault(s => FaultKinds.Database.Contains(s.Kind)));
+        await using var databaseFault = await DatabaseFault.PrepareAsync(database, fleet, steps.SingleOrDefault(s => FaultKinds.Database.Contains(s.Kind)));
         var untouchedIds = await untouched.CreateAsync(fault.Kind, cancellation);
-        var placement = await fleet.PlacementAsync(untouchedIds, cancellation);
+        var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
         var affected = placement.Where(p => !FaultKinds.Node.Contains(fault.Kind) || p.Value == targets[0].Node.ContactPoint).Select(p => p.Key).ToHashSet();
+        affected.UnionWith(DirectSubscriptions.InShardsOf(affected));
         var snapshots = await journal.LatestSnapshotsAsync(cancellation);
         await untouched.QueueEventsAsync(untouchedIds, cancellation);
 
@@ -31,7 +34,9 @@ internal sealed class FaultInjector(
         progress.Log($"{string.Join(" + ", steps.Select(step => Describe(step, targets)))}; {affected.Count} subscriptions", "yellow");
         var began = DateTimeOffset.UtcNow;
         bystanders.ForEach(node => node.ExpectExit());
+        direct.StartQueueing();
         await (databaseFault?.StartLagAsync(cancellation) ?? Task.CompletedTask);
+        var lagging = databaseFault is { IsLossy: true } ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation) : null;
         var outcomes = await Task.WhenAll(targets
             .Select(t => new NodeFault(t.Node, fleet.Network, mayLoseQuorum).InjectAsync(t.Step, cancellation))
             .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)]));
@@ -42,19 +47,33 @@ internal sealed class FaultInjector(
             healed is null ? $"Not healed within {NodeFleet.HealTimeout.TotalSeconds:0} s" : $"Healed after {(healed.Value - began).TotalSeconds:0.0} s",
             healed is null ? "red" : "green");
 
+        var survivors = fleet.Nodes.Where(node => node.HasRunSince(began)).ToList();
+        var lag = lagging is null ? new LagTraffic([], []) : await lagging;
+        var unrepairable = lag.SubscriptionsOn(fleet.Nodes.Except(survivors).Select(node => node.ContactPoint));
+        List<EventKey> due = [.. direct.StopQueueing(), .. lag.Events.Where(e => !unrepairable.Contains(e.Subscription))];
         var record = new FaultRecord(fault.Kind, fault.Name, began, outcomes.Max(o => o.Ended), healed, affected)
         {
             Untouched = untouchedIds,
             NewerSnapshots = affected.Select(SubscriptionActor.PersistenceIdOf).Count(id => newer.GetValueOrDefault(id) > snapshots.GetValueOrDefault(id)),
             LostRecords = databaseFault?.LostRecords,
+            StandbyGap = databaseFault?.StandbyGap,
+            Unrepairable = unrepairable,
             Resent = databaseFault?.LostRecords is { } lost ? await ResendAsync(began - ResendMargin, lost, cancellation) : 0,
-            Violations = [.. outcomes.Select(o => o.Violation).OfType<string>()],
         };
 
         // The next fault would restart shards, and could wake a forgotten subscription by accident.
         if (!await untouched.WaitForDeliveryAsync(untouchedIds, record.UntouchedDeadline, cancellation))
         {
             progress.Log($"Untouched subscriptions did not deliver within {FaultRecord.UntouchedTimeout.TotalSeconds:0} s", "red");
+        }
+
+        // The next fault could also stop a node that has yet to repair a subscription from memory.
+        var undelivered = await direct.WaitForDeliveryAsync(due, record.UntouchedDeadline, cancellation);
+        var misreported = await _lossReports.CheckAsync(record.LostRecords is null ? null : record.StandbyGap?.From, survivors, cancellation);
+        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(undelivered).OfType<string>(), .. misreported] };
+        foreach (var violation in record.Violations)
+        {
+            progress.Log(violation, "red");
         }
 
         return record;
@@ -101,5 +120,5 @@ internal sealed class FaultInjector(
     }
 }
 
-/// <summary>When a step ended, and what its node did wrong, if anything.</summary>
+/// <summary>When a step ended, and what the nodes did wrong, if anything.</summary>
 internal readonly record struct StepOutcome(DateTimeOffset Ended, string? Violation = null);

@@ -26,11 +26,17 @@ internal enum FaultKind
     /// <summary>The database rejects writes, like a standby or a server with a full disk.</summary>
     ReadOnly,
 
-    /// <summary>The database crashes, and a synchronous standby takes over at the same address.</summary>
+    /// <summary>The database crashes, and a synchronous standby takes over.</summary>
     Failover,
 
     /// <summary>Like <see cref="Failover"/>, but the standby lacks the last seconds of commits. The outboxes then resend.</summary>
     AsyncFailover,
+
+    /// <summary>The synchronous standby is unavailable for a while. Then the primary crashes, and the standby takes over.</summary>
+    StandbyDownFirst,
+
+    /// <summary>The primary shuts down and its standby takes over. Then the old primary starts again, and accepts writes.</summary>
+    OldPrimaryReturns,
 
     /// <summary>SIGKILL to all nodes.</summary>
     KillAll,
@@ -55,7 +61,8 @@ internal static class FaultKinds
         [FaultKind.Kill, FaultKind.KillOldest, FaultKind.Terminate, FaultKind.Freeze, FaultKind.Cut, FaultKind.Isolate];
 
     /// <summary>The faults that hit only the database.</summary>
-    public static readonly IReadOnlyList<FaultKind> Database = [FaultKind.Database, FaultKind.ReadOnly, FaultKind.Failover, FaultKind.AsyncFailover];
+    public static readonly IReadOnlyList<FaultKind> Database =
+        [FaultKind.Database, FaultKind.ReadOnly, FaultKind.Failover, FaultKind.AsyncFailover, FaultKind.StandbyDownFirst, FaultKind.OldPrimaryReturns];
 
     /// <summary>The faults that consist of two overlapping steps.</summary>
     public static readonly IReadOnlyList<FaultKind> Overlapping =

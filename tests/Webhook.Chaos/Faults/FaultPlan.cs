@@ -6,22 +6,33 @@ internal static class FaultPlan
     /// <summary>Longer than failure detection plus the split brain resolver's <c>stable-after</c>.</summary>
     private static readonly TimeSpan LongEnoughToBeDowned = TimeSpan.FromSeconds(35);
 
-    /// <summary>An endless series of rounds, each with every kind once, in random order.</summary>
-    public static IEnumerable<PlannedFault> Random(int seed, IReadOnlyList<FaultKind> kinds)
+    /// <summary>A node that starts while an old primary is running cannot know that it is old, so that fault never overlaps.</summary>
+    private static readonly FaultKind[] OverlappingDatabaseKinds = [.. FaultKinds.Database.Except([FaultKind.OldPrimaryReturns])];
+
+    /// <summary>Each database fault with each length, and each other kind once.</summary>
+    public static FaultVariant[] Variants(IReadOnlyList<FaultKind> kinds, IReadOnlyList<TimeSpan> lengths) =>
+    [
+        .. kinds.SelectMany(kind => FaultKinds.Database.Contains(kind)
+            ? lengths.Select(length => new FaultVariant(kind, length))
+            : [new FaultVariant(kind, null)]),
+    ];
+
+    /// <summary>An endless series of rounds, each with all <see cref="Variants"/> in random order.</summary>
+    public static IEnumerable<PlannedFault> Random(int seed, IReadOnlyList<FaultKind> kinds, IReadOnlyList<TimeSpan> lengths)
     {
         var random = new Random(seed);
         // Network namespaces exist only if a selected kind needs them.
         FaultKind[] nodeKinds = [.. FaultKinds.Node.Where(k => !k.NeedsNetwork() || kinds.Contains(k))];
         while (kinds.Count > 0)
         {
-            var round = kinds.ToArray();
+            var round = Variants(kinds, lengths);
             random.Shuffle(round);
-            foreach (var kind in round)
+            foreach (var (kind, length) in round)
             {
                 var pause = Between(random, 2, 6);
                 yield return FaultKinds.Overlapping.Contains(kind)
-                    ? new PlannedFault(kind, 0, pause, TimeSpan.Zero) { Overlap = Overlap(kind, nodeKinds, random) }
-                    : Single(kind, pause, random);
+                    ? new PlannedFault(kind, 0, pause, TimeSpan.Zero) { Overlap = Overlap(kind, nodeKinds, lengths, random) }
+                    : Single(kind, pause, random, length);
             }
         }
     }
@@ -44,40 +55,37 @@ internal static class FaultPlan
     public static IEnumerable<PlannedFault> DatabaseDown() =>
         [new PlannedFault(FaultKind.Database, 0, TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(60))];
 
-    private static (PlannedFault, PlannedFault) Overlap(FaultKind kind, FaultKind[] nodeKinds, Random random)
+    private static (PlannedFault, PlannedFault) Overlap(FaultKind kind, FaultKind[] nodeKinds, IReadOnlyList<TimeSpan> lengths, Random random)
     {
+        var length = lengths[random.Next(lengths.Count)];
         if (kind == FaultKind.AsyncFailoverAndKillAll)
         {
             // The nodes die with the primary, before they can restore anything from memory.
-            var failover = Single(FaultKind.AsyncFailover, TimeSpan.Zero, random);
-            return (failover, Single(FaultKind.KillAll, failover.Duration, random));
+            return (Single(FaultKind.AsyncFailover, TimeSpan.Zero, random, length), Single(FaultKind.KillAll, DatabaseFault.Lag, random));
         }
 
         var node = nodeKinds[random.Next(nodeKinds.Length)];
-        var database = FaultKinds.Database[random.Next(FaultKinds.Database.Count)];
+        var database = OverlappingDatabaseKinds[random.Next(OverlappingDatabaseKinds.Length)];
         if (kind == FaultKind.DatabaseAndNode)
         {
             // The node still has unconfirmed writes when its fault begins.
-            var outage = Single(database, TimeSpan.Zero, random);
-            return (outage, Single(node, outage.Duration * (0.5 + (0.4 * random.NextDouble())), random));
+            var start = database == FaultKind.AsyncFailover ? DatabaseFault.Lag : TimeSpan.Zero;
+            return (Single(database, TimeSpan.Zero, random, length), Single(node, start + (length * (0.5 + (0.4 * random.NextDouble()))), random));
         }
 
         var first = Single(node, TimeSpan.Zero, random);
         // The second step falls into the hand-off or restart, or into failure detection, downing or the takeover.
         var delay = Between(random, 0, first.Duration == TimeSpan.Zero ? 3 : 25);
-        return (first, Single(kind == FaultKind.TwoNodes ? FaultKind.Kill : database, delay, random));
+        return (first, kind == FaultKind.TwoNodes ? Single(FaultKind.Kill, delay, random) : Single(database, delay, random, length));
     }
 
-    private static PlannedFault Single(FaultKind kind, TimeSpan pause, Random random) => new(kind, random.Next(1_000), pause, kind switch
+    private static PlannedFault Single(FaultKind kind, TimeSpan pause, Random random, TimeSpan? length = null) => new(kind, random.Next(1_000), pause, length ?? kind switch
     {
         // Half restart immediately, as under a service manager. The others stay down until their subscriptions have moved.
         FaultKind.Kill or FaultKind.KillOldest => random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(40),
         FaultKind.Terminate => TimeSpan.Zero,
         FaultKind.KillAll => Between(random, 0, 10),
         FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
-        // Nodes retry a write for 15 s. Longer outages make it fail, and its subscription restarts.
-        FaultKind.Database or FaultKind.ReadOnly or FaultKind.Failover => Between(random, 3, 25),
-        FaultKind.AsyncFailover => Between(random, 6, 12),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),
     });
 

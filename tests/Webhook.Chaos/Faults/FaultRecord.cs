@@ -28,18 +28,25 @@ internal sealed record FaultRecord(
     /// <summary>How many journal records the promoted standby lacked; null without an asynchronous failover.</summary>
     public long? LostRecords { get; init; }
 
+    /// <summary>When the standby stopped and when the primary then crashed; null if the standby kept up.</summary>
+    public (DateTimeOffset From, DateTimeOffset To)? StandbyGap { get; init; }
+
+    /// <summary>The direct subscriptions whose node stopped during an asynchronous failover, and so could not repair them.</summary>
+    public IReadOnlyCollection<string> Unrepairable { get; init; } = [];
+
     /// <summary>How many events the outboxes queued again after an asynchronous failover.</summary>
     public long Resent { get; init; }
 
-    /// <summary>What the targeted nodes did wrong, such as failing to exit.</summary>
+    /// <summary>What the nodes did wrong, such as failing to exit.</summary>
     public IReadOnlyList<string> Violations { get; init; } = [];
 
     public DateTimeOffset UntouchedDeadline => (Healed ?? Ended) + UntouchedTimeout;
 
     /// <summary>
-    /// Until when the fault can prevent a delivery from being recorded. Lost records and a lost quorum take effect after it has ended.
+    /// Until when the fault can prevent a delivery from being recorded. Lost records, restarting shards and a lost quorum take
+    /// effect after it has ended.
     /// </summary>
-    public DateTimeOffset AffectsUntil => LostRecords is null && !FaultKinds.Overlapping.Contains(Kind) ? Ended
+    public DateTimeOffset AffectsUntil => FaultKinds.Node.Contains(Kind) || Kind == FaultKind.KillAll ? Ended
         : Healed > Ended + SettlingTime ? Healed.Value
         : Ended + SettlingTime;
 }

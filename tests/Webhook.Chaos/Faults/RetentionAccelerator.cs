@@ -1,4 +1,5 @@
 using System.Data.Common;
+using Webhook.Chaos.Fleet;
 using Webhook.Chaos.Report;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Sweeps;
@@ -22,11 +23,11 @@ internal sealed class RetentionAccelerator : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
-    /// <param name="connectionString">The cluster's database.</param>
+    /// <param name="database">The cluster's database.</param>
     /// <param name="journal">Audits records before they are deleted.</param>
     /// <param name="subscriptions">The busy subscriptions. A sweep would wake an untouched subscription.</param>
-    public RetentionAccelerator(string connectionString, JournalAuditor journal, IEnumerable<string> subscriptions) =>
-        _running = RunAsync(connectionString, journal, [.. subscriptions.Select(SubscriptionActor.PersistenceIdOf)], _stop.Token);
+    public RetentionAccelerator(DatabasePair database, JournalAuditor journal, IEnumerable<string> subscriptions) =>
+        _running = RunAsync(database, journal, [.. subscriptions.Select(SubscriptionActor.PersistenceIdOf)], _stop.Token);
 
     public async ValueTask DisposeAsync()
     {
@@ -35,7 +36,7 @@ internal sealed class RetentionAccelerator : IAsyncDisposable
         _stop.Dispose();
     }
 
-    private static async Task RunAsync(string connectionString, JournalAuditor journal, string[] ids, CancellationToken stop)
+    private static async Task RunAsync(DatabasePair database, JournalAuditor journal, string[] ids, CancellationToken stop)
     {
         while (!stop.IsCancellationRequested)
         {
@@ -46,14 +47,14 @@ internal sealed class RetentionAccelerator : IAsyncDisposable
                 var now = DateTimeOffset.UtcNow;
                 // SKIP LOCKED avoids deadlocks with a sweep.
                 await Sql.ExecuteAsync(
-                    connectionString,
+                    database.ConnectionString,
                     """
                     UPDATE journal SET created = created - $1 WHERE (persistence_id, sequence_number) IN (
                       SELECT persistence_id, sequence_number FROM journal
                       WHERE persistence_id = ANY($2) AND created BETWEEN $3 AND $4 FOR UPDATE SKIP LOCKED)
                     """,
                     stop, Backdating.Ticks, ids, (now - (Backdating / 2)).UtcTicks, (now - MinAge).UtcTicks);
-                await Sql.ExecuteAsync(connectionString, $"UPDATE {SweepTable.Name} SET opened_at = 0, due_at = 0 WHERE id = $1", stop, (int)Sweep.Retention);
+                await Sql.ExecuteAsync(database.ConnectionString, $"UPDATE {SweepTable.Name} SET opened_at = 0, due_at = 0 WHERE id = $1", stop, (int)Sweep.Retention);
             }
             catch (Exception e) when (e is DbException or OperationCanceledException)
             {

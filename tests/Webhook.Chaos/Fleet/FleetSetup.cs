@@ -9,7 +9,7 @@ namespace Webhook.Chaos.Fleet;
 /// <summary>The settings of the nodes. Every node is a seed node.</summary>
 internal static class FleetSetup
 {
-    public static IEnumerable<NodeSetup> Create(ChaosSettings settings, NetworkNamespaces? network, PostgresServer database, string folder)
+    public static IEnumerable<NodeSetup> Create(ChaosSettings settings, NetworkNamespaces? network, DatabasePair database, string folder)
     {
         // A node that listens beyond loopback requires an API key.
         var key = network is null ? null : Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
@@ -18,7 +18,7 @@ internal static class FleetSetup
             Address = network?.AddressOf(i) ?? IPAddress.Loopback,
             Launcher = network?.LauncherOf(i) ?? [],
             OperatorKey = key,
-            Database = database.Database,
+            Database = database.DatabaseOf(i),
             LogFile = Path.Combine(folder, $"node-{i}.log"),
             Settings =
             [
@@ -26,7 +26,7 @@ internal static class FleetSetup
                 $"--Webhook:Cluster:PassivateAfter={ChaosSettings.PassivateAfter:c}",
                 .. network is null ? Array.Empty<string>() : [$"--Webhook:Delivery:AllowedNetworks:1={network.Network}"],
             ],
-        }).ToList();
+        }).Select(setup => setup with { Program = settings.Program ?? setup.Program }).ToList();
         return WithSeedNodes(setups);
     }
 

@@ -17,14 +17,13 @@ internal sealed class NodeFleet : IAsyncDisposable
 
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(8);
 
-    private readonly IReadOnlyList<string> _subscriptions;
     private readonly Progress _progress;
     private readonly CancellationTokenSource _stop = new();
     private Task _supervision = Task.CompletedTask;
 
-    public NodeFleet(IEnumerable<NodeSetup> setups, NetworkNamespaces? network, IReadOnlyList<string> subscriptions, Progress progress)
+    public NodeFleet(IEnumerable<NodeSetup> setups, NetworkNamespaces? network, Progress progress)
     {
-        (_subscriptions, _progress, Network) = (subscriptions, progress, network);
+        (_progress, Network) = (progress, network);
         Nodes = [.. setups.Select((setup, i) => new SupervisedNode(i, setup, progress))];
     }
 
@@ -70,14 +69,12 @@ internal sealed class NodeFleet : IAsyncDisposable
         $"an event for {lesson.SubscriptionId} is accepted",
         cancellation);
 
-    /// <summary>
-    /// Finds the node (<c>host:port</c>) of each busy subscription and of <paramref name="others"/>, omitting those that do not reply.
-    /// </summary>
-    public async Task<IReadOnlyDictionary<string, string>> PlacementAsync(IEnumerable<string> others, CancellationToken cancellation)
+    /// <summary>Finds the node (<c>host:port</c>) of each subscription, omitting those that do not reply.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> PlacementAsync(IEnumerable<string> subscriptions, CancellationToken cancellation)
     {
         var found = new ConcurrentDictionary<string, string>();
         var options = new ParallelOptions { MaxDegreeOfParallelism = 8, CancellationToken = cancellation };
-        await Parallel.ForEachAsync(_subscriptions.Concat(others), options, async (id, token) =>
+        await Parallel.ForEachAsync(subscriptions, options, async (id, token) =>
         {
             if (await TryGetAsync($"/v1/subscriptions/{id}", token) is { } view)
             {

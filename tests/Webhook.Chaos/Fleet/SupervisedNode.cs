@@ -31,18 +31,20 @@ internal sealed class SupervisedNode(int index, NodeSetup setup, Progress progre
 
     public IReadOnlyCollection<UnplannedExit> UnplannedExits => _unplannedExits;
 
-    public IEnumerable<LoggedTimeout> ReadTimeouts()
+    public IEnumerable<LoggedTimeout> ReadTimeouts() => ReadLog().Select(LoggedTimeout.Parse).OfType<LoggedTimeout>();
+
+    public IEnumerable<string> ReadLog()
     {
         // The node is still writing its log.
         using var log = new StreamReader(new FileStream(Process.Setup.LogFile!, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
         while (log.ReadLine() is { } line)
         {
-            if (LoggedTimeout.Parse(line) is { } timeout)
-            {
-                yield return timeout;
-            }
+            yield return line;
         }
     }
+
+    /// <summary>Whether the same process has been running since that time.</summary>
+    public bool HasRunSince(DateTimeOffset time) => Process.IsRunning && _startedAt < time;
 
     /// <summary>Suspends restarts until <see cref="Release"/>.</summary>
     public void Hold() => _isHeld = _isExitPlanned = true;

@@ -10,7 +10,7 @@ namespace Webhook.Chaos.Ledger;
 /// <param name="Waited">The time from sending to the receipt.</param>
 internal sealed record LedgerEntry(DateTimeOffset At, string Subscription, string EventId, string Result, TimeSpan Waited)
 {
-    /// <summary>The event was committed to the outbox.</summary>
+    /// <summary>The event was committed to the outbox, or passed to the direct sender.</summary>
     public const string Committed = "Committed";
 
     /// <summary>Whether the cluster confirmed that it has the event.</summary>
@@ -24,6 +24,8 @@ internal sealed record LedgerEntry(DateTimeOffset At, string Subscription, strin
     public static long NumberOf(string eventId) => long.Parse(eventId.AsSpan(eventId.IndexOf('-', StringComparison.Ordinal) + 1), CultureInfo.InvariantCulture);
 
     public string ToLine() => string.Create(CultureInfo.InvariantCulture, $"{At:O}\t{Subscription}\t{EventId}\t{Result}\t{Waited.TotalMilliseconds:0}");
+
+    public static IEnumerable<LedgerEntry> ReadAll(string file) => File.Exists(file) ? File.ReadLines(file).Select(Parse).OfType<LedgerEntry>() : [];
 
     /// <summary>Returns null for a line that was truncated because its writer was killed.</summary>
     public static LedgerEntry? Parse(string line) =>

@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Chaos.Ledger;
 
-/// <summary>Sits between the outbox and the real sender, and writes each receipt to the ledger.</summary>
+/// <summary>Wraps the real sender, and writes each receipt to the ledger.</summary>
 internal sealed class RecordingSender(ILessonEventSender inner, TextWriter ledger) : ILessonEventSender
 {
     private readonly ConcurrentDictionary<string, long> _lastReceipts = new(StringComparer.Ordinal);

@@ -57,9 +57,7 @@ internal sealed class SenderProcess : IDisposable
         }
     }
 
-    public IEnumerable<LedgerEntry> ReadLedger() => Path.Combine(_folder, SenderCommand.LedgerFile) is var file && File.Exists(file)
-        ? File.ReadLines(file).Select(LedgerEntry.Parse).OfType<LedgerEntry>()
-        : [];
+    public IEnumerable<LedgerEntry> ReadLedger() => LedgerEntry.ReadAll(Path.Combine(_folder, SenderCommand.LedgerFile));
 
     public void Dispose()
     {

@@ -39,7 +39,7 @@ internal sealed class UntouchedSubscriptions(NodeFleet fleet, MisbehavingEndpoin
     {
         try
         {
-            await Eventually.TrueAsync(() => ids.All(endpoints.HasReceived), () => "all events are delivered", deadline - DateTimeOffset.UtcNow, cancellation);
+            await Eventually.TrueAsync(() => ids.All(id => endpoints.HasReceived(id, EventId)), () => "all events are delivered", deadline - DateTimeOffset.UtcNow, cancellation);
             return true;
         }
         catch (TimeoutException)

@@ -10,7 +10,7 @@ namespace Webhook.Chaos.Report;
 /// <param name="Faults">The injected faults, in order.</param>
 /// <param name="UnplannedExits">Exits of nodes that no fault targeted.</param>
 /// <param name="Timeouts">The attempts that nodes logged as timed out.</param>
-/// <param name="Held">The busy subscriptions' queued and parked events at the end.</param>
+/// <param name="Held">The busy and direct subscriptions' queued and parked events at the end.</param>
 /// <param name="SecondWriters">Actors whose incarnations wrote concurrently.</param>
 /// <param name="DeletedRecords">How many journal records the retention sweep deleted.</param>
 /// <param name="Interval">The nodes' retry interval.</param>

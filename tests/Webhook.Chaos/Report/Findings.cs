@@ -28,12 +28,15 @@ internal sealed record DuplicateDelivery(EventKey Event, int? Fault, bool AfterT
 internal sealed record FaultFinding(
     FaultRecord Fault, int Duplicates, int InFlight, TimeSpan? Resumed, int Untouched, TimeSpan? UntouchedDelivered, IReadOnlyList<string> Forgotten);
 
-/// <summary>The result of reconciling the logs of senders and endpoints. Event counts cover the busy subscriptions.</summary>
+/// <summary>The result of reconciling the logs of senders and endpoints. Event counts cover the busy and direct subscriptions.</summary>
 internal sealed record Findings
 {
     public required int Committed { get; init; }
 
     public required int Accepted { get; init; }
+
+    /// <summary>How many of the accepted events came from the sender without an outbox.</summary>
+    public required int AcceptedDirectly { get; init; }
 
     public required int Delivered { get; init; }
 
@@ -42,8 +45,14 @@ internal sealed record Findings
     /// <summary>Events that the cluster lost before delivering them, and accepted again when an outbox resent them.</summary>
     public required int Recovered { get; init; }
 
-    /// <summary>Committed events that were not delivered, and are neither queued nor parked.</summary>
+    /// <summary>Committed events that were not delivered, and are neither queued nor parked, except <see cref="LostWithNode"/>.</summary>
     public required IReadOnlyList<EventKey> Lost { get; init; }
+
+    /// <summary>Direct events that only a crashed primary and a stopped node had. This is the only loss that is allowed.</summary>
+    public required IReadOnlyList<EventKey> LostWithNode { get; init; }
+
+    /// <summary>Direct events that were sent and got their receipt while the synchronous standby was unavailable.</summary>
+    public required IReadOnlyList<EventKey> AcceptedWithoutStandby { get; init; }
 
     /// <summary>Events that are still queued although the endpoint works.</summary>
     public required IReadOnlyList<EventKey> Stranded { get; init; }

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Webhook.Chaos.Fleet;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.Retention;
@@ -6,7 +7,7 @@ using Webhook.Cluster.Subscriptions.Retention;
 namespace Webhook.Chaos.Report;
 
 /// <summary>Reads the journal directly, which wakes no subscription.</summary>
-internal sealed class JournalAuditor(string connectionString)
+internal sealed class JournalAuditor(DatabasePair database)
 {
     private readonly ConcurrentDictionary<string, string> _secondWriters = new(StringComparer.Ordinal);
 
@@ -15,17 +16,17 @@ internal sealed class JournalAuditor(string connectionString)
 
     /// <summary>The sequence number of each persistence id's latest snapshot.</summary>
     public async Task<IReadOnlyDictionary<string, long>> LatestSnapshotsAsync(CancellationToken cancellation) => (await Sql.QueryAsync(
-        connectionString,
+        database.ConnectionString,
         "SELECT persistence_id, MAX(sequence_number) FROM snapshot GROUP BY persistence_id",
         row => (row.GetString(0), row.GetInt64(1)),
         cancellation)).ToDictionary();
 
-    public Task<long> CountWrittenSinceAsync(DateTimeOffset since, CancellationToken cancellation) =>
+    public static Task<long> CountWrittenSinceAsync(string connectionString, DateTimeOffset since, CancellationToken cancellation) =>
         Sql.ScalarAsync<long>(connectionString, "SELECT COUNT(*) FROM journal WHERE created > $1", cancellation, since.UtcTicks);
 
     /// <summary>Counts the missing sequence numbers of subscriptions in which the retention sweep has left a summary.</summary>
     public Task<long> CountDeletedAsync(CancellationToken cancellation) => Sql.ScalarAsync<long>(
-        connectionString,
+        database.ConnectionString,
         """
         SELECT COALESCE(SUM(missing), 0)::bigint
         FROM (SELECT MAX(sequence_number) - COUNT(*) AS missing FROM journal GROUP BY persistence_id HAVING bool_or(manifest = $1)) swept
@@ -40,7 +41,7 @@ internal sealed class JournalAuditor(string connectionString)
     public async Task FindSecondWritersAsync(CancellationToken cancellation)
     {
         var found = await Sql.QueryAsync(
-            connectionString,
+            database.ConnectionString,
             $"""
             WITH changes AS (
               SELECT persistence_id, sequence_number, writer_uuid

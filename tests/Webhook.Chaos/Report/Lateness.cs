@@ -30,7 +30,7 @@ internal static class Lateness
     private static List<(Arrival Failed, DateTimeOffset Due, DateTimeOffset Earliest, Arrival Next)> Retries(Evidence evidence)
     {
         var found = new List<(Arrival, DateTimeOffset, DateTimeOffset, Arrival)>();
-        foreach (var attempts in evidence.Arrivals.GroupBy(a => a.Subscription).Where(s => Behaviours.MaxInFlight(s.Key) == 1 && !Behaviours.IsUntouched(s.Key)))
+        foreach (var attempts in evidence.Arrivals.GroupBy(a => a.Subscription).Where(s => Behaviours.MaxInFlight(s.Key) == 1 && Behaviours.IsBusy(s.Key)))
         {
             var ordered = attempts.OrderBy(a => a.At).ToList();
             var failures = 0;

@@ -20,14 +20,20 @@ internal static class Reconciliation
         var recovered = FindRecovered(evidence.Ledger, delivered);
         var duplicates = Duplicates.Find(evidence);
         var lateness = Lateness.Measure(evidence);
+        var missing = committed.Union(accepted).Except(rejected).Except(delivered.Keys).Except(queued).Except(rightlyParked).ToList();
+        var direct = evidence.Ledger.Where(e => e.Accepted && Behaviours.IsDirect(e.Subscription)).ToList();
+        var mayBeLost = direct.Where(e => evidence.Faults.Any(f => FailoverRules.MayLose(f, e))).Select(KeyOf).ToList();
         return new Findings
         {
             Committed = committed.Count,
             Accepted = accepted.Count,
+            AcceptedDirectly = direct.Count,
             Delivered = accepted.Count(delivered.ContainsKey),
             Parked = parked.Count,
             Recovered = recovered.Count,
-            Lost = Sorted(committed.Union(accepted).Except(rejected).Except(delivered.Keys).Except(queued).Except(rightlyParked)),
+            Lost = Sorted(missing.Except(mayBeLost)),
+            LostWithNode = Sorted(missing.Intersect(mayBeLost)),
+            AcceptedWithoutStandby = Sorted(direct.Where(e => evidence.Faults.Any(f => FailoverRules.LackedStandby(f, e))).Select(KeyOf)),
             Stranded = Sorted(queued),
             Duplicates = duplicates,
             OutOfOrder = FindOutOfOrder(evidence, recovered),

@@ -10,10 +10,12 @@ internal static class ReportTable
         PrintFaults(findings);
         var table = new Table().Border(TableBorder.Rounded).AddColumns("Measure", "Result", "Required");
         table.AddRow("Committed", $"{findings.Committed}", "");
-        table.AddRow("Accepted", $"{findings.Accepted}", "");
+        table.AddRow("Accepted", $"{findings.Accepted}, {findings.AcceptedDirectly} without an outbox", "");
         table.AddRow("Delivered", $"{findings.Delivered}", "");
         table.AddRow("Parked", $"{findings.Parked}", "");
         table.AddRow("Lost", $"{findings.Lost.Count}", "0");
+        table.AddRow("Lost with their node", $"{findings.LostWithNode.Count}", "");
+        table.AddRow("Accepted without the standby", $"{findings.AcceptedWithoutStandby.Count}", "0");
         table.AddRow("Stranded", $"{findings.Stranded.Count}", "0");
         table.AddRow("Forgotten subscriptions", $"{findings.Forgotten.Count} of {findings.Faults.Sum(f => f.Fault.Untouched.Count)} untouched", "0");
         table.AddRow("Out of order", $"{findings.OutOfOrder.Count}", "0");

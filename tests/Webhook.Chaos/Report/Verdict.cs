@@ -10,6 +10,7 @@ internal static class Verdict
         List<string> failures = [];
         Check(findings.Accepted > 0, "No event was accepted, so the run proves nothing.");
         CheckNone("Lost events", findings.Lost);
+        CheckNone("Events accepted without the synchronous standby", findings.AcceptedWithoutStandby);
         CheckNone("Stranded events", findings.Stranded);
         CheckNone("Forgotten subscriptions", findings.Forgotten);
         CheckNone("Events out of order", findings.OutOfOrder);

@@ -29,7 +29,7 @@ internal sealed class WaitingRun(int subscriptions, TimeSpan interval, int nodes
         {
             await using var database = await PostgresServer.StartNewAsync(IPAddress.Loopback);
             await using var endpoint = await OnceFailingEndpoint.StartAsync(subscriptions);
-            await using var fleet = new NodeFleet(FleetSetup.OnLoopback(nodes, database, folder, [$"--Webhook:Delivery:Interval={interval:c}"]), null, [], _progress);
+            await using var fleet = new NodeFleet(FleetSetup.OnLoopback(nodes, database, folder, [$"--Webhook:Delivery:Interval={interval:c}"]), null, _progress);
             await fleet.StartAsync(cancellation);
             return await RunAsync(fleet, endpoint, cancellation);
         }

@@ -132,9 +132,9 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Starts a standby of this server, with a data folder of its own.</summary>
-    public async Task<PostgresServer> StartStandbyAsync()
+    public async Task<PostgresServer> StartStandbyAsync(int? port = null)
     {
-        var connection = new NpgsqlConnectionStringBuilder(ConnectionString) { Port = Ports.Free(IPAddress.Parse(_connection.Host!)) };
+        var connection = new NpgsqlConnectionStringBuilder(ConnectionString) { Port = port ?? Ports.Free(IPAddress.Parse(_connection.Host!)) };
         var standby = new PostgresServer(_binaries, Directory.CreateTempSubdirectory("webhook-postgres-").FullName, connection);
         await User.OwnAsync(standby._folder);
         await ToolRun.OfAsync([.. User.Launcher, Path.Combine(_binaries, "pg_basebackup"), "-D", standby.DataFolder, "--checkpoint=fast", "--no-sync", $"--dbname={Uri("postgres")}"]);
@@ -143,9 +143,9 @@ public sealed class PostgresServer : IAsyncDisposable
     }
 
     /// <summary>Starts a standby without which no commit is confirmed from now on.</summary>
-    public async Task<PostgresServer> StartSynchronousStandbyAsync()
+    public async Task<PostgresServer> StartSynchronousStandbyAsync(int? port = null)
     {
-        var standby = await StartStandbyAsync();
+        var standby = await StartStandbyAsync(port);
         await using var connection = await OpenAdministrationAsync();
         foreach (var statement in new[] { "ALTER SYSTEM SET synchronous_standby_names = '*'", "SELECT pg_reload_conf()" })
         {

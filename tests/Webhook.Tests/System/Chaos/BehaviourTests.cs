@@ -6,10 +6,10 @@ namespace Webhook.Tests.Chaos;
 public sealed class BehaviourTests
 {
     [Fact]
-    public void There_are_busy_subscriptions_of_every_behaviour_except_the_untouched()
+    public void There_are_busy_subscriptions_of_every_behaviour_except_the_untouched_and_direct()
     {
         var subscriptions = Behaviours.BusySubscriptions(3);
-        Assert.All(Enum.GetValues<Behaviour>(), b => Assert.Equal(Behaviours.Untouched.Contains(b) ? 0 : 3, subscriptions.Count(s => Behaviours.From(s) == b)));
+        Assert.All(Enum.GetValues<Behaviour>(), b => Assert.Equal(Behaviours.Untouched.Concat(Behaviours.Direct).Contains(b) ? 0 : 3, subscriptions.Count(s => Behaviours.From(s) == b)));
         Assert.Equal(subscriptions.Count, subscriptions.Distinct().Count());
     }
 
@@ -28,12 +28,20 @@ public sealed class BehaviourTests
     [InlineData("Refusing", 4, 1, 1, 200)]
     [InlineData("Waiting", 0, 1, 1, 503)]
     [InlineData("Waiting", 0, 2, 1, 200)]
+    [InlineData("Quiet", 4, 1, 1, 503)]
+    [InlineData("Quiet", 4, 2, 1, 200)]
     [InlineData("Deferred", 0, 1, 1, 422)]
     [InlineData("Deferred", 0, 2, 1, 200)]
     [InlineData("Stalled", 0, 1, 1, Behaviours.NoResponse)]
     [InlineData("Stalled", 0, 2, 1, 200)]
     public void An_endpoint_responds_according_to_its_behaviour(string behaviour, long number, int attempt, int second, int status) =>
         Assert.Equal(status, Behaviours.Respond(Enum.Parse<Behaviour>(behaviour), number, attempt, TimeSpan.FromSeconds(second)).Status);
+
+    [Theory]
+    [InlineData(true, 503)]
+    [InlineData(false, 200)]
+    public void A_down_endpoint_fails_only_during_a_fault(bool isFaultActive, int status) =>
+        Assert.Equal(status, Behaviours.Respond(Behaviour.Down, 0, 9, TimeSpan.Zero, isFaultActive).Status);
 
     [Fact]
     public void A_ledger_line_round_trips_and_a_truncated_line_is_skipped()

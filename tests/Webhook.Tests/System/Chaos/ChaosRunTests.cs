@@ -10,7 +10,7 @@ public sealed class ChaosRunTests
     /// the remaining faults are left to longer runs.
     /// </summary>
     [Fact]
-    public Task No_event_is_lost_in_a_partition_a_database_outage_or_a_lossy_failover_that_kills_all_nodes() => ToolRun.OfAsync(
+    public Task No_event_is_lost_in_a_partition_on_a_read_only_database_or_in_a_lossy_failover() => ToolRun.OfAsync(
         ["dotnet", typeof(Findings).Assembly.Location, "--minutes", "0.1", "--seed", "1", "--subscriptions", "1", "--every-ms", "100",
-            "--at-least", "1", "--faults", "Isolate", "Database", "ReadOnly", "AsyncFailoverAndKillAll"]);
+            "--at-least", "1", "--lengths", "8", "--faults", "Isolate", "AsyncFailover", "ReadOnly", "AsyncFailoverAndKillAll"]);
 }

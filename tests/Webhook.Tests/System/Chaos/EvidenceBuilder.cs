@@ -33,6 +33,9 @@ internal sealed class EvidenceBuilder
     public EvidenceBuilder Receipt(string subscription, int number, string receipt = "Accepted") =>
         Commit(subscription, number).Log(0, subscription, number, receipt);
 
+    public EvidenceBuilder Sent(double sent, double received, string subscription, int number, string receipt = "Accepted") =>
+        Log(sent, subscription, number, LedgerEntry.Committed).Log(received, subscription, number, receipt, received - sent);
+
     public EvidenceBuilder Resent(double second, string subscription, int number, string receipt) => Log(second, subscription, number, receipt);
 
     public EvidenceBuilder Arrives(double second, string subscription, int number, int status = 200, double took = 0, string? corruption = null)
@@ -51,6 +54,13 @@ internal sealed class EvidenceBuilder
             LostRecords = lostRecords,
             Violations = violation is null ? [] : [violation],
         });
+        return this;
+    }
+
+    /// <summary>Adds details to the last fault.</summary>
+    public EvidenceBuilder StandbyGap(double from, double to, params string[] unrepairable)
+    {
+        _faults[^1] = _faults[^1] with { StandbyGap = (At(from), At(to)), Unrepairable = unrepairable };
         return this;
     }
 
@@ -79,9 +89,9 @@ internal sealed class EvidenceBuilder
         return this;
     }
 
-    private EvidenceBuilder Log(double second, string subscription, int number, string result)
+    private EvidenceBuilder Log(double second, string subscription, int number, string result, double waited = 0.003)
     {
-        _ledger.Add(new LedgerEntry(At(second), subscription, LedgerEntry.IdOf(number), result, TimeSpan.FromMilliseconds(3)));
+        _ledger.Add(new LedgerEntry(At(second), subscription, LedgerEntry.IdOf(number), result, TimeSpan.FromSeconds(waited)));
         return this;
     }
 

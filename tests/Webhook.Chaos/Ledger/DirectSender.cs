@@ -106,7 +106,7 @@ internal sealed class DirectSender : IAsyncDisposable
         }
     }
 
-    private Task SendAsync(string subscription)
+    private Task<Receipt> SendAsync(string subscription)
     {
         var eventId = LedgerEntry.IdOf(_counts.AddOrUpdate(subscription, 1, (_, count) => count + 1) - 1);
         _ledger.WriteLine(new LedgerEntry(DateTimeOffset.UtcNow, subscription, eventId, LedgerEntry.Committed, TimeSpan.Zero).ToLine());

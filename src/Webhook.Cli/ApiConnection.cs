@@ -225,7 +225,11 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         }
 
         var lines = Describe(json);
-        throw new ApiException($"{(int)response.StatusCode} {lines[0]}", isTemporary) { FieldErrors = lines[1..] };
+        throw new ApiException($"{(int)response.StatusCode} {lines[0]}", isTemporary)
+        {
+            Status = response.StatusCode,
+            FieldErrors = lines[1..],
+        };
     }
 
     /// <summary>Parses the body as a JSON object. Returns null for anything else, such as a proxy's error page.</summary>
@@ -279,6 +283,9 @@ internal enum OutputFormat
 internal sealed class ApiException(string message, bool isTemporary = false) : Exception(message)
 {
     public bool IsTemporary => isTemporary;
+
+    /// <summary>The status code of a node's error response; null for other errors.</summary>
+    public HttpStatusCode? Status { get; init; }
 
     /// <summary>One error per field if several fields are invalid; otherwise empty.</summary>
     public IReadOnlyList<string> FieldErrors { get; init; } = [];

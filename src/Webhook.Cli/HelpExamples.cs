@@ -34,6 +34,8 @@ internal static class HelpExamples
         "webhook subscription unlink acme",
         "webhook subscription contact acme",
         "webhook subscription verify-contact acme webhooks@example.com",
+        "webhook subscription import customers.csv --dry-run",
+        "webhook subscription export --output json",
         "webhook event list acme --search ann@example.com --since 2d",
         "webhook event show acme event-1",
         "webhook event send acme lesson.json --id event-1",

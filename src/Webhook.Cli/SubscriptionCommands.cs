@@ -1,11 +1,12 @@
 using System.CommandLine;
 using System.Text.Json;
+using Webhook.Cli.Transfer;
 
 namespace Webhook.Cli;
 
 /// <summary>
 /// <c>subscription list | show | attempts | set | cancel | pause | resume | replay | test | secret | preview | link | unlink |
-/// contact | verify-contact | check</c>.
+/// contact | verify-contact | check | import | export</c>.
 /// </summary>
 internal static class SubscriptionCommands
 {
@@ -20,6 +21,8 @@ internal static class SubscriptionCommands
         Replay(), Test(), Secret(), Preview(), Link(), Unlink(), ContactCommands.Show(), ContactCommands.Verify(),
         RejectionsCommand.Create(),
         CheckCommand.Create(),
+        ImportCommand.Create(),
+        ExportCommand.Create(),
     };
 
     private static Command List()
@@ -126,7 +129,8 @@ internal static class SubscriptionCommands
                     var counted = await api.PostAsync(path, Body(parsed, isDryRun: true));
                     Confirmation.Ask(
                         parsed,
-                        $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "will", "will")} be replayed.");
+                        $"{ConsoleOutput.Events(counted.GetProperty("queued").GetInt64(), "will", "will")} be replayed."
+                            + (counted.TryGetProperty("detail", out var detail) ? $" {detail.GetString()}" : ""));
                 }
 
                 return await api.PostAsync(path, Body(parsed, parsed.GetValue(dryRun)));

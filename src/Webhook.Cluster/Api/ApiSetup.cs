@@ -60,6 +60,7 @@ public static class ApiSetup
         RejectionsEndpoint.Map(subscriptions);
         StatementEndpoint.Map(subscriptions);
         ErasureEndpoint.Map(api.MapGroup("/erasures"));
+        ExportEndpoint.Map(api.MapGroup("/export"));
         AuditEndpoint.Map(api.MapGroup("/audit"));
         MailEndpoints.Map(api.MapGroup("/mail"));
         ClusterEndpoints.Map(api.MapGroup("/cluster"));

@@ -102,6 +102,7 @@ internal static class ServiceSetup
                 options.Delivery.Interval < MaxWriteBackoff ? options.Delivery.Interval : MaxWriteBackoff,
                 s.GetRequiredService<MemoryBudget>()))
             .AddSingleton<SubscriptionClient>().AddSingleton<SettingsWriter>()
+            .AddSingleton<SubscriptionExporter>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<LearnerErasure>()
             .AddSingleton<RefusedEvents>().AddSingleton<StatementReader>()

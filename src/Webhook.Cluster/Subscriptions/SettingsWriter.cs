@@ -13,6 +13,13 @@ public sealed class SettingsWriter(SubscriptionClient client, SecretVault secret
 {
     private const int SecretBytes = 32;
 
+    /// <summary>Returns what <see cref="StoreAsync"/> would reject for any subscription, or null.</summary>
+    public static CommandRejected? Validate(SettingsChange change, DeliveryPolicy policy)
+    {
+        change = SettingsRules.Trim(change);
+        return SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckTransformation(change.Transformation.Value);
+    }
+
     public async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
         var change = SettingsRules.Trim(command.Change);

@@ -46,21 +46,19 @@ public sealed class ProductionPageTests
     }
 
     [Fact]
-    public async Task Import_loop_creates_subscriptions_and_reports_failures()
+    public async Task The_sample_import_file_creates_its_subscriptions()
     {
         const string key = "operator-key-of-the-import-test";
         using var folder = new TempFolder();
         await using var node = new LocalNode(new NodeSetup { OperatorKey = key });
         await node.StartAsync();
-        // The last line has no line break, as in many exported files.
-        await File.WriteAllTextAsync(
-            Path.Combine(folder.Path, "customers.txt"), CodeBlock("operating.md", "text", "callback_url") + """broken {"callback_url":"x"}""");
+        var file = Path.Combine(folder.Path, "customers.csv");
+        await File.WriteAllTextAsync(file, CodeBlock("operating.md", "csv", "callback_url"));
 
-        var (_, _, error) = await CommandRunner.RunProgramAsync(
-            "bash", folder.Path, input: "", ["-c", CodeBlock("operating.md", "sh", "customers.txt")],
-            ("WEBHOOK_URL", node.Setup.Url.GetLeftPart(UriPartial.Authority)), ("WEBHOOK_KEY", key), ("no_proxy", "*"));
+        var (code, _, error) = await CommandRunner.RunWithKeyAsync(key, "subscription", "import", file, "--url", $"{node.Setup.Url}");
 
-        Assert.Equal("broken failed", Assert.Single(error.Split('\n'), line => line.EndsWith(" failed", StringComparison.Ordinal)));
+        Assert.True(code == 0, error);
+        Assert.True((await node.ReadSubscriptionAsync("customer-2")).GetProperty("secret_set").GetBoolean());
         Assert.True((await node.ReadSubscriptionAsync("customer-1")).GetProperty("authorization_set").GetBoolean());
         Assert.Equal("https://example.org/results", (await node.ReadSubscriptionAsync("customer-2")).GetProperty("callback_url").GetString());
     }

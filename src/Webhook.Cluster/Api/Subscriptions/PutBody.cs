@@ -4,6 +4,7 @@ using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Problems;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
@@ -51,6 +52,18 @@ internal sealed record PutBody(
 
     /// <summary>The allowed field names.</summary>
     public static readonly string[] Fields = [.. Readers.Keys];
+
+    /// <summary>Reads the request for the subscription <paramref name="id"/>.</summary>
+    public static async Task<(SettingsChange Change, IResult? Problem)> ReadAsync(string id, HttpContext context)
+    {
+        if (Ids.CheckAnySubscriptionId(id) is { } error)
+        {
+            return (SettingsChange.None, Problem.Invalid("id", error));
+        }
+
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, Fields);
+        return problem is null ? Read(body) : (SettingsChange.None, problem);
+    }
 
     /// <summary>
     /// Converts a JSON object to a settings change. Checks only JSON types; the domain layer validates the values.

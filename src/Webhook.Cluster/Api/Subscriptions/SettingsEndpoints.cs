@@ -3,10 +3,11 @@ using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary><c>/v1/subscriptions/{id}/…</c>: rotates the signing secret and previews payload transformations.</summary>
+/// <summary><c>/v1/subscriptions/{id}/…</c>: rotates the signing secret, and tries out settings and transformations.</summary>
 internal static class SettingsEndpoints
 {
     private const string TransformationField = "transformation";
@@ -21,6 +22,12 @@ internal static class SettingsEndpoints
                 "Generates a new secret and returns it once. For 24 hours, requests are also signed with the previous secret.")
             .Produces<SigningSecretCreated>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict);
+        routes.MapPost("/{id}/validate", ValidateAsync)
+            .WithName("ValidateSettings").Requires(Operation.Preview)
+            .WithSummary("Validate settings")
+            .WithDescription("Checks the values in the body of a `PUT`. Nothing is saved, and the subscription need not exist.")
+            .Accepts<PutBody>("application/json").Produces(StatusCodes.Status204NoContent)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapPost("/{id}/preview", PreviewAsync)
             .WithName("PreviewTransformation").Requires(Operation.Preview)
             .WithSummary("Preview a payload transformation")
@@ -33,6 +40,13 @@ internal static class SettingsEndpoints
     private static async Task<IResult> CreateSecretAsync(
         string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
         ApiResults.From(await operations.RotateSecretAsync(caller, id, cancellation));
+
+    private static async Task<IResult> ValidateAsync(string id, HttpContext context, DeliveryPolicy policy)
+    {
+        var (change, problem) = await PutBody.ReadAsync(id, context);
+        return problem
+            ?? (SettingsWriter.Validate(change, policy) is { } rejection ? Problem.From(rejection) : Results.NoContent());
+    }
 
     private static async Task<IResult> PreviewAsync(string id, HttpContext context, Caller caller, EventOperations events)
     {

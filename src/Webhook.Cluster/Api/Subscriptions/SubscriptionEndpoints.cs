@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Security.Claims;
 using Microsoft.AspNetCore.Mvc;
-using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
@@ -55,21 +54,10 @@ internal static class SubscriptionEndpoints
         )]
             bool? discard = null)
     {
-        if (Ids.CheckAnySubscriptionId(id) is { } error)
-        {
-            return Problem.Invalid("id", error);
-        }
-
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, PutBody.Fields);
+        var (change, problem) = await PutBody.ReadAsync(id, context);
         if (problem is not null)
         {
             return problem;
-        }
-
-        var (change, invalid) = PutBody.Read(body);
-        if (invalid is not null)
-        {
-            return invalid;
         }
 
         var onlyNew = ifNoneMatch?.Trim() == "*";

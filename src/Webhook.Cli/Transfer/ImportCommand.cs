@@ -1,0 +1,127 @@
+using System.CommandLine;
+using System.Text.Json;
+
+namespace Webhook.Cli.Transfer;
+
+/// <summary><c>subscription import FILE</c>: creates and updates many subscriptions.</summary>
+internal static class ImportCommand
+{
+    private const int MaxFileBytes = 256 * 1024 * 1024;
+
+    public static readonly JsonSerializerOptions Json = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        Encoder = System.Text.Encodings.Web.JavaScriptEncoder.UnsafeRelaxedJsonEscaping,
+    };
+
+    public static Command Create()
+    {
+        var path = new Argument<string>("file") { Description = "CSV file with the API's field names as headers, or an export" };
+        var dryRun = new Option<bool>("--dry-run") { Description = "Check the file and show what would change" };
+        var discard = new Option<bool?>("--discard")
+        {
+            Description =
+                "When reactivating cancelled subscriptions with a different URL: true (or no value) deletes their events, false "
+                + "delivers them to the new URL",
+        };
+        var command = new Command("import", "Create or update subscriptions from a file; changes nothing if a row is invalid")
+        {
+            path,
+            dryRun,
+            discard,
+            Confirmation.Yes,
+        };
+        command.SetAction(parsed => ApiConnection.RunAsync(
+            parsed,
+            async api =>
+            {
+                var importer = new Importer(api, parsed.GetValue(discard), Console.Error);
+                var plans = await importer.PlanAsync(await ReadAsync(parsed.GetRequiredValue(path)));
+                if (!parsed.GetValue(dryRun))
+                {
+                    if (plans.Count(plan => plan.Steps.Contains(ImportStep.Cancel)) is > 0 and var cancelled)
+                    {
+                        Confirmation.Ask(parsed, $"This import cancels {cancelled} of its {plans.Count} subscriptions.");
+                    }
+
+                    await importer.ApplyAsync(plans);
+                }
+
+                return JsonSerializer.SerializeToElement(
+                    new Report(parsed.GetValue(dryRun), [.. plans.Select(Outcome.From)]), Json);
+            },
+            report => Print(report.Deserialize<Report>(Json)!),
+            report => report.Deserialize<Report>(Json)!.Subscriptions.All(outcome => outcome.Error is null)));
+        return command;
+    }
+
+    private static async Task<ImportFile> ReadAsync(string path)
+    {
+        try
+        {
+            if (new FileInfo(path).Length > MaxFileBytes)
+            {
+                throw new ApiException($"{path} is larger than {MaxFileBytes / 1024 / 1024} MiB. Split the file.");
+            }
+
+            var file = ImportFile.Parse(await File.ReadAllBytesAsync(path));
+            if (file.IsEncodingGuessed)
+            {
+                Console.Error.WriteLine(
+                    "Reading the file as Windows-1252, since it is not Unicode. If that is wrong, save it as CSV UTF-8.");
+            }
+
+            return file;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new ApiException($"Cannot read {path}: {e.Message}");
+        }
+    }
+
+    private static void Print(Report report)
+    {
+        var byFailure = report.Subscriptions.ToLookup(outcome => outcome.Error is not null);
+        var changed = byFailure[false].Where(outcome => outcome.Actions.Count > 0).ToList();
+        if (changed.Count > 0)
+        {
+            new TextTable(
+                ["id", "actions", "settings"],
+                changed.ConvertAll<string[]>(o => [o.Id, string.Join(", ", o.Actions), string.Join(", ", o.Settings)])).Print();
+        }
+
+        PrintList("Warnings:", report, o => o.Warning);
+        PrintList(
+            "Enter these secrets again:", report, o => o.MissingSecrets.Count == 0 ? null : string.Join(", ", o.MissingSecrets));
+        PrintList("These subscriptions were not fully imported. Fix the cause, and run the import again:", report, o => o.Error);
+        var created = changed.Count(outcome => outcome.Actions[0] is "create" or "reactivate");
+        var unchanged = byFailure[false].Count() - changed.Count;
+        Console.WriteLine(
+            report.DryRun
+                ? $"Dry run: {created} to create, {changed.Count - created} to update, {unchanged} unchanged."
+                : $"{created} created, {changed.Count - created} updated, {unchanged} unchanged, "
+                    + $"{byFailure[true].Count()} failed.");
+    }
+
+    private static void PrintList(string heading, Report report, Func<Outcome, string?> describe)
+    {
+        var lines = report.Subscriptions.Where(outcome => describe(outcome) is not null)
+            .Select(outcome => TerminalText.Escape($"  {outcome.Id} (line {outcome.Line}): {describe(outcome)}")).ToList();
+        if (lines.Count > 0)
+        {
+            Console.WriteLine(string.Join(Environment.NewLine, [heading, .. lines]));
+        }
+    }
+
+    private sealed record Report(bool DryRun, IReadOnlyList<Outcome> Subscriptions);
+
+    private sealed record Outcome(
+        string Id, int Line, IReadOnlyList<string> Actions, IReadOnlyList<string> Settings, IReadOnlyList<string> MissingSecrets,
+        string? Warning, string? Error)
+    {
+        public static Outcome From(ImportPlan plan) => new(
+            plan.Id, plan.Line, plan.Steps.ConvertAll(step => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{step}")),
+            [.. plan.Settings.Select(field => field.Value is null ? $"{field.Key} (remove)" : field.Key)], plan.MissingSecrets,
+            plan.Warning, plan.Error);
+    }
+}

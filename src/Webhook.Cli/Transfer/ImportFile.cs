@@ -1,0 +1,99 @@
+using System.Text;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Unicode;
+
+namespace Webhook.Cli.Transfer;
+
+/// <summary>One subscription in an import file, with the API's field names.</summary>
+internal sealed record ImportRow(int Line, JsonObject Fields);
+
+internal sealed record ImportError(int Line, string Text);
+
+/// <summary>The contents of an import file: CSV as spreadsheets save it, or the JSON of an export.</summary>
+internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<ImportError> Errors)
+{
+    private const int WindowsCodePage = 1252;
+
+    /// <summary>Whether the file is not Unicode, and its code page makes a difference to a value.</summary>
+    public bool IsEncodingGuessed { get; private init; }
+
+    public static ImportFile Invalid(int line, string text) => new([], [new ImportError(line, text)]);
+
+    public static ImportFile Parse(byte[] bytes)
+    {
+        if (bytes is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..])
+        {
+            return Invalid(1, "The file is a workbook. Save it as CSV UTF-8.");
+        }
+
+        // A byte order mark overrides this choice.
+        var encoding = bytes is [not 0, 0, ..] ? Encoding.Unicode
+            : bytes is [0, not 0, ..] ? Encoding.BigEndianUnicode
+            : Utf8.IsValid(bytes) ? Encoding.UTF8
+            : CodePagesEncodingProvider.Instance.GetEncoding(WindowsCodePage)!;
+        using var reader = new StreamReader(new MemoryStream(bytes), encoding);
+        // Scripts that convert or join files can leave a second byte order mark, or the DOS end-of-file character.
+        var text = reader.ReadToEnd().TrimStart('\ufeff').TrimEnd('\u001a');
+        var file = IsJson(text) ? ParseJson(Encoding.UTF8.GetBytes(text)) : SubscriptionCsv.Read(text);
+        return file with
+        {
+            IsEncodingGuessed = reader.CurrentEncoding.CodePage == WindowsCodePage && file.Rows.Any(row => !IsAscii(row.Fields)),
+        };
+    }
+
+    /// <summary>A CSV file's title may also start with a bracket.</summary>
+    private static bool IsJson(string text) =>
+        string.Concat(text.Where(c => !char.IsWhiteSpace(c)).Take(2)) is "{\"" or "[{" or "[]";
+
+    private static bool IsAscii(JsonNode? node) =>
+        node is JsonObject fields
+            ? fields.Aggregate(true, (isAscii, field) => IsAscii(field.Value) && isAscii)
+            : node?.GetValueKind() != JsonValueKind.String || Ascii.IsValid(node.GetValue<string>());
+
+    /// <summary>Reads the first array, so that both an export and a plain list of subscriptions work.</summary>
+    private static ImportFile ParseJson(byte[] json)
+    {
+        var (rows, line, counted) = (new List<ImportRow>(), 1, 0);
+        try
+        {
+            var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
+            while (reader.Read() && reader.TokenType != JsonTokenType.StartArray)
+            {
+                // Skip to the list.
+            }
+
+            if (reader.TokenType != JsonTokenType.StartArray)
+            {
+                return Invalid(1, "Expected a list of subscriptions, as written by subscription export --output json.");
+            }
+
+            while (reader.Read() && reader.TokenType != JsonTokenType.EndArray)
+            {
+                line += json.AsSpan(counted..(int)reader.TokenStartIndex).Count((byte)'\n');
+                counted = (int)reader.TokenStartIndex;
+                if (JsonNode.Parse(ref reader) is not JsonObject fields)
+                {
+                    return Invalid(line, "Expected an object with a subscription's id and settings.");
+                }
+
+                // Nodes are parsed lazily, so find duplicate fields and invalid strings now.
+                _ = IsAscii(fields);
+                rows.Add(new ImportRow(line, fields));
+            }
+
+            while (reader.Read())
+            {
+                // Fail if the file is cut off.
+            }
+
+            return new ImportFile(rows, []);
+        }
+        catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
+        {
+            // The parser's message may quote a secret.
+            return Invalid(
+                (int?)(e as JsonException)?.LineNumber + 1 ?? line, "The JSON is invalid or incomplete, or repeats a field.");
+        }
+    }
+}

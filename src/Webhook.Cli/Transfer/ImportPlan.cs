@@ -1,0 +1,194 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Webhook.Domain;
+using Webhook.Messages;
+
+namespace Webhook.Cli.Transfer;
+
+/// <summary>One request of an import.</summary>
+internal enum ImportStep
+{
+    Create,
+    Reactivate,
+    Update,
+    Pause,
+    Resume,
+    Cancel,
+}
+
+/// <summary>What an import must do to bring one subscription to the state in its row.</summary>
+internal sealed class ImportPlan
+{
+    private const string OAuthSecretSet = "client_secret_set";
+
+    private static readonly string[] Flags = ["paused", "cancelled", "authorization_set", "secret_set"];
+
+    private readonly JsonObject _row;
+
+    /// <summary>The subscription as the API returns it; empty unless it is active, since creating it keeps no setting.</summary>
+    private readonly JsonObject _active;
+
+    /// <param name="row">A row that passed <see cref="Check"/>.</param>
+    /// <param name="current">The subscription as the API returns it; null if it does not exist.</param>
+    /// <param name="hasDiscard">Whether the user has said what happens to a cancelled subscription's events.</param>
+    public ImportPlan(ImportRow row, JsonObject? current, bool hasDiscard)
+    {
+        (Line, Id, _row) = (row.Line, IdOf(row)!, row.Fields);
+        var phase = (string?)current?["phase"];
+        var (paused, cancelled) = ((bool?)_row["paused"], (bool?)_row["cancelled"]);
+        var isCancelled = phase == nameof(Phase.Cancelled);
+        _active = current is null || isCancelled ? [] : current;
+        if (isCancelled && cancelled != false)
+        {
+            // A list of customers that is imported again must not bring back those who have left.
+            Warning = cancelled is null ? "Skipped, because it is cancelled. To reactivate it, set cancelled to false." : null;
+            return;
+        }
+
+        Settings = ChangedSettings();
+        MissingSecrets = cancelled == true ? [] : [.. FindMissingSecrets()];
+        HasEventsForAnotherUrl = isCancelled
+            && (int)current!["undelivered"]! + (int)current["parked"]! > 0
+            && !JsonNode.DeepEquals(Settings["callback_url"], current["callback_url"]);
+        Error = FindError(hasDiscard);
+        var isPaused = phase == nameof(Phase.Paused);
+        if (_active.Count == 0)
+        {
+            Steps.Add(isCancelled ? ImportStep.Reactivate : ImportStep.Create);
+        }
+
+        // Pause before an update, because new settings start a delivery.
+        var updates = _active.Count > 0 && Settings.Count > 0;
+        AddIf(!isPaused && (cancelled == true ? updates : paused == true), ImportStep.Pause);
+        AddIf(updates, ImportStep.Update);
+        AddIf(isPaused && paused == false && cancelled != true, ImportStep.Resume);
+        AddIf(cancelled == true, ImportStep.Cancel);
+    }
+
+    public int Line { get; }
+
+    public string Id { get; }
+
+    public List<ImportStep> Steps { get; } = [];
+
+    /// <summary>The body of the <c>PUT</c>. Secrets are always included, because they cannot be compared.</summary>
+    public JsonObject Settings { get; } = [];
+
+    /// <summary>The secrets that the subscription had when it was exported, and that it will lack after the import.</summary>
+    public IReadOnlyList<string> MissingSecrets { get; } = [];
+
+    public bool HasEventsForAnotherUrl { get; }
+
+    public string? Warning { get; set; }
+
+    public string? Error { get; set; }
+
+    public static string? IdOf(ImportRow row) =>
+        row.Fields["id"] is { } id && id.GetValueKind() is JsonValueKind.String or JsonValueKind.Number ? id.ToString() : null;
+
+    /// <summary>Checks the fields that only the import knows. The node checks the settings.</summary>
+    public static IEnumerable<string> Check(ImportRow row)
+    {
+        var id = IdOf(row);
+        if (Ids.CheckAnySubscriptionId(id) is { } error)
+        {
+            yield return id?.Contains("E+", StringComparison.OrdinalIgnoreCase) == true
+                ? "id: A spreadsheet has rounded this id. Format the column as text, and enter the ids again."
+                : $"id: {error}";
+        }
+
+        foreach (var flag in Flags.Where(flag =>
+            row.Fields[flag]?.GetValueKind() is not (null or JsonValueKind.True or JsonValueKind.False)))
+        {
+            yield return $"{flag}: Expected true or false.";
+        }
+    }
+
+    private void AddIf(bool isNeeded, ImportStep step)
+    {
+        if (isNeeded)
+        {
+            Steps.Add(step);
+        }
+    }
+
+    private JsonObject ChangedSettings()
+    {
+        var settings = _row.DeepClone().AsObject();
+        foreach (var name in (string[])["id", "headers_set", .. Flags])
+        {
+            settings.Remove(name);
+        }
+
+        // OAuth cannot be stored without its secret.
+        if (settings["oauth"] is JsonObject oauth && oauth.Remove(OAuthSecretSet) && LacksOAuthSecret())
+        {
+            settings.Remove("oauth");
+        }
+
+        // With headers_set, a null removes only the headers that are not listed.
+        if (_row["headers_set"] is JsonArray { Count: > 0 } && _row.ContainsKey("headers") && _row["headers"] is null)
+        {
+            settings["headers"] = new JsonObject(
+                HeaderNames(_active).Except(HeaderNames(_row), StringComparer.OrdinalIgnoreCase)
+                    .Select(name => KeyValuePair.Create(name, (JsonNode?)null)));
+        }
+
+        return new JsonObject(settings.Where(field => IsChange(field.Key, field.Value))
+            .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
+    }
+
+    private bool IsChange(string name, JsonNode? value) => (name, value) switch
+    {
+        ("authorization" or "secret", null) => (bool?)_active[$"{name}_set"] == true,
+        ("headers", null) => HeaderNames(_active).Any(),
+        ("headers", JsonObject headers) => headers.Count > 0,
+        ("oauth", JsonObject oauth) => oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
+        ("callback_url" or "max_in_flight" or "transformation" or "contact_email" or "oauth", _) =>
+            !JsonNode.DeepEquals(value, _active[name]),
+        _ => true,
+    };
+
+    private IEnumerable<string> FindMissingSecrets()
+    {
+        var secrets = ((string[])["authorization", "secret"])
+            .Where(name => (bool?)_row[$"{name}_set"] == true && _row[name] is null && (bool?)_active[$"{name}_set"] != true);
+        var given = (_row["headers"] as JsonObject ?? []).Select(header => header.Key);
+        return secrets
+            .Concat(HeaderNames(_row).Except(HeaderNames(_active).Concat(given), StringComparer.OrdinalIgnoreCase)
+                .Select(name => $"headers.{name}"))
+            .Concat(_row["oauth"] is JsonObject && LacksOAuthSecret() ? ["oauth"] : []);
+    }
+
+    private bool LacksOAuthSecret() => _active["oauth"] is null && _row["oauth"]!["client_secret"] is null;
+
+    /// <summary>Finds what the node would reject because of the subscription's state.</summary>
+    private string? FindError(bool hasDiscard)
+    {
+        if (_active.Count == 0 && Settings["callback_url"] is null)
+        {
+            return "callback_url: The URL is missing. Creating or reactivating a subscription needs one.";
+        }
+
+        if (Settings["oauth"] is JsonObject oauth && _active["oauth"] is null
+            && Array.Find(["token_url", "client_id", "client_secret"], name => oauth[name] is null) is { } missing)
+        {
+            return $"oauth.{missing}: The field is missing. OAuth requires token_url, client_id and client_secret.";
+        }
+
+        var headers = (Settings["headers"] as JsonObject ?? []).ToLookup(header => header.Value is null, header => header.Key);
+        if (HeaderNames(_active).Except(headers[true], StringComparer.OrdinalIgnoreCase)
+            .Union(headers[false], StringComparer.OrdinalIgnoreCase).Count() > SettingsRules.MaxHeaders)
+        {
+            return $"headers: A subscription can have {SettingsRules.MaxHeaders} custom headers.";
+        }
+
+        return HasEventsForAnotherUrl && !hasDiscard
+            ? "The cancelled subscription still has events that were meant for a different URL. Add --discard true to delete "
+                + "them, or --discard false to deliver them to the new URL."
+            : null;
+    }
+
+    private static IEnumerable<string> HeaderNames(JsonObject subscription) =>
+        (subscription["headers_set"] as JsonArray ?? []).Select(name => $"{name}");
+}

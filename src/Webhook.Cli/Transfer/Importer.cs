@@ -1,0 +1,146 @@
+using System.Diagnostics;
+using System.Net;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+
+namespace Webhook.Cli.Transfer;
+
+/// <summary>Checks an import file against a node, and applies it.</summary>
+/// <param name="api">The node.</param>
+/// <param name="discard">What happens to a cancelled subscription's events if it is reactivated with a different URL.</param>
+/// <param name="progress">Gets a line every few seconds.</param>
+internal sealed class Importer(ApiConnection api, bool? discard, TextWriter progress)
+{
+    private const int MaxConcurrency = 16;
+    private const int MaxRetries = 5;
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>Checks every row without changing anything.</summary>
+    /// <exception cref="ApiException">The file has errors, or the node is unavailable.</exception>
+    public async Task<IReadOnlyList<ImportPlan>> PlanAsync(ImportFile file)
+    {
+        var errors = file.Errors.Concat(file.Rows.SelectMany(r => ImportPlan.Check(r).Select(e => new ImportError(r.Line, e))))
+            .ToList();
+        var invalid = errors.Select(error => error.Line).ToHashSet();
+        var rows = file.Rows.Where(row => !invalid.Contains(row.Line)).ToList();
+        foreach (var same in rows.GroupBy(ImportPlan.IdOf))
+        {
+            errors.AddRange(same.Skip(1).Select(row =>
+                new ImportError(row.Line, $"id: Duplicate id; {same.Key} is also on line {same.First().Line}.")));
+        }
+
+        var plans = new ImportPlan[rows.Count];
+        await ForEachAsync(rows.Count, "Checked", async i => plans[i] = await PlanAsync(rows[i]));
+        errors.AddRange(plans.Where(plan => plan.Error is not null).Select(plan => new ImportError(plan.Line, plan.Error!)));
+        return errors.Count == 0
+            ? plans
+            : throw new ApiException("Nothing was imported. Fix these lines:")
+            {
+                FieldErrors = [.. errors.OrderBy(error => error.Line).Select(error => $"Line {error.Line}: {error.Text}")],
+            };
+    }
+
+    /// <summary>Applies the plans. One that fails gets an error, and does not stop the others.</summary>
+    public Task ApplyAsync(IReadOnlyList<ImportPlan> plans) => ForEachAsync(plans.Count, "Imported", async i =>
+    {
+        try
+        {
+            foreach (var step in plans[i].Steps)
+            {
+                var response = await RetryAsync(() => RunAsync(plans[i], step));
+                plans[i].Warning ??= response.TryGetProperty("warning", out var warning) ? warning.GetString() : null;
+            }
+        }
+        catch (Exception e) when (e is ApiException or HttpRequestException or TaskCanceledException)
+        {
+            plans[i].Error = e.Message;
+        }
+    });
+
+    /// <summary>Retries a request while a subscription is moving or the node is busy.</summary>
+    public static async Task<JsonElement> RetryAsync(Func<Task<JsonElement>> request)
+    {
+        for (var retries = 0; ; retries++)
+        {
+            try
+            {
+                return await request();
+            }
+            catch (ApiException e) when (e.IsTemporary && retries < MaxRetries)
+            {
+                await Task.Delay(RetryDelay);
+            }
+        }
+    }
+
+    private async Task<ImportPlan> PlanAsync(ImportRow row)
+    {
+        var path = ApiPath.ForSubscription(ImportPlan.IdOf(row)!);
+        JsonObject? current = null;
+        try
+        {
+            current = JsonObject.Create(await RetryAsync(() => api.GetAsync(path)));
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // The import creates it.
+        }
+
+        var plan = new ImportPlan(row, current, discard is not null);
+        try
+        {
+            if (plan.Settings.Count > 0)
+            {
+                await RetryAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
+            }
+        }
+        catch (ApiException e) when (e.Status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.RequestEntityTooLarge)
+        {
+            // Leave out the status code.
+            plan.Error = e.Message.Split(' ', 2)[1];
+        }
+
+        return plan;
+    }
+
+    private Task<JsonElement> RunAsync(ImportPlan plan, ImportStep step)
+    {
+        var path = ApiPath.ForSubscription(plan.Id);
+        return step switch
+        {
+            ImportStep.Pause => api.PostAsync($"{path}/pause"),
+            ImportStep.Resume => api.PostAsync($"{path}/resume"),
+            ImportStep.Cancel => api.DeleteAsync(path),
+            ImportStep.Reactivate when plan.HasEventsForAnotherUrl =>
+                api.PutAsync($"{path}?discard={(discard == true ? "true" : "false")}", plan.Settings),
+            _ => api.PutAsync(path, plan.Settings),
+        };
+    }
+
+    private async Task ForEachAsync(int count, string verb, Func<int, Task> work)
+    {
+        if (count == 0)
+        {
+            return;
+        }
+
+        // The first request settles whether the server gets the API key.
+        await work(0);
+        var (done, reportedAt, gate) = (1, Stopwatch.GetTimestamp(), new Lock());
+        await Parallel.ForAsync(1, count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, async (i, _) =>
+        {
+            await work(i);
+            lock (gate)
+            {
+                done++;
+                if (Stopwatch.GetElapsedTime(reportedAt) >= ProgressInterval)
+                {
+                    reportedAt = Stopwatch.GetTimestamp();
+                    progress.WriteLine($"{verb} {done} of {count} subscriptions");
+                }
+            }
+        });
+    }
+}

@@ -16,8 +16,20 @@ public sealed record SubscriptionStored(bool Created, SubscriptionView View) : I
 public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISubscriptionReply
 {
     /// <summary>
-    /// Why some events were not found, or a note that the replay continues in the background. Omitted otherwise.
+    /// How many events of the time range were left out because their payloads have expired, up to 10,000. Omitted if none were.
     /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Expired { get; init; }
+
+    /// <summary>Events delivered before this time may have expired without being counted. Omitted if all were counted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? UncountedUntil { get; init; }
+
+    /// <summary>True if the replay continues in the background, or a dry run stopped at its limit. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasMore { get; init; }
+
+    /// <summary>Explains what was left out, or is still to come. Omitted if the replay is complete.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
 }

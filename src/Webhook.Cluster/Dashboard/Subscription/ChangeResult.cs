@@ -2,6 +2,7 @@ using MudBlazor;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Operations;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -41,11 +42,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             Severity.Warning,
             $"{DisplayText.Format(replayed.Queued, "event")} queued for replay. {DisplayText.Format(gone.Count, "other")} "
                 + "could not be replayed: payloads are deleted a few days after delivery."),
-        { Detail: not null } => new(
-            Severity.Info,
-            $"{DisplayText.Format(replayed.Queued, "event")} queued for replay so far; the rest will follow in the "
-                + "background. If any are still missing later, replay again."),
-        _ => new(Severity.Success, $"{DisplayText.Format(replayed.Queued, "event")} queued for replay."),
+        _ => From(replayed, ReplayProgress.DescribeExpired(replayed)),
     };
 
     internal static ChangeResult From(EventsDropped dropped) =>
@@ -67,6 +64,14 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             Severity.Error, $"Test failed: {result.Error} Response: “{result.Excerpt}”", result.ErrorKind),
         var result => new(Severity.Error, $"Test failed: {result.Error ?? $"{StatusOf(result)}."}", result.ErrorKind),
     };
+
+    private static ChangeResult From(Replayed replayed, string? expired) => new(
+        expired is not null ? Severity.Warning : replayed.HasMore ? Severity.Info : Severity.Success,
+        $"{DisplayText.Format(replayed.Queued, "event")} queued for replay"
+            + (replayed.HasMore
+                ? " so far; the rest will follow in the background. If any are still missing later, replay again."
+                : ".")
+            + $" {expired}".TrimEnd());
 
     private static string StatusOf(PostResult result) =>
         result.Status is { } status ? HttpStatusText.Describe(status) : "No response";

@@ -64,13 +64,51 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns the events delivered at or after <paramref name="since"/> and before <paramref name="until"/>, with payloads,
-    /// oldest first.
+    /// Returns the events delivered at or after <paramref name="since"/> and before <paramref name="until"/>, oldest first. An
+    /// event's payload is empty if it has expired.
     /// </summary>
     public IAsyncEnumerable<EventAccepted> DeliveredBetweenAsync(
         string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
         DeliveriesAsync(
             subscriptionId, start, since, until, (_, a) => a.EndedAt >= since && a.EndedAt < until, cancellation);
+
+    /// <summary>
+    /// Returns the ids of the events in a time range whose deliveries retention has summarized. Erased events are omitted.
+    /// </summary>
+    /// <param name="subscriptionId">The subscription id.</param>
+    /// <param name="start">The first record of the current generation.</param>
+    /// <param name="since">The start of the range.</param>
+    /// <param name="until">The end of the range.</param>
+    /// <param name="writtenBefore">Only older records can have been summarized.</param>
+    /// <param name="cancellation">Cancels the read.</param>
+    public async IAsyncEnumerable<string> SummarizedBetweenAsync(
+        string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, DateTimeOffset writtenBefore,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        // A summary has the time of its first record.
+        var earliest = since.ToUniversalTime().AddTicks(-Math.Min(since.UtcTicks, DeliveryPolicy.MaxSummarySpan.Ticks));
+        var query = new JournalQuery(
+            subscriptionId, await journal.FindFirstSinceAsync(subscriptionId, start, earliest, cancellation),
+            await journal.FindLastUntilAsync(subscriptionId, start, until < writtenBefore ? until : writtenBefore, cancellation),
+            [JournalRecords.EventsSummarized]);
+        await foreach (var row in journal.ReadAsync(query, cancellation))
+        {
+            foreach (var e in RecordSummaries.From(row).Events)
+            {
+                if (e.EventId.Length > 0 && e.DeliveredAt >= since && e.DeliveredAt < until)
+                {
+                    yield return e.EventId;
+                }
+            }
+        }
+    }
+
+    /// <summary>Whether every delivery since a time still has a record or a summary.</summary>
+    public async Task<bool> ReachesBackToAsync(
+        string subscriptionId, long start, DateTimeOffset since, CancellationToken cancellation) =>
+        await journal.FirstAsync(new(subscriptionId, start, long.MaxValue), cancellation) is { } oldest
+        && oldest.Manifest != JournalRecords.Deleted
+        && (oldest.SequenceNumber == start || (ReadParts(oldest) is [EventsSummarized summary] && summary.At <= since));
 
     /// <summary>
     /// Returns the given events with their payloads, in delivery order. Events that are no longer in the journal are omitted.
@@ -89,6 +127,11 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 subscriptionId, from, since: null, until: DateTimeOffset.MaxValue,
                 (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), cancellation))
         {
+            if (delivered.Payload.IsEmpty)
+            {
+                continue;
+            }
+
             missing.Remove(delivered.EventId);
             yield return delivered;
             if (missing.Count == 0)
@@ -142,7 +185,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns matching deliveries with their payloads, oldest first, except for events that were dropped later. The scan
+    /// Returns matching deliveries, oldest first, except for events that were dropped later. A deleted payload is empty. The scan
     /// starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
     private async IAsyncEnumerable<EventAccepted> DeliveriesAsync(
@@ -175,10 +218,10 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                     accepted = (at, await ReadPayloadRecordAsync(subscriptionId, at, cancellation));
                 }
 
-                if ((late ?? FindPayload(accepted.Parts, delivery.Attempt.EventId)) is { } found)
-                {
-                    yield return found with { Number = delivery.Attempt.Number };
-                }
+                var found = late
+                    ?? FindPayload(accepted.Parts, delivery.Attempt.EventId)
+                    ?? new EventAccepted(delivery.Attempt.EventId, default, default);
+                yield return found with { Number = delivery.Attempt.Number };
             }
         }
     }

@@ -115,11 +115,12 @@ public sealed class Replayer(
                 return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
+            await FindExpiredAsync(id, start.Sequence, since, until, progress, cancellation);
             var delivered = Task.Run(
                 () =>
                     _sender.QueueAsync(
                         id,
-                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked.Value, shutdown.Begun),
+                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked.Value, progress, shutdown.Begun),
                         start.Latest,
                         isBackground: true,
                         _ => progress.Queued++),
@@ -127,16 +128,13 @@ public sealed class Replayer(
             continuesInBackground = await Task.WhenAny(delivered, Task.Delay(MaxWait, CancellationToken.None)) != delivered;
             if (!continuesInBackground)
             {
-                return await delivered is { } rejected ? rejected : new Replayed(progress.Queued, []);
+                return await delivered is { } rejected ? rejected : progress.ToReply();
             }
 
             _ = FinishAsync(id, progress, delivered);
-            return new Replayed(progress.Queued, [])
-            {
-                Detail =
-                    "The replay continues in the background; the count shows the events queued so far. If this node stops "
-                        + "before the replay finishes, repeat the request.",
-            };
+            return progress.ToReply(
+                "The replay continues in the background; the count shows the events queued so far. If this node stops before "
+                    + "the replay finishes, repeat the request.");
         }
         finally
         {
@@ -164,16 +162,35 @@ public sealed class Replayer(
             return start.Rejection;
         }
 
-        var count = parked.Value.Count;
-        await foreach (var _ in DistinctDeliveredAsync(id, start.Value.Sequence, since, until, parked.Value, cancellation))
+        var (first, progress) = (start.Value.Sequence, new ReplayProgress { Queued = parked.Value.Count });
+        await FindExpiredAsync(id, first, since, until, progress, cancellation);
+        await foreach (var _ in DistinctDeliveredAsync(id, first, since, until, parked.Value, progress, cancellation))
         {
-            if (++count >= MaxCount)
+            if (++progress.Queued >= MaxCount)
             {
-                return new Replayed(count, []) { Detail = "Counting stopped at the limit; there may be more events." };
+                return progress.ToReply("Counting stopped at the limit; there may be more events.");
             }
         }
 
-        return new Replayed(count, []);
+        return progress.ToReply();
+    }
+
+    /// <summary>Notes the events of a range that retention has already removed.</summary>
+    private async Task FindExpiredAsync(
+        string id, long start, DateTimeOffset since, DateTimeOffset until, ReplayProgress progress,
+        CancellationToken cancellation)
+    {
+        var expiredBefore = clock.GetUtcNow() - policy.Retention;
+        await foreach (var eventId in
+            history.SummarizedBetweenAsync(id, start, since, until, expiredBefore, cancellation).Take(MaxCount))
+        {
+            progress.AddExpired(eventId);
+        }
+
+        if (since < expiredBefore && !await history.ReachesBackToAsync(id, start, since, cancellation))
+        {
+            progress.UncountedUntil = Earlier(until, expiredBefore);
+        }
     }
 
     private static DateTimeOffset Earlier(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;
@@ -210,20 +227,27 @@ public sealed class Replayer(
             held.Events.Where(e => e.AcceptedAt >= since && e.AcceptedAt < until).Select(e => e.EventId).ToHashSet());
     }
 
-    /// <summary>Returns each event delivered in the range once, except for the <paramref name="parked"/> events.</summary>
+    /// <summary>Returns each event delivered in the range once, except for expired and parked events.</summary>
     private async IAsyncEnumerable<EventAccepted> DistinctDeliveredAsync(
         string id,
         long start,
         DateTimeOffset since,
         DateTimeOffset until,
         IReadOnlyCollection<string> parked,
+        ReplayProgress progress,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         var seen = new HashSet<string>(parked, StringComparer.Ordinal);
         await foreach (var delivered in history.DeliveredBetweenAsync(id, start, since, until, cancellation))
         {
-            if (seen.Add(delivered.EventId))
+            if (delivered.Payload.IsEmpty)
             {
+                progress.AddExpired(delivered.EventId);
+            }
+            else if (seen.Add(delivered.EventId))
+            {
+                // An earlier replay has kept this event's payload, although its first delivery has expired.
+                progress.RemoveExpired(delivered.EventId);
                 yield return delivered;
             }
         }
@@ -258,10 +282,5 @@ public sealed class Replayer(
                 "Subscription {Id}: time range replay stopped after {Events} events; repeat it to queue the rest: {Fault}",
                 id, progress.Queued, error);
         }
-    }
-
-    private sealed class ReplayProgress
-    {
-        public int Queued { get; set; }
     }
 }

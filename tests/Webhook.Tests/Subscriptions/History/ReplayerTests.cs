@@ -28,6 +28,41 @@ public sealed class ReplayerTests
         Assert.Equal(ids.Take(Events), ids.Skip(Events));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_replay_counts_the_events_whose_payloads_have_expired_and_a_new_id_delivers_them_again(bool isDryRun)
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", endpoint.Url);
+        await DeliverAsync(node, "old-1", "old-2", "old-3");
+        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await DeliverAsync(node, "new-1", "old-1:resent-1");
+
+        var reply = await ReplayAsync(node, DateTimeOffset.UtcNow.AddDays(-5), isDryRun);
+        Assert.Equal(3, reply.GetProperty("expired").GetInt32());
+        Assert.Contains("expired", reply.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        Assert.False(reply.TryGetProperty("uncounted_until", out _));
+        await endpoint.CountAsync(isDryRun ? 5 : 7);
+    }
+
+    [Fact]
+    public async Task A_range_beyond_the_delivery_statements_says_that_it_could_not_count_and_a_complete_range_says_nothing()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", endpoint.Url);
+        await DeliverAsync(node, "old-1");
+        var since = DateTimeOffset.UtcNow.AddDays(-5);
+        Assert.Equal("""{"queued":1,"not_found":[]}""", $"{await ReplayAsync(node, since, isDryRun: true)}");
+
+        // The first sweep summarizes the event, and the second deletes the summary.
+        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5_000));
+        Assert.True((await ReplayAsync(node, since, isDryRun: true)).GetProperty("uncounted_until").GetDateTimeOffset() > since);
+    }
+
     [Fact]
     public async Task Replay_larger_than_the_queue_limit_completes_and_leaves_room_for_new_events()
     {
@@ -58,5 +93,18 @@ public sealed class ReplayerTests
         await node.SendAsync("customer-1", "new");
         answers.Set();
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == (6 * limit) + 1, "all are delivered again, and the new one");
+    }
+
+    private static Task<JsonElement> ReplayAsync(ApiNode node, DateTimeOffset since, bool isDryRun) =>
+        node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", JsonSerializer.Serialize(new { since, dry_run = isDryRun }));
+
+    private static async Task DeliverAsync(ApiNode node, params string[] eventIds)
+    {
+        foreach (var eventId in eventIds)
+        {
+            await node.SendAsync("customer-1", eventId);
+        }
+
+        await node.AwaitAsync("customer-1", view => view.GetProperty("undelivered").GetInt32() == 0, "all are delivered");
     }
 }

@@ -1,0 +1,51 @@
+using System.Collections.Concurrent;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Subscriptions.History;
+
+/// <summary>What a time range replay has queued and left out so far.</summary>
+internal sealed class ReplayProgress
+{
+    private readonly ConcurrentDictionary<string, bool> _expired = new(StringComparer.Ordinal);
+
+    public int Queued { get; set; }
+
+    public DateTimeOffset? UncountedUntil { get; set; }
+
+    /// <summary>Says what a replay left out; null if nothing expired.</summary>
+    public static string? DescribeExpired(Replayed replayed)
+    {
+        var count = replayed.Expired >= Replayer.MaxCount || replayed.UncountedUntil is not null ? "At least " : "";
+        return replayed switch
+        {
+            { Expired: 1 } => $"{count}1 event in this range cannot be replayed, because its payload has expired.",
+            { Expired: > 1 } =>
+                $"{count}{replayed.Expired:N0} events in this range cannot be replayed, because their payloads have expired.",
+            { UncountedUntil: { } until } =>
+                $"Events delivered before {until.UtcDateTime:yyyy-MM-dd HH:mm} UTC may have expired, and cannot be replayed.",
+            _ => null,
+        };
+    }
+
+    public void AddExpired(string eventId)
+    {
+        if (_expired.Count < Replayer.MaxCount)
+        {
+            _expired[eventId] = true;
+        }
+    }
+
+    public void RemoveExpired(string eventId) => _expired.TryRemove(eventId, out _);
+
+    /// <param name="more">Explains why the count is not final; null if it is.</param>
+    public Replayed ToReply(string? more = null)
+    {
+        var reply = new Replayed(Queued, [])
+        {
+            Expired = _expired.Count,
+            UncountedUntil = UncountedUntil,
+            HasMore = more is not null,
+        };
+        return reply with { Detail = $"{DescribeExpired(reply)} {more}".Trim() is { Length: > 0 } detail ? detail : null };
+    }
+}

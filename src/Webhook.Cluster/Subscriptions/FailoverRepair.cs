@@ -106,7 +106,7 @@ internal sealed partial class FailoverRepair(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Subscription {Subscription}: resent {Count} events from memory to the subscription's new node. The database had lost them"
+        "Subscription {Subscription}: resent {Count} lost events from memory to the subscription's new node"
     )]
     private partial void LogResent(string subscription, int count);
 

@@ -223,7 +223,6 @@ internal sealed partial class ClusterJoinService(
     private async Task<bool> HeartbeatAsync(
         string self, string process, OwnHeartbeats heartbeats, HashSet<string> peers, CancellationToken stopping)
     {
-        // Confirm only what finished in time: a commit that is cancelled while it waits for a standby reports success.
         if (await TryAsync<long?>(async token => await members.HeartbeatAsync(self, process, Check, token), stopping)
             is not { } seenAt)
         {
@@ -320,6 +319,8 @@ internal sealed partial class ClusterJoinService(
         try
         {
             var result = await work(timeout.Token).WaitAsync(timeout.Token);
+            // A commit that is cancelled while it waits for a synchronous standby reports success.
+            timeout.Token.ThrowIfCancellationRequested();
             _warnedAt = null;
             return result;
         }

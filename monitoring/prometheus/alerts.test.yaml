@@ -218,3 +218,41 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, database: db/stuck }
             exp_annotations: { summary: 'The oldest event in the outbox in db/stuck has been unsent for 16m 0s.', runbook: docs/monitoring.md#webhookoutboxstuck }
+
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_outbox_resent_total{receipt="duplicate",job="restarted"}', values: '0x9 50x80' }
+      - { series: 'webhook_outbox_recovered_total{job="restarted"}', values: '0x90' }
+      - { series: 'webhook_outbox_recovered_total{job="running"}', values: '0x9 7x80' }
+      - { series: 'webhook_outbox_recovered_total{job="started-late"}', values: '_x10 7x80' }
+      - { series: 'webhook_outbox_unrecoverable_total{job="running"}', values: '0x9 1x80' }
+    alert_rule_test:
+      - { eval_time: 9m, alertname: WebhookOutboxRecoveredEvents, exp_alerts: [] }
+      - eval_time: 12m
+        alertname: WebhookOutboxRecoveredEvents
+        exp_alerts:
+          - exp_labels: { severity: warning, job: running }
+            exp_annotations: { summary: 'The cluster had lost accepted events, and the outbox of running has resent them.', runbook: docs/monitoring.md#webhookoutboxrecoveredevents }
+          - exp_labels: { severity: warning, job: started-late }
+            exp_annotations: { summary: 'The cluster had lost accepted events, and the outbox of started-late has resent them.', runbook: docs/monitoring.md#webhookoutboxrecoveredevents }
+      - { eval_time: 80m, alertname: WebhookOutboxRecoveredEvents, exp_alerts: [] }
+      - { eval_time: 9m, alertname: WebhookOutboxCannotRecover, exp_alerts: [] }
+      - eval_time: 80m
+        alertname: WebhookOutboxCannotRecover
+        exp_alerts:
+          - exp_labels: { severity: critical, job: running }
+            exp_annotations: { summary: 'The cluster has lost events that the outbox of running no longer keeps.', runbook: docs/monitoring.md#webhookoutboxcannotrecover }
+
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_outbox_sent_total{receipt="accepted",job="emptied"}', values: '0+10x60 600x30' }
+      - { series: 'webhook_outbox_sent_total{receipt="no_subscription",job="emptied"}', values: '0+90x60 5500+100x30' }
+      - { series: 'webhook_outbox_sent_total{receipt="accepted",job="busier"}', values: '0+10x60 700+100x30' }
+      - { series: 'webhook_outbox_sent_total{receipt="no_subscription",job="busier"}', values: '0+90x60 6300+900x30' }
+    alert_rule_test:
+      - { eval_time: 60m, alertname: WebhookNoSubscriptionSurge, exp_alerts: [] }
+      - eval_time: 70m
+        alertname: WebhookNoSubscriptionSurge
+        exp_alerts:
+          - exp_labels: { severity: critical, job: emptied }
+            exp_annotations: { summary: 'The share of events from emptied that are rejected as NoSubscription has risen sharply.', runbook: docs/monitoring.md#webhooknosubscriptionsurge }

@@ -156,3 +156,30 @@ groups:
         annotations:
           summary: "The oldest event in the outbox in {{ $labels.database }} has been unsent for {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#webhookoutboxstuck
+
+      - alert: WebhookOutboxRecoveredEvents
+        # The second part covers a service that resends before its first scrape.
+        expr: sum by (job) (increase(webhook_outbox_recovered_total[1h]) > 0 or (webhook_outbox_recovered_total > 0 unless last_over_time(webhook_outbox_recovered_total[1d] offset 1h)))
+        labels: { severity: warning }
+        annotations:
+          summary: "The cluster had lost accepted events, and the outbox of {{ $labels.job }} has resent them."
+          runbook: docs/monitoring.md#webhookoutboxrecoveredevents
+
+      - alert: WebhookOutboxCannotRecover
+        expr: sum by (job) (increase(webhook_outbox_unrecoverable_total[1d]) > 0 or (webhook_outbox_unrecoverable_total > 0 unless last_over_time(webhook_outbox_unrecoverable_total[1d] offset 1d)))
+        labels: { severity: critical }
+        annotations:
+          summary: "The cluster has lost events that the outbox of {{ $labels.job }} no longer keeps."
+          runbook: docs/monitoring.md#webhookoutboxcannotrecover
+
+      - alert: WebhookNoSubscriptionSurge
+        # Customers without webhooks cause NoSubscription all day, so compare shares rather than counts.
+        expr: |
+          sum by (job) (increase(webhook_outbox_sent_total{receipt="no_subscription"}[15m])) > 10
+          and
+          1 - sum by (job) (increase(webhook_outbox_sent_total{receipt="no_subscription"}[15m])) / sum by (job) (increase(webhook_outbox_sent_total[15m]))
+          < 0.5 * (1 - sum by (job) (increase(webhook_outbox_sent_total{receipt="no_subscription"}[1d] offset 15m)) / sum by (job) (increase(webhook_outbox_sent_total[1d] offset 15m)))
+        labels: { severity: critical }
+        annotations:
+          summary: "The share of events from {{ $labels.job }} that are rejected as NoSubscription has risen sharply."
+          runbook: docs/monitoring.md#webhooknosubscriptionsurge

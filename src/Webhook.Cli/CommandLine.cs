@@ -99,6 +99,7 @@ internal static class CommandLine
             EventCommands.Create(),
             LearnerCommands.Create(),
             AuditCommands.Create(),
+            OutboxCommands.Create(),
             DatabaseCommands.Create(createNode, createVerifier),
             MailCommands.Create(),
             CertificateCommands.Create(),

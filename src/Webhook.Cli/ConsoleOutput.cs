@@ -135,6 +135,9 @@ internal static class ConsoleOutput
         NextPageHint(page, "--before");
     }
 
+    public static void OutboxList(JsonElement list) =>
+        Rows([.. list.GetProperty("outboxes").EnumerateArray()], "id", "status", "resending", "checked_until", "updated_at");
+
     /// <summary>Prints an event with its payload and attempts. The curl and PowerShell commands are never wrapped.</summary>
     public static void Event(JsonElement detail)
     {

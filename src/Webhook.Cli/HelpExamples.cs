@@ -45,6 +45,7 @@ internal static class HelpExamples
         "webhook event statement acme --since 2026-11-01 --until 2026-12-01",
         "webhook learner erase --email ann@example.com --dry-run",
         "webhook audit list --subscription acme --since 2026-12-25",
+        "webhook outbox list",
         "webhook cluster show",
         "webhook cluster leave -a 10.1.0.7:4053",
         "webhook cluster status --url https://node-2.example.com",

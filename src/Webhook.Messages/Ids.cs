@@ -17,6 +17,8 @@ public static class Ids
     /// <summary>Like <see cref="CheckSubscriptionId"/>, but also allows <see cref="Operations"/>.</summary>
     internal static string? CheckAnySubscriptionId(string? id) => id == Operations ? null : CheckSubscriptionId(id);
 
+    internal static string? CheckOutboxId(string? id) => Check(id, "._-", allowLeading: false);
+
     /// <summary>Validates an event id. Returns an error message, or null if the id is valid.</summary>
     public static string? CheckEventId(string? id) => Check(id, "_:-", allowLeading: true);
 

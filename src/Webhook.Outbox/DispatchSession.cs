@@ -12,13 +12,13 @@ namespace Webhook.Outbox;
 /// </summary>
 /// <param name="table">The outbox table.</param>
 /// <param name="sender">Sends events to the cluster.</param>
-/// <param name="report">Called for each receipt, after it has been recorded.</param>
+/// <param name="reporter">Gets each receipt, after it has been recorded.</param>
 /// <param name="end">
 /// Stops the session. Events whose receipts have not been recorded stay in the table, and are sent again later; the cluster
 /// deduplicates them.
 /// </param>
 internal sealed class DispatchSession(
-    OutboxTable table, ILessonEventSender sender, Action<SentEvent> report, CancellationToken end)
+    OutboxTable table, ILessonEventSender sender, ReceiptReporter reporter, CancellationToken end) : IDisposable
 {
     /// <summary>The maximum number of active subscriptions, and also of events buffered in memory.</summary>
     private const int MaxInMemory = 10_000;
@@ -36,11 +36,75 @@ internal sealed class DispatchSession(
     private readonly List<SentEvent> _done = [];
     private readonly Queue<SentEvent> _rejected = new();
 
+    /// <summary>Keeps <see cref="PauseAsync"/>, which another task calls, out of a step.</summary>
+    private readonly SemaphoreSlim _turn = new(1);
+
+    private volatile bool _isPaused;
     private long _rewoundAt;
+    private int _inFlight;
+    private long _sendingSince;
+    private long _lastReceiptAt;
+
+    /// <summary>The <see cref="Stopwatch"/> timestamp of the latest receipt; 0 if there was none.</summary>
+    public long LastReceiptAt => Volatile.Read(ref _lastReceiptAt);
+
+    /// <summary>How long events have been in flight without any receipt.</summary>
+    public TimeSpan Silence => Volatile.Read(ref _inFlight) == 0
+        ? TimeSpan.Zero
+        : Stopwatch.GetElapsedTime(Math.Max(LastReceiptAt, Volatile.Read(ref _sendingSince)));
+
+    /// <summary>Whether the tables have proved usable: a receipt was recorded, or a step found nothing to send.</summary>
+    public bool IsWorking { get; private set; }
 
     /// <summary>Records the receipts that have arrived, and starts sending more events.</summary>
     /// <returns>Whether there was any work.</returns>
     public async Task<bool> StepAsync()
+    {
+        await _turn.WaitAsync(end).ConfigureAwait(false);
+        try
+        {
+            return !_isPaused && await StepCoreAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    /// <summary>
+    /// Cancels the sends in flight, and discards the receipts that are not recorded yet, because they may come from a database
+    /// that has since lost their events. The events stay in the table, and are sent after <see cref="Resume"/>.
+    /// </summary>
+    public async Task PauseAsync()
+    {
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            _isPaused = true;
+            await StopSendingAsync().ConfigureAwait(false);
+            _receipts.Clear();
+            _done.Clear();
+            _rejected.Clear();
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public void Resume() => _isPaused = false;
+
+    /// <summary>Records the remaining receipts after the session was stopped. Database errors are ignored.</summary>
+    public async Task EndAsync()
+    {
+        await StopSendingAsync().ConfigureAwait(false);
+        using var limit = new CancellationTokenSource(StopTimeout);
+        await ((Task)RecordReceiptsAsync(limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    public void Dispose() => _turn.Dispose();
+
+    private async Task<bool> StepCoreAsync()
     {
         // Note the positions first, so that every event before them has left the table when they are compared with it.
         var positions = table.Kept is not null && Stopwatch.GetElapsedTime(_rewoundAt) >= RewindInterval
@@ -48,12 +112,14 @@ internal sealed class DispatchSession(
             : null;
         var hasReceipts = await RecordReceiptsAsync(end).ConfigureAwait(false);
         var hasRewound = positions is { Count: > 0 } && await RewindAsync(positions).ConfigureAwait(false);
-        return await SendMoreAsync().ConfigureAwait(false) || hasReceipts || hasRewound;
+        var hasEvents = await SendMoreAsync().ConfigureAwait(false);
+        IsWorking |= hasReceipts || _queues.Count == 0;
+        return hasEvents || hasReceipts || hasRewound;
     }
 
-    /// <summary>Records the remaining receipts after the session was stopped. Database errors are ignored.</summary>
-    public async Task EndAsync()
+    private async Task StopSendingAsync()
     {
+        await Task.WhenAll(_queues.Values.Select(queue => queue.Stop.CancelAsync())).ConfigureAwait(false);
         await Task.WhenAll(_queues.Values.Select(queue => queue.Sending)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         foreach (var queue in _queues.Values)
         {
@@ -61,8 +127,6 @@ internal sealed class DispatchSession(
         }
 
         _queues.Clear();
-        using var limit = new CancellationTokenSource(StopTimeout);
-        await ((Task)RecordReceiptsAsync(limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private async Task<bool> RecordReceiptsAsync(CancellationToken cancellation)
@@ -84,12 +148,12 @@ internal sealed class DispatchSession(
 
         var hasReceipts = _done.Count + _rejected.Count > 0;
         await table.RemoveAsync(_done, cancellation).ConfigureAwait(false);
-        _done.ForEach(report);
+        _done.ForEach(reporter.Report);
         _done.Clear();
         while (_rejected.TryPeek(out var next))
         {
             await table.MarkRejectedAsync(next.Stored.Id, (Rejected)next.Receipt, cancellation).ConfigureAwait(false);
-            report(_rejected.Dequeue());
+            reporter.Report(_rejected.Dequeue());
         }
 
         foreach (var (subscription, queue) in ended)
@@ -142,6 +206,12 @@ internal sealed class DispatchSession(
         }
 
         var events = await table.ReadAsync(_queues.Keys, end).ConfigureAwait(false);
+        if (events.FindAll(stored => stored.Kept == KeptRow.OtherEvent) is { Count: > 0 } reused)
+        {
+            reporter.ReportIdReset(table.DatabaseName);
+            await table.Kept!.MoveAsideAsync(reused.ConvertAll(stored => stored.Id), end).ConfigureAwait(false);
+        }
+
         foreach (var group in events.GroupBy(stored => stored.Event.SubscriptionId, StringComparer.Ordinal))
         {
             var queue = new SubscriptionQueue(group, CancellationTokenSource.CreateLinkedTokenSource(end));
@@ -156,11 +226,11 @@ internal sealed class DispatchSession(
     {
         try
         {
-            while (queue.Unsent.TryDequeue(out var next))
+            while (!stop.IsCancellationRequested && queue.Unsent.TryDequeue(out var next))
             {
                 queue.Position = next.Id;
                 var start = Stopwatch.GetTimestamp();
-                var receipt = await sender.SendAsync(next.Event, stop).ConfigureAwait(false);
+                var receipt = await SendOneAsync(next.Event, stop).ConfigureAwait(false);
                 if (receipt is Rejected { Reason: RejectReason.OutboxFull or RejectReason.Overloaded })
                 {
                     // Leave the event in the table and retry after the backoff.
@@ -180,6 +250,26 @@ internal sealed class DispatchSession(
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The event stays in the table and will be read again.
+        }
+    }
+
+    private async Task<Receipt> SendOneAsync(RenderedEvent rendered, CancellationToken stop)
+    {
+        if (Volatile.Read(ref _inFlight) == 0)
+        {
+            Volatile.Write(ref _sendingSince, Stopwatch.GetTimestamp());
+        }
+
+        Interlocked.Increment(ref _inFlight);
+        try
+        {
+            var receipt = await sender.SendAsync(rendered, stop).ConfigureAwait(false);
+            Volatile.Write(ref _lastReceiptAt, Stopwatch.GetTimestamp());
+            return receipt;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _inFlight);
         }
     }
 

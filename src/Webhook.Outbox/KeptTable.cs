@@ -1,3 +1,4 @@
+using System.Globalization;
 using Webhook.Messages;
 
 namespace Webhook.Outbox;
@@ -10,12 +11,19 @@ namespace Webhook.Outbox;
 internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
 {
     /// <summary>
-    /// An expression that is null unless the outbox row <c>e</c> is a copy of a kept row. A scalar subquery, because PostgreSQL
+    /// An expression for the <see cref="KeptRow"/> of the outbox row <c>e</c>, or null. A scalar subquery, because PostgreSQL
     /// may run a join or <c>EXISTS</c> by reading the whole table.
     /// </summary>
-    public const string KeptId =
-        "(SELECT k.id FROM lesson_outbox_kept k "
-            + "WHERE k.id = e.id AND k.subscription_id = e.subscription_id AND k.event_id = e.event_id)";
+    public const string KeptAs =
+        $"(SELECT CASE WHEN {IsOtherEvent} THEN 3 WHEN k.accepted THEN 2 ELSE 1 END FROM lesson_outbox_kept k WHERE k.id = e.id)";
+
+    /// <summary>Subtracted from a kept row's id when a new event needs it. Moved rows still sort first, and in order.</summary>
+    private const long IdShift = 1L << 48;
+
+    /// <summary>Spares a backlog of new events the lookup in <see cref="KeptAs"/>.</summary>
+    private const string MayBeKept = "e.id <= (SELECT max(id) FROM lesson_outbox_kept)";
+
+    private const string IsOtherEvent = "k.subscription_id <> e.subscription_id OR k.event_id <> e.event_id";
 
     private const string EventColumns = "id, subscription_id, event_id, payload, trace_parent";
 
@@ -29,15 +37,18 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     {
         return sql.ForRows(Ids(isResent: false, isAccepted: true), rows => Insert(rows, "TRUE"))
             + sql.ForRows(Ids(isResent: false, isAccepted: false), rows => Insert(rows, "FALSE"))
-            + sql.ForRows(
-                Ids(isResent: true, isAccepted: true),
-                rows => $"UPDATE lesson_outbox_kept SET accepted = TRUE WHERE {rows} AND NOT accepted");
+            + sql.ForRows(Ids(isResent: true, isAccepted: true), rows => Renew(rows, "TRUE"))
+            + sql.ForRows(Ids(isResent: true, isAccepted: false), rows => Renew(rows, "accepted"));
+
+        // A backup from between two receipts may lack the event, so a checkpoint must be compared with the latest one.
+        string Renew(string rows, string accepted) =>
+            $"UPDATE lesson_outbox_kept SET accepted = {accepted}, received_at = {sql.Now} WHERE {rows}";
 
         IEnumerable<long> Ids(bool isResent, bool isAccepted) =>
             events.Where(sent => sent.Stored.IsResent == isResent && (sent.Receipt is not Rejected) == isAccepted)
                 .Select(sent => sent.Stored.Id);
 
-        // An id is already taken only if two dispatchers overlap or the outbox's ids were reset. The newer event wins.
+        // An id is already taken only if two dispatchers overlap. See MoveAsideAsync for ids that were reset.
         string Insert(string rows, string accepted) => sql.InsertOrReplaceKept(
             $"lesson_outbox_kept ({EventColumns}, accepted, received_at) "
                 + $"SELECT {EventColumns}, {accepted}, {sql.Now} FROM lesson_outbox WHERE {rows}");
@@ -46,42 +57,60 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     public Task CreateAsync(CancellationToken cancellation) =>
         database.CreateTableAsync("lesson_outbox_kept", sql => sql.CreateKeptTable, cancellation);
 
-    /// <summary>Copies kept events to the outbox, oldest first, in short transactions that do not hold up the service.</summary>
-    /// <param name="since">The earliest first receipt.</param>
+    /// <summary>Copies kept events to the outbox.</summary>
+    /// <param name="since">The earliest receipt.</param>
     /// <param name="subscriptions">The subscriptions whose events to copy, accepted or not; null for all accepted events.</param>
     /// <param name="cancellation">Cancels the remaining batches.</param>
-    /// <returns>The number of events that were not in the outbox already.</returns>
-    public async Task<int> ResendAsync(DateTimeOffset since, IReadOnlySet<string>? subscriptions, CancellationToken cancellation)
+    /// <returns>The number of events that were not in the outbox already, and of those left out, by subscription.</returns>
+    public async Task<(int Queued, Dictionary<string, int> Skipped)> ResendAsync(
+        DateTimeOffset since, IReadOnlySet<string>? subscriptions, CancellationToken cancellation)
     {
-        // Fix the range first, or events that are kept meanwhile could prolong the loop indefinitely. Counting makes
-        // PostgreSQL use the index on received_at instead of scanning by id for the first match.
-        var range = await database.ReadAsync(
-            sql => "SELECT coalesce(min(id), 1), coalesce(max(id), 0), count(*) FROM lesson_outbox_kept "
-                + $"WHERE received_at >= {sql.Literal(since)}",
-            [], row => (row.GetInt64(0), row.GetInt64(1)), cancellation).ConfigureAwait(false);
-        var (next, last) = range[0];
-        var queued = 0;
-        while (next <= last)
+        var skipped = new Dictionary<string, int>(StringComparer.Ordinal);
+        return (await CopyAsync(since, DateTimeOffset.MaxValue, IsWanted, cancellation).ConfigureAwait(false), skipped);
+
+        bool IsWanted(string subscription, bool wasAccepted)
         {
-            // Filtering the batch here rather than in SQL bounds the rows that each query reads.
-            var batch = await database.ReadAsync(
-                sql => $"SELECT id, subscription_id, accepted, received_at >= {sql.Literal(since)} FROM lesson_outbox_kept "
-                    + $"WHERE id BETWEEN @next AND @last ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
-                [("next", next), ("last", last)],
-                row => (
-                    Id: row.GetInt64(0),
-                    IsWanted: row.GetBoolean(3) && (subscriptions?.Contains(row.GetString(1)) ?? row.GetBoolean(2))),
-                cancellation).ConfigureAwait(false);
-            var ids = batch.Where(row => row.IsWanted).Select(row => row.Id).ToList();
-            if (ids.Count > 0)
+            var isWanted = subscriptions?.Contains(subscription) ?? wasAccepted;
+            if (!isWanted)
             {
-                queued += await database.WriteAsync(sql => Copy(sql, ids), [], cancellation).ConfigureAwait(false);
+                skipped[subscription] = skipped.GetValueOrDefault(subscription) + 1;
             }
 
-            next = (batch.Count == 0 ? last : batch[^1].Id) + 1;
+            return isWanted;
+        }
+    }
+
+    /// <summary>Copies all events of a period to the outbox, accepted or not. Returns how many were not there already.</summary>
+    public Task<int> ResendAllAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
+        CopyAsync(since, until, (_, _) => true, cancellation);
+
+    public async Task<bool> HasReceiptsAsync(DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
+        await database.ReadIdsAsync(
+            sql => $"SELECT id FROM lesson_outbox_kept WHERE {Between(sql, since, until)} ORDER BY received_at LIMIT 1",
+            cancellation).ConfigureAwait(false) is not [];
+
+    /// <summary>Counts the resent events that have no receipt yet.</summary>
+    public async Task<long> CountUnsentCopiesAsync(CancellationToken cancellation) =>
+        (await database.ReadIdsAsync(
+            _ => "SELECT count(*) FROM lesson_outbox e WHERE e.expires_at IS NULL "
+                + $"AND {MayBeKept} AND {KeptAs} < {(int)KeptRow.OtherEvent}",
+            cancellation).ConfigureAwait(false))[0];
+
+    /// <summary>Frees the ids of kept rows for new events, which got the same ids after the id sequence was reset.</summary>
+    public async Task MoveAsideAsync(IReadOnlyCollection<long> ids, CancellationToken cancellation)
+    {
+        var targets = string.Join(',', ids.Select(id => (id - IdShift).ToString(CultureInfo.InvariantCulture)));
+        var taken = await database.ReadIdsAsync(_ => $"SELECT id FROM lesson_outbox_kept WHERE id IN ({targets})", cancellation)
+            .ConfigureAwait(false);
+        if (taken.Count > 0)
+        {
+            // The sequence was reset before.
+            await MoveAsideAsync(taken, cancellation).ConfigureAwait(false);
         }
 
-        return queued;
+        await database.WriteAsync(
+            sql => sql.ForRows(ids, rows => $"UPDATE lesson_outbox_kept SET id = id - {IdShift} WHERE {rows}"), [], cancellation)
+            .ConfigureAwait(false);
     }
 
     /// <summary>Deletes one batch of expired events.</summary>
@@ -103,6 +132,51 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
 
         return ids.Count == OutboxDatabase.BatchSize;
     }
+
+    /// <summary>Copies events oldest first, in short transactions that do not hold up the service.</summary>
+    private async Task<int> CopyAsync(
+        DateTimeOffset since, DateTimeOffset until, Func<string, bool, bool> isWanted, CancellationToken cancellation)
+    {
+        // A copy would be skipped if an unsent event had its id.
+        while (await database.ReadIdsAsync(
+                _ => $"SELECT e.id FROM lesson_outbox e WHERE {MayBeKept} AND {KeptAs} = {(int)KeptRow.OtherEvent} "
+                    + $"LIMIT {OutboxDatabase.BatchSize}",
+                cancellation).ConfigureAwait(false) is { Count: > 0 } taken)
+        {
+            await MoveAsideAsync(taken, cancellation).ConfigureAwait(false);
+        }
+
+        // Fix the range first, or events that are kept meanwhile could prolong the loop indefinitely. Counting makes
+        // PostgreSQL use the index on received_at instead of scanning by id for the first match.
+        var range = await database.ReadAsync(
+            sql => "SELECT coalesce(min(id), 1), coalesce(max(id), 0), count(*) FROM lesson_outbox_kept "
+                + $"WHERE {Between(sql, since, until)}",
+            [], row => (row.GetInt64(0), row.GetInt64(1)), cancellation).ConfigureAwait(false);
+        var (next, last) = range[0];
+        var queued = 0;
+        while (next <= last)
+        {
+            // Filtering the batch here rather than in SQL bounds the rows that each query reads.
+            var batch = await database.ReadAsync(
+                sql => $"SELECT id, subscription_id, accepted, {Between(sql, since, until)} FROM lesson_outbox_kept "
+                    + $"WHERE id BETWEEN @next AND @last ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
+                [("next", next), ("last", last)],
+                row => (Id: row.GetInt64(0), IsWanted: row.GetBoolean(3) && isWanted(row.GetString(1), row.GetBoolean(2))),
+                cancellation).ConfigureAwait(false);
+            var ids = batch.Where(row => row.IsWanted).Select(row => row.Id).ToList();
+            if (ids.Count > 0)
+            {
+                queued += await database.WriteAsync(sql => Copy(sql, ids), [], cancellation).ConfigureAwait(false);
+            }
+
+            next = (batch.Count == 0 ? last : batch[^1].Id) + 1;
+        }
+
+        return queued;
+    }
+
+    private static string Between(SqlDialect sql, DateTimeOffset since, DateTimeOffset until) =>
+        $"(received_at >= {sql.Literal(since)} AND received_at <= {sql.Literal(until)})";
 
     private static string Copy(SqlDialect sql, List<long> ids) => sql.ForRows(
         ids,

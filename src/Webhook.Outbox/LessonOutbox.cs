@@ -20,6 +20,8 @@ public sealed class LessonOutbox
     /// <summary>Longer payloads are truncated. They are rejected as too large either way.</summary>
     private const int MaxStoredBytes = (4 * Limits.PayloadBytes) + 1;
 
+    private const int MaxSkippedLogged = 100;
+
     private readonly IReadOnlyList<OutboxTable> _tables;
     private readonly ILogger _logger = NullLogger.Instance;
 
@@ -132,15 +134,15 @@ public sealed class LessonOutbox
     }
 
     /// <summary>
-    /// Queues accepted events again, after the cluster's database was restored or failed over. The background service then sends
-    /// them in their original order, from whichever instance holds the lease.
+    /// Queues accepted events again, for a loss that <see cref="LessonOutboxOptions.AutoResend"/> does not cover. The background
+    /// service then sends them in their original order, from whichever instance holds the lease.
     /// </summary>
     /// <remarks>
     /// Events outside the cluster's deduplication window are delivered again, with the same <c>webhook-id</c>. Events that were
     /// only ever rejected as <see cref="RejectReason.NoSubscription"/> are left out; name their subscriptions to resend them.
     /// If the call fails, some events may already be queued, and it is safe to repeat it.
     /// </remarks>
-    /// <param name="since">Resends events whose first receipt was at or after this time, by the database's clock.</param>
+    /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="cancellation">Stops queuing events.</param>
     /// <returns>The number of events queued in all databases, excluding events that were already queued.</returns>
     /// <exception cref="InvalidOperationException"><see cref="LessonOutboxOptions.KeepAccepted"/> is not set.</exception>
@@ -151,7 +153,7 @@ public sealed class LessonOutbox
     /// Queues the kept events of the named subscriptions again, including events that were rejected as
     /// <see cref="RejectReason.NoSubscription"/>. Use it after recreating subscriptions that a restore lost.
     /// </summary>
-    /// <param name="since">Resends events whose first receipt was at or after this time, by the database's clock.</param>
+    /// <param name="since">Resends events whose latest receipt was at or after this time, by the database's clock.</param>
     /// <param name="subscriptions">The subscription ids. No other subscription's events are resent.</param>
     /// <param name="cancellation">Stops queuing events.</param>
     /// <returns>The number of events queued.</returns>
@@ -210,12 +212,19 @@ public sealed class LessonOutbox
         }
 
         var total = 0;
-        foreach (var kept in _tables.Select(table => table.Kept).OfType<KeptTable>())
+        foreach (var table in _tables.Where(table => table.Kept is not null))
         {
-            var queued = await kept.ResendAsync(since, subscriptions, cancellation).ConfigureAwait(false);
+            var kept = table.Kept!;
+            var (queued, skipped) = await kept.ResendAsync(since, subscriptions, cancellation).ConfigureAwait(false);
             SignalAdded();
             total += queued;
             OutboxLog.Queued(_logger, queued, since, kept.DatabaseName);
+            if (subscriptions is null)
+            {
+                ReportSkipped(skipped, kept.DatabaseName);
+                await table.Checkpoints.ClearIncompleteAsync(cancellation).ConfigureAwait(false);
+            }
+
             if (DateTimeOffset.UtcNow - since > kept.Retention)
             {
                 OutboxLog.ResendIncomplete(_logger, since, kept.DatabaseName, kept.Retention);
@@ -223,6 +232,16 @@ public sealed class LessonOutbox
         }
 
         return total;
+    }
+
+    private void ReportSkipped(Dictionary<string, int> skipped, string? database)
+    {
+        if (skipped.Count > 0)
+        {
+            var largest = skipped.OrderByDescending(s => s.Value).Take(MaxSkippedLogged).Select(s => $"{s.Key} ({s.Value})");
+            var rest = skipped.Count > MaxSkippedLogged ? $" and {skipped.Count - MaxSkippedLogged} more subscriptions" : "";
+            OutboxLog.Skipped(_logger, skipped.Values.Sum(), database, string.Join(", ", largest) + rest);
+        }
     }
 
     private void SignalAdded() =>

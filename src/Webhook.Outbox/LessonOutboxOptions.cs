@@ -6,7 +6,7 @@ public sealed class LessonOutboxOptions
     private const int MaxKeepDays = 3650;
 
     /// <summary>
-    /// How long to keep an event after its first receipt, so that it can be resent if the cluster's database loses it. Choose
+    /// How long to keep an event after its latest receipt, so that it can be resent if the cluster's database loses it. Choose
     /// more than the time between the cluster's backups. The default, zero, deletes each event at its receipt.
     /// </summary>
     /// <remarks>
@@ -21,4 +21,10 @@ public sealed class LessonOutboxOptions
             ? value
             : throw new ArgumentOutOfRangeException(nameof(value), value, $"KeepAccepted must be from 0 to {MaxKeepDays} days.");
     }
+
+    /// <summary>
+    /// Whether the outbox finds out by itself which kept events the cluster's database has lost, and resends them. The default is
+    /// true. It needs <see cref="KeepAccepted"/>, and version 0.7.0 or later on every node.
+    /// </summary>
+    public bool AutoResend { get; set; } = true;
 }

@@ -55,7 +55,7 @@ public static class LessonOutboxServices
         // AddHostedService ignores a second service of the same type.
         services.AddSingleton<IHostedService>(provider => new OutboxDispatcher(
             CreateTable(provider), provider.GetRequiredService<LessonOutbox>(), provider.GetRequiredService<ILessonEventSender>(),
-            provider.GetRequiredService<ILogger<LessonOutbox>>()));
+            options.AutoResend, DispatchTimes.Default, provider.GetRequiredService<ILogger<LessonOutbox>>()));
         return services;
 
         OutboxTable CreateTable(IServiceProvider provider) => new(() => connect(provider), options.KeepAccepted);

@@ -10,9 +10,11 @@ namespace Webhook.Outbox;
 /// work. If two instances both believe they hold it, the cluster deduplicates the events and each instance preserves their order.
 /// </summary>
 internal sealed class OutboxDispatcher(
-    OutboxTable table, LessonOutbox outbox, ILessonEventSender sender, ILogger<LessonOutbox> logger) : BackgroundService
+    OutboxTable table, LessonOutbox outbox, ILessonEventSender sender, bool autoResend, DispatchTimes times,
+    ILogger<LessonOutbox> logger) : BackgroundService
 {
     private static readonly TimeSpan LeaseInterval = OutboxTable.Lease / 3;
+    private static readonly TimeSpan OfferDuration = 2 * LeaseInterval;
     private static readonly TimeSpan PurgeInterval = TimeSpan.FromHours(1);
     private static readonly TimeSpan MinPollInterval = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan MaxPollInterval = TimeSpan.FromSeconds(1);
@@ -21,7 +23,16 @@ internal sealed class OutboxDispatcher(
     private readonly string _owner =
         OutboxTable.ToAscii($"{Environment.MachineName}, process {Environment.ProcessId}, {Guid.NewGuid():N}");
 
+    private readonly ReceiptReporter _reporter = new(logger);
+
+    private readonly CheckpointKeeper? _checkpoints = autoResend && table.Kept is { } kept && sender is ICheckpointClient client
+        ? new CheckpointKeeper(kept, table.Checkpoints, client, times, logger)
+        : null;
+
     private long? _leasedAt;
+    private long _offeredAt;
+    private bool _isOfferLogged;
+    private bool _isUndetectedLogged;
     private long _purgedAt;
     private bool _isFailing;
 
@@ -45,6 +56,7 @@ internal sealed class OutboxDispatcher(
     /// <inheritdoc />
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        OutboxMetrics.StartCounters();
         var purge = table.Kept is { } kept ? KeptEventPurge.RunAsync(kept, logger, stoppingToken) : Task.CompletedTask;
         Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, stoppingToken), purge];
         return Task.WhenAll(loops);
@@ -84,15 +96,21 @@ internal sealed class OutboxDispatcher(
     private async Task DispatchAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        var session = new DispatchSession(table, sender, new ReceiptReporter(logger).Report, end.Token);
+        using var session = new DispatchSession(table, sender, _reporter, end.Token);
+        Task? checking = null;
         try
         {
             var (pause, added) = (MinPollInterval, outbox.NextAdded);
-            while (await HasLeaseAsync(stopping).ConfigureAwait(false))
+            while (await KeepsSendingAsync(session, stopping).ConfigureAwait(false))
             {
+                checking ??= CheckForLossesAsync(session, end.Token);
                 var start = Stopwatch.GetTimestamp();
                 var isBusy = await session.StepAsync().ConfigureAwait(false);
-                NoteSuccess();
+                if (session.IsWorking)
+                {
+                    NoteSuccess();
+                }
+
                 // With a large backlog each step is slow. Pause for as long as it took, to limit the load on the database.
                 var took = Stopwatch.GetElapsedTime(start);
                 await Task.Delay(took > MinPollInterval ? took : MinPollInterval, stopping).ConfigureAwait(false);
@@ -106,12 +124,57 @@ internal sealed class OutboxDispatcher(
                     pause = 2 * pause < MaxPollInterval ? 2 * pause : MaxPollInterval;
                 }
             }
+
+            // The new lease holder may already have written a checkpoint that these receipts would escape.
+            await session.PauseAsync().ConfigureAwait(false);
         }
         finally
         {
             await end.CancelAsync().ConfigureAwait(false);
+            await (checking ?? Task.CompletedTask).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await session.EndAsync().ConfigureAwait(false);
         }
+    }
+
+    private Task CheckForLossesAsync(DispatchSession session, CancellationToken end)
+    {
+        if (autoResend && table.Kept is not null && _checkpoints is null && !_isUndetectedLogged)
+        {
+            OutboxLog.Undetected(
+                logger, table.DatabaseName, $"{sender.GetType().Name} does not implement {nameof(ICheckpointClient)}.");
+            _isUndetectedLogged = true;
+        }
+
+        return _checkpoints?.RunAsync(session, end) ?? Task.CompletedTask;
+    }
+
+    /// <summary>
+    /// Renews the lease, or offers it to other instances if this one gets no receipts. The session continues during the offer,
+    /// so that an outage of the whole cluster costs a single instance nothing.
+    /// </summary>
+    private async Task<bool> KeepsSendingAsync(DispatchSession session, CancellationToken cancellation)
+    {
+        if (session.Silence < times.SilenceLimit)
+        {
+            _isOfferLogged &= session.LastReceiptAt < _offeredAt;
+        }
+        else if (Stopwatch.GetElapsedTime(_offeredAt) >= times.SilenceLimit + OfferDuration)
+        {
+            if (!_isOfferLogged)
+            {
+                OutboxLog.OfferingLease(logger, times.SilenceLimit.TotalSeconds, table.DatabaseName);
+            }
+
+            (_leasedAt, _offeredAt, _isOfferLogged) = (null, Stopwatch.GetTimestamp(), true);
+            await table.ReleaseLeaseAsync(_owner, cancellation).ConfigureAwait(false);
+            return true;
+        }
+        else if (Stopwatch.GetElapsedTime(_offeredAt) < OfferDuration)
+        {
+            return true;
+        }
+
+        return await HasLeaseAsync(cancellation).ConfigureAwait(false);
     }
 
     private async Task<bool> HasLeaseAsync(CancellationToken cancellation)
@@ -139,4 +202,13 @@ internal sealed class OutboxDispatcher(
             _isFailing = false;
         }
     }
+}
+
+/// <param name="CheckpointInterval">The time between checks for lost events.</param>
+/// <param name="CheckpointTimeout">How long to wait for the reply to a checkpoint request.</param>
+/// <param name="SilenceLimit">How long an instance keeps the lease without receipts. Longer than a node's failover.</param>
+internal sealed record DispatchTimes(TimeSpan CheckpointInterval, TimeSpan CheckpointTimeout, TimeSpan SilenceLimit)
+{
+    public static readonly DispatchTimes Default =
+        new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(30));
 }

@@ -36,6 +36,61 @@ internal static partial class OutboxLog
         "Failed to delete expired events from lesson_outbox_kept in {Database}; retrying every minute. {Error}")]
     public static partial void PurgeFailed(ILogger logger, string? database, string error);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The resend skipped {Count} events in {Database} that were only ever rejected as NoSubscription. To resend them, name "
+            + "their subscriptions: {Subscriptions}")]
+    public static partial void Skipped(ILogger logger, int count, string? database, string subscriptions);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The id sequence of lesson_outbox in {Database} was reset. Kept events are being renumbered so that none is overwritten. "
+            + "Set the sequence above the highest id in lesson_outbox_kept, or a resend can make your own inserts fail")]
+    public static partial void IdsReset(ILogger logger, string? database);
+
+    [LoggerMessage(
+        LogLevel.Information, "No receipts for {Seconds} s; offering the lease in {Database} to other instances of this service")]
+    public static partial void OfferingLease(ILogger logger, double seconds, string? database);
+
+    [LoggerMessage(
+        Message = "The cluster's database {Cause}. Resending {Count} events received from {Since:O} to {Until:O} in {Database}")]
+    public static partial void Resending(
+        ILogger logger, LogLevel level, string cause, int count, DateTimeOffset since, DateTimeOffset until, string? database);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "Outbox {Outbox} in {Database} wrote its first checkpoint. Events received since {Since:O} are resent if they are lost")]
+    public static partial void FirstCheckpoint(ILogger logger, string outbox, string? database, DateTimeOffset since);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The cluster has no checkpoint for the outbox in {Database}, which last wrote one for {Since:O}, so nothing is resent. "
+            + "If the cluster's database is empty, restore it. If its backup predates the first checkpoint, call ResendAsync")]
+    public static partial void CheckpointMissing(ILogger logger, string? database, DateTimeOffset since);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The outbox in {Database} wrote no checkpoints from {Since:O} to {Until:O}, so events received then are not resent. If "
+            + "the cluster's database was restored or failed over in that period, call ResendAsync")]
+    public static partial void Unchecked(ILogger logger, string? database, DateTimeOffset since, DateTimeOffset until);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "The cluster's database has lost events received from {Since:O} to {Until:O}, and {Database} no longer keeps them. "
+            + "Add them to the outbox again from your own records, and raise KeepAccepted")]
+    public static partial void LossExpired(ILogger logger, DateTimeOffset since, DateTimeOffset until, string? database);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The outbox in {Database} cannot detect lost events, so call ResendAsync after a restore or failover. {Reason}")]
+    public static partial void Undetected(ILogger logger, string? database, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Failed to check the outbox in {Database} for lost events; will retry. {Error}")]
+    public static partial void CheckFailed(ILogger logger, string? database, string error);
+
+    [LoggerMessage(LogLevel.Information, "The outbox in {Database} is checking for lost events again")]
+    public static partial void Detecting(ILogger logger, string? database);
+
     [LoggerMessage(LogLevel.Error, "Cannot send events from {Database}. {Error}")]
     public static partial void Unsupported(ILogger logger, string? database, string error);
 }

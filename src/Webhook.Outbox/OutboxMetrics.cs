@@ -20,6 +20,23 @@ internal static class OutboxMetrics
     public static Counter<long> Resent { get; } = Meter.CreateCounter<long>(
         "webhook.outbox.resent", "{event}", "Kept events that were resent, by receipt");
 
+    public static Counter<long> Sent { get; } = Meter.CreateCounter<long>(
+        "webhook.outbox.sent", "{event}", "Outbox events that got their first receipt, by receipt");
+
+    public static Counter<long> Recovered { get; } = Meter.CreateCounter<long>(
+        "webhook.outbox.recovered", "{event}", "Resent events that the cluster had accepted before, and had lost");
+
+    public static Counter<long> Unrecoverable { get; } = Meter.CreateCounter<long>(
+        "webhook.outbox.unrecoverable", "{loss}", "Losses in the cluster's database that reached back beyond the kept events");
+
+    /// <summary>Starts the series that alerts use at zero. Prometheus sees no increase in a series' first value.</summary>
+    public static void StartCounters()
+    {
+        Sent.Add(0, new KeyValuePair<string, object?>("receipt", "no_subscription"));
+        Recovered.Add(0);
+        Unrecoverable.Add(0);
+    }
+
     /// <summary>Measures a table's backlog periodically, whether or not this instance holds the lease.</summary>
     public static async Task MeasureAsync(OutboxTable table, CancellationToken stopping)
     {

@@ -5,8 +5,8 @@ using Webhook.Messages;
 namespace Webhook.Outbox;
 
 /// <summary>
-/// Accesses the table <c>lesson_outbox</c>. Each row is an event, except row 0, which holds the dispatcher's lease and the
-/// <see cref="BacklogAge"/>. <c>expires_at</c> is null until an event is rejected.
+/// Accesses the table <c>lesson_outbox</c>. Each row is an event, except row 0, which holds the dispatcher's lease, the
+/// <see cref="BacklogAge"/> and the <see cref="LocalCheckpoint"/>. <c>expires_at</c> is null until an event is rejected.
 /// </summary>
 internal sealed class OutboxTable
 {
@@ -25,7 +25,10 @@ internal sealed class OutboxTable
     {
         _database = new OutboxDatabase(connect);
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
+        Checkpoints = new CheckpointStore(_database);
     }
+
+    public CheckpointStore Checkpoints { get; }
 
     /// <summary>Null unless <see cref="LessonOutboxOptions.KeepAccepted"/> is set.</summary>
     public KeptTable? Kept { get; }
@@ -120,10 +123,10 @@ internal sealed class OutboxTable
             excluded.Count == 0
                 ? ""
                 : $"AND subscription_id NOT IN ({string.Join(", ", excluded.Select((_, i) => $"@s{i}"))}) ";
-        var keptId = Kept is null ? "NULL" : KeptTable.KeptId;
+        var keptAs = Kept is null ? "NULL" : KeptTable.KeptAs;
         // The subquery reads only the index, because an excluded subscription may have a large backlog to skip.
         return _database.ReadAsync(
-            _ => $"SELECT e.id, e.subscription_id, e.event_id, e.payload, e.trace_parent, {keptId} "
+            _ => $"SELECT e.id, e.subscription_id, e.event_id, e.payload, e.trace_parent, {keptAs} "
                 + $"FROM lesson_outbox e JOIN (SELECT id FROM lesson_outbox WHERE expires_at IS NULL {filter}"
                 + $"ORDER BY id LIMIT {MaxEventsPerRead}) next ON next.id = e.id ORDER BY e.id",
             excluded.Select((subscription, i) => ($"s{i}", (object?)subscription)),
@@ -133,7 +136,7 @@ internal sealed class OutboxTable
                 {
                     TraceParent = row.IsDBNull(4) ? null : row.GetString(4),
                 },
-                IsResent: !row.IsDBNull(5)),
+                row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5)),
             cancellation);
     }
 
@@ -193,7 +196,25 @@ internal sealed class OutboxTable
 }
 
 /// <summary>An event with its row id in the outbox table. A resent event is a copy of a kept event.</summary>
-internal sealed record StoredEvent(long Id, RenderedEvent Event, bool IsResent);
+internal sealed record StoredEvent(long Id, RenderedEvent Event, KeptRow Kept)
+{
+    public bool IsResent => Kept is KeptRow.Accepted or KeptRow.NeverAccepted;
+}
+
+/// <summary>What <c>lesson_outbox_kept</c> holds under an outbox row's id.</summary>
+internal enum KeptRow
+{
+    None,
+
+    /// <summary>The same event, which has only ever been rejected as <see cref="RejectReason.NoSubscription"/>.</summary>
+    NeverAccepted,
+
+    /// <summary>The same event, which the cluster has accepted before.</summary>
+    Accepted,
+
+    /// <summary>Another event, because the outbox's id sequence was reset.</summary>
+    OtherEvent,
+}
 
 /// <summary>An event with its final receipt.</summary>
 internal sealed record SentEvent(StoredEvent Stored, Receipt Receipt);

@@ -12,18 +12,33 @@ internal sealed class ReceiptReporter(ILogger logger)
     /// <summary>Missing subscriptions that have been logged, so that each is logged once and not for every event.</summary>
     private readonly HashSet<string> _missing = new(StringComparer.Ordinal);
 
+    private bool _isResetLogged;
+
+    public void ReportIdReset(string? database)
+    {
+        if (!_isResetLogged)
+        {
+            OutboxLog.IdsReset(logger, database);
+        }
+
+        _isResetLogged = true;
+    }
+
     public void Report(SentEvent sent)
     {
         var (subscription, eventId, _) = sent.Stored.Event;
-        if (sent.Stored.IsResent)
+        var wasAccepted = sent.Stored.Kept == KeptRow.Accepted;
+        (sent.Stored.IsResent ? OutboxMetrics.Resent : OutboxMetrics.Sent)
+            .Add(1, new KeyValuePair<string, object?>("receipt", Label(sent.Receipt)));
+        if (wasAccepted && sent.Receipt is Accepted)
         {
-            OutboxMetrics.Resent.Add(1, new KeyValuePair<string, object?>("receipt", Label(sent.Receipt)));
+            OutboxMetrics.Recovered.Add(1);
         }
 
         switch (sent.Receipt)
         {
             case Rejected { Reason: RejectReason.NoSubscription }:
-                if (sent.Stored.IsResent && _missing.Count < MaxMissing && _missing.Add(subscription))
+                if (wasAccepted && _missing.Count < MaxMissing && _missing.Add(subscription))
                 {
                     OutboxLog.SubscriptionMissing(logger, subscription);
                 }

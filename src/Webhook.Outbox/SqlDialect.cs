@@ -37,6 +37,8 @@ internal sealed class SqlDialect
             """,
         InsertLease = InsertRow0("now()"),
         Now = "now()",
+        NowInMilliseconds = "floor(extract(epoch FROM now()) * 1000)::bigint",
+        DatabaseName = "current_database()::text",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         UtcSuffix = "+00",
         InsertOrIgnore = rows => $"INSERT INTO {rows} ON CONFLICT DO NOTHING",
@@ -76,6 +78,8 @@ internal sealed class SqlDialect
             """,
         InsertLease = InsertRow0("datetime('now')"),
         Now = "strftime('%Y-%m-%d %H:%M:%f', 'now')",
+        NowInMilliseconds = "CAST(round((julianday('now') - 2440587.5) * 86400000) AS integer)",
+        DatabaseName = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
         InSeconds = seconds => $"datetime('now', '{seconds} seconds')",
         InsertOrIgnore = rows => $"INSERT OR IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
@@ -124,6 +128,8 @@ internal sealed class SqlDialect
             UPDATE IGNORE lesson_outbox SET id = 0 WHERE id = LAST_INSERT_ID() AND payload = ''
             """,
         Now = "UTC_TIMESTAMP(3)",
+        NowInMilliseconds = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000",
+        DatabaseName = "DATABASE()",
         InSeconds = seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
         InsertOrIgnore = rows => $"INSERT IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
@@ -141,6 +147,12 @@ internal sealed class SqlDialect
 
     /// <summary>The database's current time, to the millisecond or better.</summary>
     public required string Now { get; init; }
+
+    /// <summary><see cref="Now"/> as Unix milliseconds, which every driver reads alike.</summary>
+    public required string NowInMilliseconds { get; init; }
+
+    /// <summary>The database's name or file, without the server, which changes in a failover.</summary>
+    public required string DatabaseName { get; init; }
 
     /// <summary>Turns <c>table (columns) SELECT …</c> into an insert that skips existing ids.</summary>
     public required Func<string, string> InsertOrIgnore { get; init; }

@@ -108,6 +108,10 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Refers to the new row's value within <see cref="OnConflictUpdate"/>.</summary>
     public virtual string Inserted(string column) => $"excluded.{column}";
 
+    /// <summary>Identifies the server behind a connection. An embedded database has no server that could fail over.</summary>
+    public virtual Task<ServerIdentity> ReadServerIdentityAsync(DataConnection connection, CancellationToken cancellationToken) =>
+        Task.FromResult(new ServerIdentity(""));
+
     // compat: 0.3
     /// <summary>Vacuums a database file that has a journal, but lacks <paramref name="table"/>.</summary>
     /// <exception cref="DbException">The file cannot be written.</exception>

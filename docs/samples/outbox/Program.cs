@@ -20,7 +20,7 @@ await using (var scope = app.Services.CreateAsyncScope())
 
 await app.Services.GetRequiredService<LessonOutbox>().CreateTableAsync();
 
-// After the cluster's database was restored: --resend-since 2026-03-01T01:50:00Z [--subscriptions customer-7,customer-8]
+// To resend by hand: --resend-since 2026-03-01T01:50:00Z [--subscriptions customer-7,customer-8]
 if (app.Configuration.GetValue<DateTimeOffset?>("resend-since") is { } since)
 {
     var outbox = app.Services.GetRequiredService<LessonOutbox>();

@@ -62,6 +62,7 @@ public static class ApiSetup
         ErasureEndpoint.Map(api.MapGroup("/erasures"));
         ExportEndpoint.Map(api.MapGroup("/export"));
         AuditEndpoint.Map(api.MapGroup("/audit"));
+        OutboxEndpoints.Map(api.MapGroup("/outboxes"));
         MailEndpoints.Map(api.MapGroup("/mail"));
         ClusterEndpoints.Map(api.MapGroup("/cluster"));
     }

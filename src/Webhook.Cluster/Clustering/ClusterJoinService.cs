@@ -23,6 +23,7 @@ internal sealed partial class ClusterJoinService(
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
     JoinStatus status,
     DatabaseLosses losses,
+    DatabaseEpoch epoch,
     TimeProvider clock,
     ILogger<ClusterJoinService> log
 ) : BackgroundService
@@ -114,12 +115,15 @@ internal sealed partial class ClusterJoinService(
             }
 
             claim.RecordClaim(claimed);
-            if (claimed && bootstraps)
+
+            // The database may have been restored while no node was running.
+            bootstraps = claimed && bootstraps && await TryAsync(epoch.ReplaceAsync, stopping);
+            if (bootstraps)
             {
                 Bootstrap(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)));
             }
 
-            var obstacle = claimed && bootstraps ? JoinObstacle.Searching
+            var obstacle = bootstraps ? JoinObstacle.Searching
                 : hasOtherMode ? JoinObstacle.DifferentDeliveryMode
                 : SeedNodePolicy.ObstacleFor(
                     self, seeds, rows is null ? null : claim.Alive, live,
@@ -210,6 +214,11 @@ internal sealed partial class ClusterJoinService(
             // replaced.
             var hasWritten = rows is not null && await HeartbeatAsync(self, process, heartbeats, peers, stopping);
             written |= hasWritten;
+            if (epoch.IsOutdated)
+            {
+                await TryAsync(epoch.ReplaceAsync, stopping);
+            }
+
             var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
             foreach (var member in silent.Observe(reachable, hasWritten ? rows : null))
             {

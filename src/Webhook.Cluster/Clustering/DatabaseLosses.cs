@@ -39,8 +39,8 @@ internal sealed partial class DatabaseLosses
     [LoggerMessage(
         LogLevel.Error,
         "The database has gone back in time, as after a failover to a lagging standby or a restore. Records written since "
-            + "{Since}{Qualifier} may be lost. Subscriptions in memory are restoring theirs; have senders resend the events "
-            + "since then, and repeat changes to subscriptions."
+            + "{Since}{Qualifier} may be lost. Subscriptions in memory are restoring theirs, and outboxes that keep events "
+            + "are resending them. Have other senders resend the events since then, and repeat changes to subscriptions."
     )]
     private partial void LogLoss(string since, string qualifier);
 

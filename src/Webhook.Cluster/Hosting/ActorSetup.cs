@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Hosting;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Ingestion;
@@ -12,6 +13,7 @@ using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Telemetry;
 using Webhook.Delivery;
 using Webhook.Domain;
+using Webhook.Messages;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Cluster.Hosting;
@@ -38,6 +40,9 @@ internal static class ActorSetup
                         Props.Create(() => new LessonGateway(region, directory, meter)), LessonGateway.Name);
                     registry.Register<LessonGateway>(gateway);
                     ClusterClientReceptionist.Get(system).RegisterService(gateway);
+                    var checkpoints = services.GetRequiredService<CheckpointService>();
+                    ClusterClientReceptionist.Get(system).RegisterService(
+                        system.ActorOf(Props.Create(() => new CheckpointActor(checkpoints)), CheckpointRequest.ActorName));
                     services.GetRequiredService<NodeShutdown>()
                         .Follow(
                             system,

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
@@ -26,6 +27,8 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         RejectionTable.Definition,
         MemberTable.Definition,
         SweepTable.Definition,
+        DatabaseEpoch.Definition,
+        CheckpointTable.Definition,
         LinkRevocations.Definition,
         AuditTable.Definition,
         CustomerOutageTable.Definition,

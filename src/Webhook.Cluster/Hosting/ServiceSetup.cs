@@ -3,6 +3,7 @@ using Akka.Cluster;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Actors;
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Branding;
 using Webhook.Cluster.Hosting.Options;
@@ -67,6 +68,7 @@ internal static class ServiceSetup
         .AddSingleton<JournalHealthCheck>()
         .AddSingleton<JoinStatus>()
         .AddSingleton<DatabaseLosses>()
+        .AddSingleton<DatabaseEpoch>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
             s,
             new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
@@ -128,6 +130,7 @@ internal static class ServiceSetup
         .AddSingleton<JournalPruner>()
         .AddSingleton<LostRecords>()
         .AddSingleton<SweepTable>()
+        .AddSingleton<CheckpointTable>().AddSingleton<CheckpointService>()
         .AddSingleton<RetentionSearch>()
         .AddSingleton<SubscriptionListTable>()
         .AddSingleton<SubscriptionListSearch>()
@@ -156,6 +159,7 @@ internal static class ServiceSetup
 
         services.AddHostedService(s => s.GetRequiredService<RetentionSweep>())
             .AddExpirySweep<AuditTable>(Sweep.Audit, _ => options.Persistence.Audit)
+            .AddExpirySweep<CheckpointTable>(Sweep.Checkpoints, _ => CheckpointTable.Lifetime)
             .AddExpirySweep<RejectionTable>(Sweep.Rejections, RejectionTable.GetLifetime);
         if (options.Mail.IsOn)
         {

@@ -10,6 +10,7 @@ namespace Webhook.Cluster.Operations;
 internal sealed record Operation(string? Name, string Policy)
 {
     public static readonly Operation SendEvent = new(null, Policies.SendEvents);
+    public static readonly Operation UseCheckpoint = new(null, Policies.SendEvents);
     public static readonly Operation ViewStatus = new(null, Policies.ViewStatus);
     public static readonly Operation ViewEvents = new(null, Policies.ViewOwn);
     public static readonly Operation Preview = new(null, Policies.Operate);

@@ -3,7 +3,7 @@ namespace Webhook.Cluster.Security;
 /// <summary>The permissions of an API key.</summary>
 public enum ApiRole
 {
-    /// <summary>Can only send events.</summary>
+    /// <summary>Can only send events, and read and write outboxes' checkpoints.</summary>
     Sender,
 
     /// <summary>Can read status, attempts and metrics, but not learners' data.</summary>

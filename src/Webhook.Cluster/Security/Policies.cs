@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Security;
 /// <summary>The authorization policies of the API and the dashboard.</summary>
 internal static class Policies
 {
-    /// <summary>The policy for sending events. Requires the sender or operator role.</summary>
+    /// <summary>The policy for sending events and for checkpoints. Requires the sender or operator role.</summary>
     public const string SendEvents = nameof(SendEvents);
 
     /// <summary>The policy for API requests that show no learners' data. A GET is allowed for every role except sender.</summary>

@@ -24,6 +24,9 @@ public enum Sweep
 
     /// <summary>Scans the rejected events for expired entries.</summary>
     Rejections = 5,
+
+    /// <summary>Scans the outboxes' checkpoints for expired ones.</summary>
+    Checkpoints = 6,
 }
 
 /// <summary>

@@ -15,6 +15,8 @@ internal sealed class EventSenderActor : UntypedActor
 
     private const string Gateway = "/user/" + GatewayName;
 
+    private const string Checkpoints = "/user/" + CheckpointRequest.ActorName;
+
     /// <summary>The cluster client is replaced when retries have produced no receipt for this long.</summary>
     internal static readonly TimeSpan SilenceTimeout = TimeSpan.FromSeconds(30);
 
@@ -78,6 +80,12 @@ internal sealed class EventSenderActor : UntypedActor
                 break;
             case Rejected rejected:
                 Report(rejected);
+                break;
+            case CheckpointRequest request:
+                _client.Tell(new ClusterClient.Send(Checkpoints, request, localAffinity: true), Sender);
+                break;
+            case Unanswered:
+                ReplaceSilentClient();
                 break;
             case ContactPoints known:
                 _knownNodes.Clear();
@@ -146,6 +154,12 @@ internal sealed class EventSenderActor : UntypedActor
     /// A retried event. Retries are never batched, so an older node that cannot read batches causes only one retry.
     /// </summary>
     internal sealed record Retry(RenderedEvent Event) : INoSerializationVerificationNeeded;
+
+    /// <summary>A checkpoint request got no reply. An idle sender has no other way to notice that its nodes are gone.</summary>
+    internal sealed record Unanswered : INoSerializationVerificationNeeded
+    {
+        public static readonly Unanswered Instance = new();
+    }
 
     /// <summary>A caller has cancelled an event that had no receipt yet.</summary>
     internal sealed record Cancellation : INoSerializationVerificationNeeded

@@ -12,7 +12,7 @@ namespace Webhook.Messages;
 /// receipt can arrive late and be returned to the next call with that id. Concurrent events of one subscription can be reordered
 /// while its shard moves; if order matters, await each receipt before sending the next event.
 /// </remarks>
-public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, IDisposable
+public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, IAsyncDisposable, IDisposable
 {
     private readonly LessonEventSenderOptions _options;
     private readonly PendingReceipts _receipts;
@@ -80,6 +80,22 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         return SendAsync((canonical, rejection), cancellation);
     }
 
+    /// <inheritdoc />
+    public Task<CheckpointState> ReadCheckpointAsync(string outboxId, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(outboxId);
+        return AskAsync(new CheckpointRequest(outboxId), cancellation);
+    }
+
+    /// <inheritdoc />
+    public async Task<bool> WriteCheckpointAsync(string outboxId, Checkpoint checkpoint, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(outboxId);
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        var state = await AskAsync(new CheckpointRequest(outboxId, checkpoint), cancellation).ConfigureAwait(false);
+        return state.Epoch == checkpoint.Epoch;
+    }
+
     /// <summary>
     /// Stops accepting events and waits up to <see cref="LessonEventSenderOptions.DisposeTimeout"/> for outstanding receipts.
     /// Calls that still have no receipt then throw <see cref="ObjectDisposedException"/>.
@@ -97,6 +113,14 @@ public sealed class LessonEventSender : ILessonEventSender, IAsyncDisposable, ID
         _monitor.Dispose();
         _receipts.Dispose();
         await _connection.StopAsync().ConfigureAwait(false);
+    }
+
+    private async Task<CheckpointState> AskAsync(CheckpointRequest request, CancellationToken cancellation)
+    {
+        ObjectDisposedException.ThrowIf(_shutdown.IsValueCreated, this);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _disposed.Token);
+        var reply = await _connection.AskAsync(request, linked.Token).ConfigureAwait(false);
+        return reply as CheckpointState ?? throw new CheckpointException(((CheckpointRejected)reply).Detail);
     }
 
     private void EndCall()

@@ -34,6 +34,20 @@ internal sealed class SenderConnection
     /// <summary>Passes a message to the current <see cref="EventSenderActor"/>.</summary>
     public void Send(object message) => _events.Tell(message);
 
+    /// <summary>Sends a request once, and waits for its reply until <paramref name="cancellation"/> is cancelled.</summary>
+    public async Task<ICheckpointMessage> AskAsync(CheckpointRequest request, CancellationToken cancellation)
+    {
+        try
+        {
+            return await _events.Ask<ICheckpointMessage>(request, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            Send(EventSenderActor.Unanswered.Instance);
+            throw;
+        }
+    }
+
     public Task StopAsync()
     {
         _stop.TrySetResult();

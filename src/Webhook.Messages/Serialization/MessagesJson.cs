@@ -74,4 +74,7 @@ internal sealed record ReceiptLists(
 [JsonSerializable(typeof(Accepted))]
 [JsonSerializable(typeof(Duplicate))]
 [JsonSerializable(typeof(Rejected))]
+[JsonSerializable(typeof(CheckpointRequest))]
+[JsonSerializable(typeof(CheckpointState))]
+[JsonSerializable(typeof(CheckpointRejected))]
 internal sealed partial class MessagesJson : JsonSerializerContext;

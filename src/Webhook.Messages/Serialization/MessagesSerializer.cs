@@ -25,7 +25,10 @@ public sealed class MessagesSerializer(ExtendedActorSystem system) : SerializerW
         RecordFormat.Of("rb1", MessagesJson.Default.ReceiptLists, ReceiptBatch.Split, ReceiptBatch.Join),
         RecordFormat.Of("ra1", MessagesJson.Default.Accepted),
         RecordFormat.Of("rd1", MessagesJson.Default.Duplicate),
-        RecordFormat.Of("rr1", MessagesJson.Default.Rejected));
+        RecordFormat.Of("rr1", MessagesJson.Default.Rejected),
+        RecordFormat.Of("kq1", MessagesJson.Default.CheckpointRequest),
+        RecordFormat.Of("ks1", MessagesJson.Default.CheckpointState),
+        RecordFormat.Of("kr1", MessagesJson.Default.CheckpointRejected));
 
     /// <summary>
     /// HOCON for a service's own actor system. It registers this serializer for the events and receipts of this package, and
@@ -60,6 +63,7 @@ public sealed class MessagesSerializer(ExtendedActorSystem system) : SerializerW
             "{{TypeName<EventBatch>()}}" = webhook-messages
             "{{TypeName<Receipt>()}}" = webhook-messages
             "{{TypeName<ReceiptBatch>()}}" = webhook-messages
+            "{{TypeName<ICheckpointMessage>()}}" = webhook-messages
           }
         }
         """;

@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Globalization;
 using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
@@ -73,6 +74,19 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
             condition is null ? $"{c} = {Inserted(c)}" : $"{c} = IF({condition}, {Inserted(c)}, {table}.{c})"));
 
     public override string Inserted(string column) => $"VALUES({column})";
+
+    // Only SHOW reports the uptime on both MySQL and MariaDB without a privilege.
+    public override async Task<ServerIdentity> ReadServerIdentityAsync(
+        DataConnection connection, CancellationToken cancellationToken)
+    {
+        var uptime = await connection.QueryToListAsync(
+            row => long.Parse(row.GetString(1), CultureInfo.InvariantCulture), "SHOW GLOBAL STATUS LIKE 'Uptime'",
+            cancellationToken);
+        var server = await connection.QueryToListAsync(
+            row => new ServerIdentity(row.GetString(0), row.GetInt64(1) - uptime[0]),
+            "SELECT CAST(@@server_id AS char), UNIX_TIMESTAMP()", cancellationToken);
+        return server[0];
+    }
 
     // Use the MySQL 5.7 dialect, because MariaDB lacks some MySQL 8 syntax.
     internal override DataOptions Prepare(string connectionString) =>

@@ -82,6 +82,11 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
             ? (settings.Host!, "SSL Mode=VerifyFull (and Root Certificate=PATH for a private CA)")
             : null;
 
+    public override async Task<ServerIdentity> ReadServerIdentityAsync(
+        DataConnection connection, CancellationToken cancellationToken) =>
+        new(await connection.ExecuteAsync<string>(
+            "SELECT extract(epoch FROM pg_postmaster_start_time())::text", cancellationToken));
+
     internal override DataOptions Prepare(string connectionString) =>
         new DataOptions().UseConnectionString(Provider, PostgreSqlConnections.ApplyDefaults(connectionString));
 

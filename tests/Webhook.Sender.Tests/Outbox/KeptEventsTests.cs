@@ -3,6 +3,7 @@ using System.Diagnostics.Metrics;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging;
 using Npgsql;
 using Webhook.Messages;
@@ -21,7 +22,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Events_since_the_given_time_are_resent_unchanged_in_order_and_keep_their_first_receipt_time(string kind)
+    public async Task Events_since_the_given_time_are_resent_unchanged_in_order_and_their_receipt_time_is_renewed(string kind)
     {
         var database = await databases.NewAsync(kind, Keep);
         var lessons = Enumerable.Range(0, 1_100).Select(i => Lessons.Sample($"customer-{i % 2}", $"event-{i}")).ToList();
@@ -39,7 +40,9 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         await SendAsync(database, restored);
 
         Assert.Equal(lessons.Select(LessonPayload.ToRendered).OrderBy(e => e.SubscriptionId), restored.Rendered.OrderBy(e => e.SubscriptionId));
-        Assert.Equal(kept, await ReadKeptAsync(database));
+        var renewed = await ReadKeptAsync(database);
+        Assert.Equal(kept.Count, renewed.Count);
+        Assert.Contains("before", Assert.Single(kept.Intersect(renewed)), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -123,6 +126,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
         Assert.Equal(["resent"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
 
         await SendAsync(database, _cluster, Lessons.Sample("customer-1", "young"));
+        await database.ExecuteAsync($"UPDATE lesson_outbox_kept SET received_at = {Literal(kind, Yesterday.AddDays(-1.01))} WHERE event_id = 'resent'");
         await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
         await Eventually.TrueAsync(async () => await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept") is ["young"], "the service purges the resent event");
     }
@@ -148,14 +152,56 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task New_event_is_kept_even_if_its_row_id_was_used_before(string kind)
+    public async Task No_kept_event_is_overwritten_after_the_id_sequence_was_reset(string kind)
     {
         var database = await databases.NewAsync(kind, Keep);
-        await SendAsync(database, _cluster, Lessons.Sample("customer-1", "old"));
-        await database.ExecuteAsync("DROP TABLE lesson_outbox");
-        await OutboxOf(database).CreateTableAsync();
-        await SendAsync(database, _cluster, Lessons.Sample("customer-1", "new"));
-        Assert.Equal(["new"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
+        await SendAsync(database, _cluster, Lessons.Sample("customer-1", "a1"), Lessons.Sample("customer-1", "a2"));
+        await ResetAsync();
+        var log = await SendAsync(database, _cluster, Lessons.Sample("customer-1", "b1"), Lessons.Sample("customer-1", "b2"));
+        Assert.Contains("was reset", Assert.Single(log), StringComparison.Ordinal);
+
+        // This time the resend finds its ids taken by unsent events.
+        await ResetAsync();
+        await database.CommitAsync(OutboxOf(database), Lessons.Sample("customer-1", "c1"), Lessons.Sample("customer-1", "c2"));
+        Assert.Equal(4, await OutboxOf(database).ResendAsync(Yesterday));
+        var restored = new FakeLessonEventSender();
+        await SendAsync(database, restored);
+        Assert.Equal(["a1", "a2", "b1", "b2", "c1", "c2"], restored.Rendered.Select(e => e.EventId));
+        Assert.Equal(["a1", "a2", "b1", "b2", "c1", "c2"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept ORDER BY id"));
+
+        async Task ResetAsync()
+        {
+            await database.ExecuteAsync("DROP TABLE lesson_outbox");
+            await OutboxOf(database).CreateTableAsync();
+        }
+    }
+
+    [Fact]
+    public async Task Lasting_failure_to_keep_events_is_logged_once()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await database.ExecuteAsync("CREATE TRIGGER denied BEFORE INSERT ON lesson_outbox_kept BEGIN SELECT RAISE(ABORT, 'denied'); END");
+        await using var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
+        await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
+        await Eventually.TrueAsync(() => _cluster.Rendered.Count >= 4, "the outbox has failed repeatedly");
+        Assert.Equal(LogLevel.Warning, Assert.Single(service.Log.Collector.GetSnapshot()).Level);
+
+        await database.ExecuteAsync("DROP TRIGGER denied");
+        await Eventually.TrueAsync(() => service.Log.Collector.LatestRecord.Message.Contains("available again", StringComparison.Ordinal), "the recovery is logged");
+    }
+
+    [Fact]
+    public async Task Events_without_a_subscription_are_counted_and_a_resend_names_the_subscriptions_that_it_skips()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        using var sent = new MetricCollector<long>(OutboxMetrics.Sent);
+        await using var service = await ServiceInstance.StartAsync(database.Connect, Without("one", "two"), Keep);
+        await database.CommitAsync(service.Outbox, Lessons.Sample("one", "a"), Lessons.Sample("two", "a"), Lessons.Sample("two", "b"), Lessons.Sample("known", "a"));
+        await database.UntilHandedOverAsync();
+        await Eventually.TrueAsync(() => sent.GetMeasurementSnapshot().Where(m => m.Tags["receipt"] is "no_subscription").Sum(m => m.Value) >= 3, "they are counted");
+
+        await service.Outbox.ResendAsync(Yesterday);
+        Assert.EndsWith("two (2), one (1)", Assert.Single(service.Log.Collector.GetSnapshot(), line => line.Level == LogLevel.Warning).Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -275,6 +275,20 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         await Eventually.TrueAsync(() => second.Log.Collector.Count == 3, "the next outage is logged");
     }
 
+    [Fact]
+    public async Task Instance_without_receipts_gives_the_lease_to_another_instance()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite);
+        var times = DispatchTimes.Default with { SilenceLimit = TimeSpan.FromSeconds(1) };
+        await using var cutOff = await ServiceInstance.StartAsync(database.Connect, new SilentSender(_cluster, _ => true), times: times);
+        await database.CommitAsync(cutOff.Outbox, Lessons.Sample("customer-1", "event-1"));
+        await Eventually.TrueAsync(() => cutOff.Log.Collector.Count == 1, "the first instance offers the lease");
+
+        await using var connected = await ServiceInstance.StartAsync(database.Connect, _cluster, times: times);
+        await database.UntilHandedOverAsync();
+        Assert.Contains("No receipts", Assert.Single(cutOff.Log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
+    }
+
     private static int NumberOf(RenderedEvent e) => int.Parse(e.EventId.Split('-')[1], System.Globalization.CultureInfo.InvariantCulture);
 
     /// <summary>Simulates a <see cref="LessonEventSender"/> that never gets a receipt for some events.</summary>

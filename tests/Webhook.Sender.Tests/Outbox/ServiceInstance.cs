@@ -10,11 +10,11 @@ internal sealed class ServiceInstance : IAsyncDisposable
 {
     private readonly OutboxDispatcher _dispatcher;
 
-    private ServiceInstance(Func<DbConnection> connect, ILessonEventSender cluster, TimeSpan keepAccepted)
+    private ServiceInstance(Func<DbConnection> connect, ILessonEventSender cluster, TimeSpan keepAccepted, bool autoResend, DispatchTimes times)
     {
         Table = new OutboxTable(connect, keepAccepted);
         Outbox = new LessonOutbox([Table], Log);
-        _dispatcher = new OutboxDispatcher(Table, Outbox, cluster, Log);
+        _dispatcher = new OutboxDispatcher(Table, Outbox, cluster, autoResend, times, Log);
     }
 
     public LessonOutbox Outbox { get; }
@@ -23,9 +23,11 @@ internal sealed class ServiceInstance : IAsyncDisposable
 
     public FakeLogger<LessonOutbox> Log { get; } = new();
 
-    public static async Task<ServiceInstance> StartAsync(Func<DbConnection> connect, ILessonEventSender cluster, TimeSpan keepAccepted = default)
+    /// <summary>Starts an instance. By default, it resends automatically if <paramref name="cluster"/> has checkpoints.</summary>
+    public static async Task<ServiceInstance> StartAsync(
+        Func<DbConnection> connect, ILessonEventSender cluster, TimeSpan keepAccepted = default, bool? autoResend = null, DispatchTimes? times = null)
     {
-        var instance = new ServiceInstance(connect, cluster, keepAccepted);
+        var instance = new ServiceInstance(connect, cluster, keepAccepted, autoResend ?? cluster is ICheckpointClient, times ?? DispatchTimes.Default);
         await instance._dispatcher.StartAsync(CancellationToken.None);
         return instance;
     }

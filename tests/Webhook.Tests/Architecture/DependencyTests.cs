@@ -16,7 +16,7 @@ public sealed class DependencyTests
         ["Hosting"],
         ["Api", "Dashboard"],
         ["Operations"],
-        ["Ingestion", "Mail"],
+        ["Checkpoints", "Ingestion", "Mail"],
         ["Subscriptions"],
         ["Actors"],
         ["Clustering"],

@@ -22,6 +22,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private readonly FakeTimeProvider _clock = new();
     private readonly LogLines _lines = [];
     private readonly ILoggerFactory _logging;
+    private readonly Database _database;
     private readonly MemberTable _table;
     private readonly ActorSystem _system = ActorSystem.Create(
         NetworkSetup.SystemName,
@@ -38,7 +39,8 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     public ClusterJoinServiceTests()
     {
         _logging = LoggerFactory.Create(logging => logging.SetMinimumLevel(LogLevel.Information).AddProvider(_lines));
-        _table = new MemberTable(Database.Open(DatabaseProvider.Sqlite, $"Data Source={Path.Combine(_folder.Path, "webhook.db")}"));
+        _database = Database.Open(DatabaseProvider.Sqlite, $"Data Source={Path.Combine(_folder.Path, "webhook.db")}");
+        _table = new MemberTable(_database);
     }
 
     private Akka.Cluster.Cluster Cluster => Akka.Cluster.Cluster.Get(_system);
@@ -101,7 +103,8 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     private Task JoinAsync()
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>()), _clock, _logging.CreateLogger<ClusterJoinService>());
+        var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
+        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses), _clock, _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 

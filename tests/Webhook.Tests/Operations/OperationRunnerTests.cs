@@ -123,7 +123,7 @@ public sealed class OperationRunnerTests
         }
 
         Assert.Equal(
-            ["GetCluster", "GetContact", "GetSubscription", "ListAttempts", "ListChanges", "ListRejections", "ListSubscriptions"],
+            ["GetCluster", "GetContact", "GetSubscription", "ListAttempts", "ListChanges", "ListOutboxes", "ListRejections", "ListSubscriptions"],
             reached.Order(StringComparer.Ordinal));
     }
 

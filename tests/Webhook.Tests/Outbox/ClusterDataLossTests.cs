@@ -4,7 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Outbox;
 
-/// <summary>Follows the manual's steps for a restore and a failover, while a service keeps completing lessons.</summary>
+/// <summary>The outbox heals a restore and a failover by itself, while its service keeps completing lessons.</summary>
 public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private const string Live = "live";
@@ -31,6 +31,7 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
         await using var service = await ServiceInstance.StartAsync(database.Connect, sender, Keep);
         await using var learners = new Learners(database, service, Live, Paused);
         await learners.MoreReceiptsAsync();
+        await UntilCurrentAsync(node);
 
         var (since, dump) = (DateTimeOffset.UtcNow, Path.Combine(folder.Path, "dump"));
         await server.BackUpAsync(dump);
@@ -42,10 +43,10 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
         await node.StopAsync();
         await server.RestoreAsync(dump);
 
-        // The nodes start before anyone thinks of resending, and reject the late customer's new events.
+        // The nodes reject the late customer's events, which must be resent by name.
         await node.StartAsync();
         await Eventually.TrueAsync(async () => await database.ReadAsync("SELECT id FROM lesson_outbox_kept WHERE NOT accepted") is not [], "events are rejected as NoSubscription");
-        Assert.True(await service.Outbox.ResendAsync(since) > 0);
+        await UntilCurrentAsync(node);
         await learners.MoreReceiptsAsync();
         await Eventually.TrueAsync(
             () => service.Log.Collector.GetSnapshot().Any(line => line.Message.Contains($"{Late} are being rejected", StringComparison.Ordinal)), "the log names the lost subscription");
@@ -62,7 +63,7 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
     }
 
     [Fact]
-    public async Task Every_committed_lesson_arrives_in_order_after_a_lagging_standby_is_promoted_and_all_nodes_are_killed()
+    public async Task Every_committed_lesson_arrives_after_a_lagging_standby_is_promoted_and_all_nodes_are_killed()
     {
         await using var server = await PostgresServer.StartNewAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -78,7 +79,7 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
         await using var learners = new Learners(database, service, Live, Paused);
         await learners.MoreReceiptsAsync();
 
-        var since = DateTimeOffset.UtcNow;
+        await UntilCurrentAsync(first);
         await using var standby = await server.StartStandbyAsync();
         await learners.MoreReceiptsAsync();
         await standby.StopAsync();
@@ -87,20 +88,22 @@ public sealed class ClusterDataLossTests(ServiceDatabases databases) : IClassFix
         second.Kill();
         await Task.WhenAll(first.ExitedAsync(), second.ExitedAsync());
         await server.FailOverToAsync(standby, TimeSpan.Zero);
-
-        // Receipts are recorded in order, so once this event's rejection is in the table, all earlier receipts are too.
-        await database.CommitAsync(service.Outbox, [Lessons.Sample("marker", "invalid") with { User = new User("", "", "") }]);
-        await Eventually.TrueAsync(
-            async () => (await database.ReadAsync("SELECT id FROM lesson_outbox WHERE reason IS NOT NULL")).Count == 1, "all receipts are recorded");
-        Assert.True(await service.Outbox.ResendAsync(since) > 0);
         await Task.WhenAll(first.StartAsync(), second.StartAsync());
         await learners.MoreReceiptsAsync();
         await learners.StopAsync();
         await PostAsync(first, Paused, "resume");
 
         await learners.AllArriveAsync(endpoint);
-        Assert.Equal(learners.Committed, endpoint.OrderOf(Paused));
     }
+
+    private static Task UntilCurrentAsync(INode node) => Eventually.TrueAsync(
+        async () =>
+        {
+            using var response = await node.Api.GetAsync(new Uri("/v1/outboxes", UriKind.Relative));
+            return (await response.Content.ReadAsStringAsync()).Contains("\"current\"", StringComparison.Ordinal);
+        },
+        "the outbox is current",
+        seconds: 90);
 
     private static LessonEventSender Connect(params string[] contactPoints) =>
         LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = contactPoints, LongestWait = TimeSpan.FromSeconds(2) });

@@ -67,6 +67,7 @@ internal static class ApiDescription
         ["ReplayEvents"] = """{ "events": ["event-1"] }""",
         ["DropEvents"] = """{ "events": ["event-1", "#17"] }""",
         ["EraseLearner"] = """{ "email": "ann@example.com", "dry_run": true }""",
+        ["PutCheckpoint"] = """{ "time": "2026-03-01T12:00:00Z", "epoch": "5f0c2a9e81d4b763", "resending": 0 }""",
         ["TestMail"] = """{ "to": "ann@example.com" }""",
         ["LeaveCluster"] = """{ "address": "akka.tcp://webhook@node-3:4053" }""",
         ["DownMember"] = """{ "address": "akka.tcp://webhook@node-3:4053" }""",
@@ -76,6 +77,7 @@ internal static class ApiDescription
     {
         ["Events"] = "Send, inspect, replay and erase events.",
         ["Subscriptions"] = "Create, inspect, test and manage customers' subscriptions.",
+        ["Outboxes"] = "The checkpoints from which senders' outboxes resend events that the database has lost.",
         ["Audit"] = "The audit log: who changed what and when.",
         ["Cluster"] = "Cluster members and shards.",
         ["Mail"] = "The SMTP server that sends outage emails to customers.",

@@ -11,6 +11,8 @@ public sealed class MessagesSerializerTests : TestKit
 {
     private const string Id = "customer-1";
 
+    private static readonly Checkpoint SampleCheckpoint = new(new DateTimeOffset(2026, 3, 1, 12, 0, 0, 250, TimeSpan.Zero), "epoch-1", Resending: 7, Incomplete: true);
+
     public MessagesSerializerTests()
         : base(MessagesSerializer.Config)
     {
@@ -24,7 +26,17 @@ public sealed class MessagesSerializerTests : TestKit
         new Accepted(Id, "event-1"),
         new Duplicate(Id, "event-1"),
         new Rejected(Id, "event-1", RejectReason.Invalid, "lesson.title", "It is missing; it is required."),
+        new CheckpointRequest("lessons-1"),
+        new CheckpointState("epoch-2", SampleCheckpoint),
+        new CheckpointRejected("The database is unavailable."),
     ];
+
+    [Fact]
+    public void Checkpoint_write_and_missing_checkpoint_keep_their_wire_format()
+    {
+        GoldenFile.Check(MessagesSerializer.Table, "messages", new CheckpointRequest("lessons-1", SampleCheckpoint), "write");
+        GoldenFile.Check(MessagesSerializer.Table, "messages", new CheckpointState("epoch-2"), "missing");
+    }
 
     [Theory]
     [MemberData(nameof(Messages))]
@@ -56,7 +68,7 @@ public sealed class MessagesSerializerTests : TestKit
 
     [Fact]
     public void Hostile_bytes_raise_a_SerializationException_and_nothing_else() =>
-        Gen.Select(Gen.OneOf(Gen.OneOf("lc1", "lb1", "ra1", "rd1", "rr1", "rb1"), Gen.String[0, 5]), Gen.Byte.Array[0, 200]).Sample((manifest, bytes) =>
+        Gen.Select(Gen.OneOf(Gen.OneOf("lc1", "lb1", "ra1", "rd1", "rr1", "rb1", "kq1", "ks1", "kr1"), Gen.String[0, 5]), Gen.Byte.Array[0, 200]).Sample((manifest, bytes) =>
         {
             try
             {

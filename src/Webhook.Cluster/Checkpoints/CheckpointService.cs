@@ -1,0 +1,62 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+using AppVersion = Akka.Util.AppVersion;
+
+namespace Webhook.Cluster.Checkpoints;
+
+/// <summary>Serves outboxes' checkpoints, for Akka remoting and HTTP alike.</summary>
+/// <remarks>Its methods throw <see cref="System.Data.Common.DbException"/> if the database is unavailable.</remarks>
+internal sealed class CheckpointService(CheckpointTable table, IServiceProvider services)
+{
+    // compat: 0.6
+    /// <summary>Older nodes do not replace the epoch, and send <c>Duplicate</c> without checking the database.</summary>
+    private static readonly AppVersion MinVersion = AppVersion.Create("0.7.0");
+
+    /// <summary>Reads or writes a checkpoint. A write succeeded if the reply has its epoch.</summary>
+    public async Task<Result<CheckpointState>> HandleAsync(CheckpointRequest request, CancellationToken cancellationToken)
+    {
+        if ((Validate(request) ?? CheckCluster()) is { } rejection)
+        {
+            return rejection;
+        }
+
+        if (request.Write is not { } checkpoint)
+        {
+            return await table.ReadAsync(request.OutboxId, cancellationToken);
+        }
+
+        return await table.WriteAsync(request.OutboxId, checkpoint, cancellationToken) is { } state
+            ? state
+            : new CommandRejected(
+                CommandError.Conflict, null,
+                $"The cluster already has checkpoints for {CheckpointTable.MaxOutboxes} outboxes. Give each outbox one lasting "
+                    + "id, and delete unused rows from webhook_checkpoints.");
+    }
+
+    public async Task<Result<OutboxList>> ListAsync(CancellationToken cancellationToken) =>
+        CheckCluster() is { } rejection ? rejection : await table.ListAsync(cancellationToken);
+
+    private static CommandRejected? Validate(CheckpointRequest request) =>
+        Ids.CheckOutboxId(request.OutboxId) is { } error ? new(CommandError.Invalid, "id", error)
+        : request.Write?.Resending < 0 ? new(CommandError.Invalid, "resending", "Expected a number of events, 0 or more.")
+        : null;
+
+    /// <summary>Until a node has joined, its database may be a copy, or a restored backup that still has its old epoch.</summary>
+    private CommandRejected? CheckCluster()
+    {
+        // Resolved here, because the actor system needs this service to start.
+        var cluster = Akka.Cluster.Cluster.Get(services.GetRequiredService<ActorSystem>());
+        if (cluster.SelfMember.Status is MemberStatus.Removed or MemberStatus.Joining or MemberStatus.Down)
+        {
+            return new(CommandError.Unavailable, null, "This node is not a cluster member. Retry shortly, or on another node.");
+        }
+
+        return cluster.State.Members.FirstOrDefault(member => member.AppVersion.CompareTo(MinVersion) < 0) is { } older
+            ? new(
+                CommandError.Unavailable, null,
+                $"Checkpoints need version {MinVersion} or later on every node. Upgrade {older.Address}.")
+            : null;
+    }
+}

@@ -1,0 +1,139 @@
+using LinqToDB;
+using LinqToDB.Async;
+using LinqToDB.Data;
+using LinqToDB.Mapping;
+using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Sweeps;
+using Webhook.Messages;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Checkpoints;
+
+/// <summary>The table <c>webhook_checkpoints</c>, with one row for each outbox.</summary>
+internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, TimeProvider clock) : IExpiringTable
+{
+    public const int MaxOutboxes = 1_000;
+
+    public static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
+
+    /// <summary>Must be created after the <see cref="SweepTable"/>.</summary>
+    public static readonly TableDefinition Definition = new(
+        Name,
+        engine => $"""
+            outbox {engine.IdType} NOT NULL PRIMARY KEY,
+            checked_until bigint NOT NULL,
+            epoch varchar(64) NOT NULL,
+            resending bigint NOT NULL,
+            incomplete int NOT NULL,
+            updated_at bigint NOT NULL
+            """,
+        DeleteLeftoversAsync);
+
+    private const string Name = "webhook_checkpoints";
+
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task<CheckpointState> ReadAsync(string outbox, CancellationToken cancellationToken) => RunAsync(
+        async (rows, epoch) => new CheckpointState(
+            epoch, (await rows.FirstOrDefaultAsync(r => r.Outbox == outbox, cancellationToken))?.ToCheckpoint()),
+        cancellationToken);
+
+    /// <summary>Stores a checkpoint if its epoch is the current one.</summary>
+    /// <returns>The current epoch, and the checkpoint if it was stored. Null if the table has no room for a new outbox.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task<CheckpointState?> WriteAsync(string outbox, Checkpoint checkpoint, CancellationToken cancellationToken) =>
+        RunAsync<CheckpointState?>(
+            async (rows, epoch) =>
+            {
+                if (checkpoint.Epoch != epoch)
+                {
+                    return new CheckpointState(epoch);
+                }
+
+                var row = new CheckpointRow
+                {
+                    Outbox = outbox,
+                    CheckedUntil = checkpoint.Time.UtcTicks,
+                    Epoch = epoch,
+                    Resending = checkpoint.Resending,
+                    Incomplete = checkpoint.Incomplete ? 1 : 0,
+                    UpdatedAt = clock.GetUtcNow().UtcTicks,
+                };
+                if (await rows.DataContext.UpdateAsync(row, token: cancellationToken) == 0)
+                {
+                    if (await rows.CountAsync(r => r.Outbox != outbox, cancellationToken) >= MaxOutboxes)
+                    {
+                        return null;
+                    }
+
+                    await rows.DataContext.InsertOrReplaceAsync(row, token: cancellationToken);
+                }
+
+                return new CheckpointState(epoch, row.ToCheckpoint());
+            },
+            cancellationToken);
+
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task<OutboxList> ListAsync(CancellationToken cancellationToken) => RunAsync(
+        async (rows, epoch) => new OutboxList(
+            epoch,
+            (await rows.OrderBy(r => r.Outbox).ToListAsync(cancellationToken)).ConvertAll(r =>
+                OutboxView.Create(r.Outbox, r.ToCheckpoint(), epoch, new DateTimeOffset(r.UpdatedAt, TimeSpan.Zero)))),
+        cancellationToken);
+
+    public Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
+    {
+        var ticks = cutoff.UtcTicks;
+        return RunAsync((rows, _) => rows.DeleteAsync(r => r.UpdatedAt < ticks, cancellationToken), cancellationToken);
+    }
+
+    // compat: 0.6
+    /// <summary>
+    /// Restoring a backup of an older version can leave this table in place, with checkpoints that cover lost events. Such a
+    /// backup lacks the sweep's row, so the row is then newer than those checkpoints.
+    /// </summary>
+    private static async Task DeleteLeftoversAsync(
+        DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
+    {
+        var openedAt = await connection.ExecuteAsync<long>(
+            $"SELECT opened_at FROM {SweepTable.Name} WHERE id = {(int)Sweep.Checkpoints}", cancellationToken);
+        var leftovers = connection.GetTable<CheckpointRow>().Where(r => r.UpdatedAt < openedAt);
+        if (await leftovers.AnyAsync(cancellationToken))
+        {
+            await leftovers.DeleteAsync(cancellationToken);
+        }
+    }
+
+    private async Task<T> RunAsync<T>(Func<ITable<CheckpointRow>, string, Task<T>> work, CancellationToken cancellationToken)
+    {
+        await database.EnsureAsync(SweepTable.Definition, cancellationToken);
+        await database.EnsureAsync(Definition, cancellationToken);
+        return await epochs.RunAsync((connection, epoch) => work(connection.GetTable<CheckpointRow>(), epoch), cancellationToken);
+    }
+
+    /// <summary>Times are UTC ticks.</summary>
+    [Table(Name)]
+    private sealed class CheckpointRow
+    {
+        [Column("outbox"), PrimaryKey, NotNull]
+        public string Outbox { get; set; } = "";
+
+        [Column("checked_until")]
+        public long CheckedUntil { get; set; }
+
+        [Column("epoch"), NotNull]
+        public string Epoch { get; set; } = "";
+
+        [Column("resending")]
+        public long Resending { get; set; }
+
+        /// <summary>0 or 1, because not every database has a boolean type.</summary>
+        [Column("incomplete")]
+        public int Incomplete { get; set; }
+
+        [Column("updated_at")]
+        public long UpdatedAt { get; set; }
+
+        public Checkpoint ToCheckpoint() =>
+            new(new DateTimeOffset(CheckedUntil, TimeSpan.Zero), Epoch, Resending, Incomplete == 1);
+    }
+}

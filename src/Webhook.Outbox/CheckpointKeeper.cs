@@ -1,0 +1,177 @@
+using System.Diagnostics;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Messages;
+
+namespace Webhook.Outbox;
+
+/// <summary>
+/// Reads the outbox's checkpoint, resends what the cluster's database may have lost, and writes the next checkpoint. Runs
+/// alongside the sending, so that neither a silent cluster nor a long resend keeps the dispatcher from renewing its lease.
+/// </summary>
+internal sealed class CheckpointKeeper(
+    KeptTable kept, CheckpointStore store, ICheckpointClient cluster, DispatchTimes times, ILogger logger)
+{
+    /// <summary>After an outage, the first receipts can arrive before the first check. They are no unchecked period.</summary>
+    private static readonly TimeSpan FirstCheckDelay = TimeSpan.FromMinutes(1);
+
+    private long? _checkedAt;
+
+    /// <summary>When the first of the consecutive checks ended that the cluster did not serve.</summary>
+    private long? _unservedSince;
+    private bool _isUndetectedLogged;
+    private bool _isFailing;
+
+    /// <summary>Checks periodically until <paramref name="end"/>. Holds up the session's first step for the first read.</summary>
+    public async Task RunAsync(DispatchSession session, CancellationToken end)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            // Nodes before 0.7.0 log a warning for each request.
+            var interval = _isUndetectedLogged ? 3 * times.CheckpointInterval : times.CheckpointInterval;
+            if (_checkedAt is { } last && interval - Stopwatch.GetElapsedTime(last) is { Ticks: > 0 } wait)
+            {
+                isFirst = false;
+                await Task.Delay(wait, end).ConfigureAwait(false);
+            }
+
+            _checkedAt = Stopwatch.GetTimestamp();
+            var lastReceiptAt = session.LastReceiptAt;
+            try
+            {
+                await CheckAsync(session, holdsSending: isFirst && _unservedSince is null, end).ConfigureAwait(false);
+                NoteSuccess();
+            }
+            catch (CheckpointException e)
+            {
+                NoteUnserved(lastReceiptAt, e.Message);
+            }
+            catch (Exception e) when (!end.IsCancellationRequested)
+            {
+                if (!_isFailing)
+                {
+                    OutboxLog.CheckFailed(logger, kept.DatabaseName, e.Message);
+                }
+
+                _isFailing = true;
+            }
+        }
+    }
+
+    private async Task CheckAsync(DispatchSession session, bool holdsSending, CancellationToken end)
+    {
+        LocalCheckpoint local;
+        CheckpointState state;
+        CheckpointDecision decision;
+        try
+        {
+            if (holdsSending)
+            {
+                // Lets resent events go ahead of newer ones.
+                await session.PauseAsync().ConfigureAwait(false);
+            }
+
+            // The clock is read first: only receipts from before the cluster's reply are known to be in its database.
+            local = await store.ReadAsync(end).ConfigureAwait(false);
+            state = await AskAsync(token => cluster.ReadCheckpointAsync(local.OutboxId, token), end).ConfigureAwait(false);
+            decision = CheckpointRule.Decide(local, state, kept.Retention);
+            if (decision.ResendSince is { } since)
+            {
+                await session.PauseAsync().ConfigureAwait(false);
+                var until = decision.CoveredUntil!.Value;
+                var count = await kept.ResendAllAsync(since, until, end).ConfigureAwait(false);
+                var level = decision.IsLoss ? LogLevel.Warning : LogLevel.Information;
+                var cause = decision.IsLoss ? "has lost records" : "has a new epoch, as after a restart or failover";
+                OutboxLog.Resending(logger, level, cause, count, since, until < local.Now ? until : local.Now, kept.DatabaseName);
+            }
+        }
+        finally
+        {
+            session.Resume();
+        }
+
+        var hasGap = await ReportGapsAsync(local, decision, end).ConfigureAwait(false);
+        var incompleteAt = hasGap ? decision.Time : decision.IncompleteAt;
+        if (incompleteAt != local.IncompleteAt)
+        {
+            await store.SetIncompleteAsync(incompleteAt, end).ConfigureAwait(false);
+        }
+
+        var resending = await kept.CountUnsentCopiesAsync(end).ConfigureAwait(false);
+        var next = new Checkpoint(decision.Time, state.Epoch, resending, Incomplete: incompleteAt is not null);
+        if (await AskAsync(token => cluster.WriteCheckpointAsync(local.OutboxId, next, token), end).ConfigureAwait(false))
+        {
+            await store.SetLastWrittenAsync(local.OutboxId, next.Time, end).ConfigureAwait(false);
+            if (local.LastWritten is null)
+            {
+                OutboxLog.FirstCheckpoint(logger, local.OutboxId, kept.DatabaseName, next.Time);
+            }
+        }
+    }
+
+    /// <summary>Logs periods that no resend covers. Returns whether events may have been lost in them.</summary>
+    private async Task<bool> ReportGapsAsync(LocalCheckpoint local, CheckpointDecision decision, CancellationToken end)
+    {
+        // Until a write succeeds, each check finds the same gap again.
+        var log = local.IncompleteAt > local.LastWritten ? NullLogger.Instance : logger;
+        if (decision.IsMissing)
+        {
+            OutboxLog.CheckpointMissing(log, kept.DatabaseName, local.LastWritten!.Value);
+        }
+
+        if (decision.IsExpired)
+        {
+            OutboxMetrics.Unrecoverable.Add(1);
+            OutboxLog.LossExpired(log, decision.ResendSince!.Value, local.Now - kept.Retention, kept.DatabaseName);
+        }
+
+        var isUnchecked = false;
+        if (decision.CoveredUntil is { } covered && covered < local.Now - FirstCheckDelay)
+        {
+            isUnchecked = await kept.HasReceiptsAsync(covered, local.Now - FirstCheckDelay, end).ConfigureAwait(false);
+            if (isUnchecked)
+            {
+                OutboxLog.Unchecked(log, kept.DatabaseName, covered, local.Now);
+            }
+        }
+
+        return decision.IsMissing || decision.IsExpired || (isUnchecked && decision.ResendSince is not null);
+    }
+
+    /// <exception cref="CheckpointException">The cluster rejected the request, or did not reply in time.</exception>
+    private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> request, CancellationToken end)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(end);
+        timeout.CancelAfter(times.CheckpointTimeout);
+        try
+        {
+            return await request(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!end.IsCancellationRequested)
+        {
+            throw new CheckpointException("The cluster is not replying to checkpoint requests, which need 0.7.0 on every node.");
+        }
+    }
+
+    /// <summary>Stays quiet during an outage, which the sender logs: only receipts show that the cluster is running.</summary>
+    private void NoteUnserved(long lastReceiptBeforeCheck, string reason)
+    {
+        if (!_isUndetectedLogged && _unservedSince < lastReceiptBeforeCheck)
+        {
+            OutboxLog.Undetected(logger, kept.DatabaseName, reason);
+            _isUndetectedLogged = true;
+        }
+
+        _unservedSince ??= Stopwatch.GetTimestamp();
+    }
+
+    private void NoteSuccess()
+    {
+        if (_isUndetectedLogged || _isFailing)
+        {
+            OutboxLog.Detecting(logger, kept.DatabaseName);
+        }
+
+        (_unservedSince, _isUndetectedLogged, _isFailing) = (null, false, false);
+    }
+}

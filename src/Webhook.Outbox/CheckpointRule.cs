@@ -1,0 +1,66 @@
+using Webhook.Messages;
+
+namespace Webhook.Outbox;
+
+/// <summary>What an outbox remembers about its checkpoint. All times are by the clock of the outbox's database.</summary>
+/// <param name="OutboxId">The outbox's id in the cluster.</param>
+/// <param name="Now">When this was read.</param>
+/// <param name="LastWritten">The time in the last checkpoint that the cluster confirmed.</param>
+/// <param name="IncompleteAt">The time in the first checkpoint after a period that the outbox could not resend.</param>
+internal sealed record LocalCheckpoint(
+    string OutboxId, DateTimeOffset Now, DateTimeOffset? LastWritten, DateTimeOffset? IncompleteAt);
+
+/// <summary>What follows from comparing the cluster's checkpoint with the outbox's own.</summary>
+/// <param name="Time">The time for the next checkpoint.</param>
+internal sealed record CheckpointDecision(DateTimeOffset Time)
+{
+    /// <summary>The start of the receipts to resend; null if there are none.</summary>
+    public DateTimeOffset? ResendSince { get; init; }
+
+    /// <summary>The end of the receipts that the checkpoint accounts for. Later ones are never resent.</summary>
+    public DateTimeOffset? CoveredUntil { get; init; }
+
+    /// <summary>Whether the database has certainly lost records, and has not just been restarted.</summary>
+    public bool IsLoss { get; init; }
+
+    /// <summary>Whether the loss reaches back beyond the kept events.</summary>
+    public bool IsExpired { get; init; }
+
+    /// <summary>Whether the outbox has written a checkpoint before, but the database has none.</summary>
+    public bool IsMissing { get; init; }
+
+    /// <summary>An earlier <see cref="LocalCheckpoint.IncompleteAt"/>, if it still applies.</summary>
+    public DateTimeOffset? IncompleteAt { get; init; }
+}
+
+/// <summary>Decides what to resend. See <c>docs/decisions/sender-outbox.md</c>.</summary>
+internal static class CheckpointRule
+{
+    /// <summary>Covers receipts whose transaction is still open, and small steps of the clock.</summary>
+    public static readonly TimeSpan Margin = TimeSpan.FromSeconds(5);
+
+    /// <summary>Without this limit, days on nodes without checkpoints would end in days of duplicates.</summary>
+    public static readonly TimeSpan MaxUnchecked = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan IncompleteFor = TimeSpan.FromHours(24);
+
+    public static CheckpointDecision Decide(LocalCheckpoint local, CheckpointState cluster, TimeSpan keepAccepted)
+    {
+        // A checkpoint from before the incomplete period means that a better backup was restored, and the resend covers it.
+        var isSettled = local.Now - local.IncompleteAt > IncompleteFor || cluster.Checkpoint?.Time < local.IncompleteAt;
+        var decision = new CheckpointDecision(local.Now - Margin) { IncompleteAt = isSettled ? null : local.IncompleteAt };
+        if (cluster.Checkpoint is not { } checkpoint)
+        {
+            return decision with { IsMissing = local.LastWritten is not null };
+        }
+
+        var isLoss = checkpoint.Time < local.LastWritten;
+        return decision with
+        {
+            ResendSince = isLoss || checkpoint.Epoch != cluster.Epoch ? checkpoint.Time : null,
+            CoveredUntil = (isLoss ? local.LastWritten : checkpoint.Time) + Margin + MaxUnchecked,
+            IsLoss = isLoss,
+            IsExpired = isLoss && local.Now - checkpoint.Time > keepAccepted,
+        };
+    }
+}

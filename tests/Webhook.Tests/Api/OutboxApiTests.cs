@@ -1,0 +1,79 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Text.Json;
+using Webhook.Messages;
+
+namespace Webhook.Tests.Api;
+
+public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
+{
+    private const string Route = "/v1/outboxes/lessons-1/checkpoint";
+    private const string Noon = "2026-03-01T12:00:00Z";
+
+    [Fact]
+    public async Task Sender_key_reads_and_writes_a_checkpoint_that_remoting_sees_too_but_cannot_list_outboxes()
+    {
+        var node = AsSender();
+        var read = await node.GetAsync(Route);
+        Assert.Equal(JsonValueKind.Null, read.GetProperty("checkpoint").ValueKind);
+        var epoch = read.GetProperty("epoch").GetString()!;
+        await node.OkAsync(HttpMethod.Put, Route, $$"""{"time":"{{Noon}}","epoch":"{{epoch}}"}""");
+        var (status, problem) = await node.CallAsync(HttpMethod.Put, Route, """{"time":"2027-01-01T00:00:00Z","epoch":"former"}""");
+        Assert.Equal((HttpStatusCode.Conflict, "epoch"), (status, problem.GetProperty("field").GetString()));
+        Assert.Equal(HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Get, "/v1/outboxes")).Status);
+
+        await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.Address] });
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        var written = new Checkpoint(new DateTimeOffset(2026, 3, 1, 12, 0, 0, TimeSpan.Zero), epoch);
+        Assert.Equal(new CheckpointState(epoch, written), await sender.ReadCheckpointAsync("lessons-1", timeout.Token));
+        Assert.False(await sender.WriteCheckpointAsync("lessons-1", written with { Epoch = "former" }, timeout.Token));
+        await Assert.ThrowsAsync<CheckpointException>(() => sender.ReadCheckpointAsync("not an id", timeout.Token));
+    }
+
+    [Theory]
+    [InlineData("a%20b", $$"""{"time":"{{Noon}}","epoch":"e"}""", "id")]
+    [InlineData("a", """{"time":"noon","epoch":"e"}""", "time")]
+    [InlineData("a", $$"""{"time":"{{Noon}}"}""", "epoch")]
+    [InlineData("a", $$"""{"time":"{{Noon}}","epoch":"e","resending":-1}""", "resending")]
+    [InlineData("a", $$"""{"time":"{{Noon}}","epoch":"e","resending":1.5}""", "resending")]
+    [InlineData("a", $$"""{"time":"{{Noon}}","epoch":"e","incomplete":"no"}""", "incomplete")]
+    public async Task Invalid_checkpoint_is_rejected_with_its_field(string id, string body, string field)
+    {
+        var (status, problem) = await AsSender().CallAsync(HttpMethod.Put, $"/v1/outboxes/{id}/checkpoint", body);
+        Assert.Equal((HttpStatusCode.UnprocessableEntity, field), (status, problem.GetProperty("field").GetString()));
+    }
+
+    [Fact]
+    public async Task Command_calls_an_outbox_current_only_once_it_has_resent_everything_also_with_delivery_off()
+    {
+        using var folder = new TempFolder();
+        await using (var before = await ApiNode.StartAsync(folder))
+        {
+            await WriteAsync(before, "a-behind");
+        }
+
+        await using var node = await ApiNode.StartAsync(folder, "--Webhook:Delivery:Enabled=false");
+        await WriteAsync(node, "b-resending", resending: 7);
+        await WriteAsync(node, "c-incomplete", incomplete: true);
+        await WriteAsync(node, "d-current");
+
+        var json = await CommandRunner.RunAsync("outbox", "list", "--output", "json", "--url", $"{node.Http.BaseAddress}");
+        Assert.Equal(
+            ["behind", "resending", "incomplete", "current"],
+            JsonSerializer.Deserialize<JsonElement>(json.Output).GetProperty("outboxes").EnumerateArray().Select(o => o.GetProperty("status").GetString()));
+        Assert.Matches(@"b-resending\s+resending\s+7\s+2026-03-01", (await CommandRunner.RunAsync("outbox", "list", "--url", $"{node.Http.BaseAddress}")).Output);
+    }
+
+    private static async Task WriteAsync(ApiNode node, string id, int resending = 0, bool incomplete = false)
+    {
+        var route = $"/v1/outboxes/{id}/checkpoint";
+        var epoch = (await node.GetAsync(route)).GetProperty("epoch").GetString();
+        await node.OkAsync(HttpMethod.Put, route, JsonSerializer.Serialize(new { time = Noon, epoch, resending, incomplete }));
+    }
+
+    private ApiNode AsSender()
+    {
+        keyed.Node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.SenderKey);
+        return keyed.Node;
+    }
+}

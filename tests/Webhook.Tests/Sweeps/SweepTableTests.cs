@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Webhook.Cluster.Hosting;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 
@@ -79,7 +80,7 @@ public sealed class SweepTableTests : IDisposable
             ],
             new LaterClock(TimeSpan.FromDays(10)).AddTo);
         await node.StartAsync();
-        var services = node.Services.GetServices<IHostedService>().OfType<SweepService>().ToList();
+        var services = node.Services.GetServices<IHostedService>().OfType<SweepService>().Where(service => service is not FailoverRepair).ToList();
         Assert.Equal(Enum.GetValues<Sweep>().Length, services.Count);
         await Task.WhenAll(services.Select(service => service.RunOnceAsync(default)));
         foreach (var sweep in Enum.GetValues<Sweep>())

@@ -13,21 +13,41 @@ namespace Webhook.Cluster.Actors;
 /// <summary>
 /// Restores a subscription's state if the database lacks its latest records, as after a failover to a lagging standby.
 /// </summary>
-public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock) : ILostRecords
+public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock) : ILostRecords, IDisposable
 {
     private readonly HighestSequenceNumbers _highest = new(database);
+
+    /// <summary>After a failover, all subscriptions restore at once. This leaves connections for heartbeats and writes.</summary>
+    private readonly SemaphoreSlim _slots = new(4);
 
     public async Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known)
     {
         var id = SubscriptionActor.PersistenceIdOf(subscriptionId);
-        var last = known.State.Sequence;
-        if (await _highest.GetAsync(id) >= last)
+        if (await _highest.GetAsync(id) >= known.State.Sequence)
         {
             return 0;
         }
 
-        // The failover may also have lost the key that encrypted the secrets in this state.
-        keys.RestoreLostKeys();
+        await _slots.WaitAsync();
+        try
+        {
+            // The failover may also have lost the key that encrypted the secrets in this state. The call blocks its thread.
+            await Task.Factory.StartNew(
+                keys.RestoreLostKeys, CancellationToken.None,
+                TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
+            return await WriteIfMissingAsync(id, known);
+        }
+        finally
+        {
+            _slots.Release();
+        }
+    }
+
+    public void Dispose() => _slots.Dispose();
+
+    private async Task<long> WriteIfMissingAsync(string id, SubscriptionSnapshot known)
+    {
+        var last = known.State.Sequence;
         var missing = 0L;
         await database
             .WriteAsync(async connection =>

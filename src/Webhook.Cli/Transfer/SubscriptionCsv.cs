@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -23,6 +24,8 @@ internal static partial class SubscriptionCsv
         "oauth.scope", "oauth.audience", "paused", "cancelled", "authorization_set", "secret_set", "headers_set",
         "oauth.client_secret_set",
     ];
+
+    private static readonly SearchValues<char> Quoted = SearchValues.Create(",;\t\"\r\n");
 
     private static readonly string[] Secrets = ["authorization", "secret", "oauth.client_secret"];
 
@@ -57,7 +60,7 @@ internal static partial class SubscriptionCsv
         }
 
         // A spreadsheet that splits at semicolons or tabs could otherwise find a formula inside a cell.
-        static bool NeedsQuotes(ShouldQuoteArgs cell) => cell.Field.AsSpan().IndexOfAny(",;\t\"\r\n") >= 0;
+        static bool NeedsQuotes(ShouldQuoteArgs cell) => cell.Field.AsSpan().ContainsAny(Quoted);
     }
 
     public static ImportFile Read(string text)

@@ -11,13 +11,15 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Security;
 
 /// <summary>Errors that quote a learner, followed through the API, the log and the journal.</summary>
-public sealed class ErrorTextTests
+public sealed class ErrorTextTests : IDisposable
 {
     private const string Learner = "sample@example.com";
     private const string ReaderKey = "reader-key-of-this-test";
     private const string Subscription = "/v1/subscriptions/quoting";
 
     private readonly LogLines _log = new();
+
+    public void Dispose() => _log.Dispose();
 
     [Fact]
     public async Task Only_a_preview_shows_the_message_of_the_transformation_library()

@@ -3,10 +3,8 @@ using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
-using Npgsql;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
-using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Documentation;
@@ -61,54 +59,6 @@ public sealed class ProductionPageTests
         Assert.True((await node.ReadSubscriptionAsync("customer-2")).GetProperty("secret_set").GetBoolean());
         Assert.True((await node.ReadSubscriptionAsync("customer-1")).GetProperty("authorization_set").GetBoolean());
         Assert.Equal("https://example.org/results", (await node.ReadSubscriptionAsync("customer-2")).GetProperty("callback_url").GetString());
-    }
-
-    [Fact]
-    public async Task Backup_and_restore_commands_work_with_the_role_of_the_deployment_guide()
-    {
-        using var folder = new TempFolder();
-        await using var server = await PostgresServer.StartNewAsync();
-        // The server's superuser is also named "webhook", so the guide's role and database get another name here.
-        var owner = new NpgsqlConnectionStringBuilder(server.ConnectionString)
-        {
-            Username = "guide",
-            Password = "secret",
-            Database = "guide",
-        };
-        var administrator = new NpgsqlConnectionStringBuilder(server.ConnectionString);
-        await RunAsync(administrator, "psql --set ON_ERROR_STOP=1", input: Renamed(CodeBlock("production.md", "sql", "CREATE ROLE")));
-        await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = new LocalNode(new NodeSetup { Database = NodeDatabase.PostgreSql(owner.ConnectionString) });
-        await node.StartAsync();
-        await node.CreateSubscriptionAsync("customer-1", endpoint.Url, authorization: "Bearer their-token");
-        (await node.Api.PostAsync(new Uri("/v1/subscriptions/customer-1/pause", UriKind.Relative), null)).EnsureSuccessStatusCode();
-        await node.HandOverUntilAcceptedAsync("customer-1", "before-backup");
-
-        await RunAsync(owner, Renamed(CodeBlock("upgrading.md", "sh", "pg_dump")));
-        await node.HandOverUntilAcceptedAsync("customer-1", "after-backup");
-        await node.StopAsync();
-        var restore = Renamed(CodeBlock("upgrading.md", "sh", "pg_restore"));
-        await RunAsync(owner, restore);
-        await node.StartAsync();
-
-        Assert.Equal(1, (await node.ReadSubscriptionAsync("customer-1")).GetProperty("undelivered").GetInt32());
-        (await node.Api.PostAsync(new Uri("/v1/subscriptions/customer-1/resume", UriKind.Relative), null)).EnsureSuccessStatusCode();
-        await endpoint.CountAsync(1);
-        Assert.Equal("before-backup", endpoint.All[0].WebhookId);
-
-        // The same command restores into an empty database.
-        await RunAsync(administrator, "createdb --owner=guide guide_check");
-        await RunAsync(owner, restore.Replace("--dbname=guide", "--dbname=guide_check", StringComparison.Ordinal));
-
-        static string Renamed(string text) => text.Replace("webhook", "guide", StringComparison.Ordinal);
-
-        async Task RunAsync(NpgsqlConnectionStringBuilder login, string script, string input = "")
-        {
-            var (code, _, error) = await CommandRunner.RunProgramAsync(
-                "bash", folder.Path, input, ["-c", $"PATH='{PostgresBinaries.Find()}':$PATH; {script}"],
-                ("PGHOST", login.Host!), ("PGPORT", $"{login.Port}"), ("PGUSER", login.Username!), ("PGPASSWORD", login.Password!));
-            Assert.True(code == 0, error);
-        }
     }
 
     private static string CodeBlock(string page, string language, string containing) =>

@@ -113,6 +113,32 @@ public sealed class KubernetesTests : IDisposable
         Assert.Equal(Node.VolumeMounts.Single(m => m.Name == volume.Name).MountPath, Node.Env.Single(e => e.Name == "Webhook__SettingsPath").Value);
     }
 
+    [Theory]
+    [InlineData("verify")]
+    [InlineData("migrate")]
+    public void Database_job_runs_the_image_of_the_nodes_with_valid_settings_and_gets_no_traffic(string command)
+    {
+        var job = Assert.IsType<V1Job>(Assert.Single(Load($"{command}.yaml"))).Spec;
+        var (pod, container) = (job.Template.Spec, Assert.Single(job.Template.Spec.Containers));
+        Assert.Equal(Node.Image, container.Image);
+        Assert.Equal(["database", command], container.Args);
+        Assert.Equal((0, "Never"), (job.BackoffLimit, pod.RestartPolicy));
+        Assert.Null(job.Template.Metadata?.Labels);
+        Assert.Equal(KubernetesYaml.Serialize(Pod.SecurityContext), KubernetesYaml.Serialize(pod.SecurityContext));
+        Assert.Equal(KubernetesYaml.Serialize(Node.SecurityContext), KubernetesYaml.Serialize(container.SecurityContext));
+        Assert.Equal(Node.VolumeMounts.Select(m => (m.Name, m.MountPath)), container.VolumeMounts.Select(m => (m.Name, m.MountPath)));
+        Assert.Equal(container.VolumeMounts.Select(m => m.Name), pod.Volumes.Select(v => v.Name));
+        Assert.All(container.Env, variable => Assert.Equal(Node.Env.Single(e => e.Name == variable.Name).Value, variable.Value));
+
+        var secret = pod.Volumes.Single(v => v.Name == "settings").Secret;
+        var files = secret.SecretName == Secret.Metadata.Name
+            ? secret.Items?.Select(item => item.Path) ?? Secret.StringData.Keys
+            : ["Webhook__Persistence__ConnectionString"];
+        var settings = EnvironmentOf("job");
+        var options = NodeEnvironment.OptionsOf(container.Env.Select(e => e.Name).Concat(files).ToDictionary(name => name, name => settings[name]));
+        Assert.Equal(command == "verify", options.Secrets.IsProtected);
+    }
+
     private static List<object> Load(string file) =>
         KubernetesYaml.LoadAllFromString(Repository.Read("docker", "kubernetes", file), strict: true);
 

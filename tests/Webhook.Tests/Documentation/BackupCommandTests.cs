@@ -1,0 +1,89 @@
+using MySqlConnector;
+using Webhook.Harness.Databases;
+using Webhook.Harness.Nodes;
+using static Webhook.Tests.Documentation.OperatorShell;
+
+namespace Webhook.Tests.Documentation;
+
+/// <summary>Runs the manual's backup and restore commands, also with damaged input.</summary>
+public sealed class BackupCommandTests : IDisposable
+{
+    private readonly OperatorShell _shell = new();
+
+    public void Dispose() => _shell.Dispose();
+
+    [Fact]
+    public async Task PostgreSQL_commands_cover_every_table_and_leave_an_administrators_objects_alone()
+    {
+        await using var server = await PostgresServer.StartNewAsync();
+        var database = await _shell.PreparePostgresAsync(server);
+        await FillAsync(database);
+        var (backUp, restore) = (Block("upgrading.md", "pg_dump"), Block("restore.md", "pg_restore"));
+
+        await AdministerAsync(server, "guide", "CREATE EXTENSION pg_stat_statements");
+        await _shell.RunAsync($"pg_dump --format=custom --file=\"$BACKUP\" guide\n{restore}");
+
+        await AdministerAsync(server, "guide", "CREATE TABLE monitoring (id int)\nCREATE DATABASE guide_check OWNER guide");
+        await _shell.RunAsync(backUp);
+        Assert.NotEqual(0, (await _shell.TryAsync($"PGPASSWORD=wrong {backUp}")).Code);
+        await _shell.RunAsync(restore);
+        await _shell.RunAsync(restore.Replace("--dbname=webhook", "--dbname=webhook_check", StringComparison.Ordinal));
+
+        const string list = "psql --no-psqlrc --command 'SELECT indexdef FROM pg_indexes WHERE schemaname = current_schema ORDER BY 1' "
+            + "--command 'SELECT tablename FROM pg_tables WHERE tableowner = current_user ORDER BY 1'";
+        Assert.Equal(await _shell.RunAsync($"{list} guide"), await _shell.RunAsync($"{list} guide_check"));
+        await AssertSoundAsync(NodeDatabase.PostgreSql($"{database.ConnectionString};Database=guide_check"));
+    }
+
+    [Fact]
+    public async Task MariaDB_commands_restore_a_complete_dump_and_reject_a_truncated_one()
+    {
+        await using var server = await MariaDbServer.StartNewAsync();
+        var login = new MySqlConnectionStringBuilder((await server.NewDatabaseAsync()).ConnectionString) { Database = "webhook" };
+        var database = NodeDatabase.MySql(login.ConnectionString);
+        await File.WriteAllTextAsync(Path.Combine(_shell.Folder, ".my.cnf"), $"[client]\nhost={login.Server}\nport={login.Port}\npassword={login.Password}\n");
+        await FillAsync(database);
+        var restore = Block("restore.md", "tail").Replace("mysql ", "mariadb ", StringComparison.Ordinal);
+
+        await _shell.RunAsync(Block("upgrading.md", "mariadb-dump"));
+        await _shell.RunAsync(restore);
+        Assert.NotEqual(0, (await _shell.TryAsync($"truncate --size=2000 \"$BACKUP\"\n{restore}")).Code);
+
+        await AssertSoundAsync(database);
+    }
+
+    [Theory]
+    [InlineData("mkdir", "test -s", "rm \"$BACKUP/webhook.db\"")]
+    [InlineData("docker stop", "docker run", "truncate --size=20000 \"$BACKUP\"")]
+    [InlineData("docker stop", "docker run", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
+    public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(string backUp, string restore, string damage)
+    {
+        var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
+        await FillAsync(database);
+        await _shell.RunAsync(Block("upgrading.md", backUp));
+
+        await _shell.RunAsync("rm --recursive volume/*");
+        Assert.NotEqual(0, (await _shell.TryAsync(Block("upgrading.md", backUp))).Code);
+        await _shell.RunAsync(Block("restore.md", restore));
+        await _shell.RunAsync(damage);
+        Assert.NotEqual(0, (await _shell.TryAsync(Block("restore.md", restore))).Code);
+
+        await AssertSoundAsync(database);
+    }
+
+    private static async Task FillAsync(NodeDatabase database)
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = new LocalNode(new NodeSetup { Database = database });
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("customer-1", endpoint.Url, authorization: "Bearer their-token");
+        await node.HandOverUntilAcceptedAsync("customer-1", "event-1");
+        await node.StopAsync();
+    }
+
+    private async Task AssertSoundAsync(NodeDatabase database)
+    {
+        (_shell.Variables["Webhook__Persistence__Provider"], _shell.Variables["Webhook__Persistence__ConnectionString"]) = database;
+        Assert.Matches(@"Secrets decrypted +1\b", await _shell.RunAsync("webhook database verify"));
+    }
+}

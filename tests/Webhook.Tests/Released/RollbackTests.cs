@@ -1,0 +1,153 @@
+using System.Net.Http.Json;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Webhook.Harness.Nodes;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Released;
+
+/// <summary>Follows "Roll back" in <c>docs/upgrading.md</c>, from this build to the latest release.</summary>
+public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
+{
+    private const string Token = "Bearer their-token";
+
+    private static readonly ReleasedState Previous = new(ReleasedState.Versions[^1]);
+    private static readonly string[] Busy = ["busy-1", "busy-2", "busy-3", "busy-4"];
+    private static readonly string[] Resting = ["paused", "cancelled", "failing", "refusing", "transformed", "oauth"];
+
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite, 1)]
+    [InlineData(DatabaseProvider.PostgreSql, 2)]
+    public async Task Previous_release_takes_over_the_database_under_traffic_and_loses_nothing(string provider, int count)
+    {
+        var released = await ReleasedNode.ProgramOfAsync(Previous.Version);
+        using var folder = new TempFolder();
+        var database = provider == DatabaseProvider.Sqlite ? NodeDatabase.Sqlite(folder.File) : await postgres.NewDatabaseAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.Subscription switch { "failing" => 500, "refusing" => 422, _ => 200 });
+        // The long interval keeps retries from changing the states that are compared.
+        var setups = Enumerable.Range(0, count).Select(_ => new NodeSetup { Database = database, Settings = ["--Webhook:Delivery:Interval=01:00:00"] }).ToList();
+        var contactPoints = setups.ConvertAll(setup => setup.ContactPoint);
+        setups = setups.ConvertAll(setup => count == 1 ? setup : setup with { SeedNodes = contactPoints });
+        var current = setups.ConvertAll(setup => new LocalNode(setup));
+        var old = setups.ConvertAll(setup => new NodeProcess(setup with { Program = released }));
+        try
+        {
+            await Task.WhenAll(current.Select(node => node.StartAsync()));
+            await using var service = await BusyService.StartAsync(contactPoints);
+            await UseStoredFeaturesAsync(current[0], endpoint);
+            service.StartLessons(Busy);
+            await DeliveredAsync();
+            var states = await ReadStatesAsync(current[0]);
+
+            var (code, output, error) = await CommandRunner.RunProgramAsync(
+                "dotnet", folder.Path, released, "database", "verify",
+                $"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
+            Assert.True(code == 0, output + error);
+            for (var i = 0; i < count; i++)
+            {
+                await current[i].StopAsync();
+                await old[i].StartAsync();
+                await DeliveredAsync();
+            }
+
+            Assert.Equal(states, await ReadStatesAsync(old[0]));
+            foreach (var path in Resting.Select(id => $"subscriptions/{id}/attempts").Concat(["subscriptions", "subscriptions/cancelled/rejections", "audit"]))
+            {
+                await old[0].Api.GetStringAsync(new Uri($"/v1/{path}", UriKind.Relative));
+            }
+
+            await PostAsync(old[0], "subscriptions/paused/resume");
+            await Eventually.TrueAsync(() => endpoint.Has("paused", "event-1"), "the old version delivers what the new one accepted");
+            var headers = endpoint.All.First(post => post.Subscription == "paused").Headers;
+            Assert.Equal((Token, "their-key"), (headers["Authorization"], headers["X-Api-Key"]));
+            Assert.True(headers.ContainsKey("webhook-signature"));
+
+            for (var i = 0; i < count; i++)
+            {
+                old[i].Terminate();
+                await old[i].ExitedAsync();
+                await current[i].StartAsync();
+            }
+
+            await service.StopLessonsAsync();
+            await Eventually.TrueAsync(AllArrived(), () => $"every lesson arrives after the next upgrade; {Output()}", seconds: 90);
+            Assert.Empty((await Verifier.RunAsync(database, provider == DatabaseProvider.Sqlite ? folder.Path : null)).Findings());
+
+            async Task DeliveredAsync()
+            {
+                await service.MoreLessonsAsync();
+                await Eventually.TrueAsync(AllArrived(), () => $"every lesson so far arrives; {Output()}", seconds: 90);
+            }
+
+            Func<bool> AllArrived()
+            {
+                var committed = Busy.SelectMany(id => service.EventsOf(id).Select(eventId => (id, eventId))).ToList();
+                return () => committed.TrueForAll(e => endpoint.Has(e.id, e.eventId));
+            }
+        }
+        finally
+        {
+            old.ForEach(node => node.Dispose());
+            await Task.WhenAll(current.Select(node => node.DisposeAsync().AsTask()));
+        }
+
+        string Output() => string.Join("\n\n", current.Concat<INode>(old).Select(node => node.Output));
+    }
+
+    [Fact]
+    public void Rollback_steps_name_each_setting_that_the_previous_release_rejects()
+    {
+        var known = Previous.Lines("settings.txt").Select(line => WithoutIndex(line.Split('=')[0])).ToList();
+        var documented = Regex.Matches(Repository.Read("docs", "settings.md"), @"(?m)^\| `(\w+(?::\w+)+)` \|").Select(row => row.Groups[1].Value).ToList();
+        var steps = Repository.Read("docs", "upgrading.md").Split("\n## ").Single(section => section.StartsWith("Roll back", StringComparison.Ordinal));
+
+        Assert.NotEmpty(documented);
+        Assert.All(
+            documented.Where(name => !known.Exists(old => $"{old}:".StartsWith($"{WithoutIndex(name)}:", StringComparison.Ordinal))),
+            name => Assert.Contains($"`{name}`", steps, StringComparison.Ordinal));
+
+        static string WithoutIndex(string name) => name.Replace(":0", "", StringComparison.Ordinal);
+    }
+
+    private static async Task UseStoredFeaturesAsync(LocalNode node, ScriptedEndpoint endpoint)
+    {
+        foreach (var id in Busy.Concat(Resting))
+        {
+            await node.CreateSubscriptionAsync(id, endpoint.UrlOf(id), authorization: Token);
+        }
+
+        await PutAsync("paused", new { callback_url = endpoint.UrlOf("paused"), headers = new Dictionary<string, string> { ["X-Api-Key"] = "their-key" }, contact_email = "it@example.com" });
+        // Works on the sample, and fails on an event without a score.
+        await PutAsync("transformed", new { callback_url = endpoint.UrlOf("transformed"), transformation = "{score: abs(score_percent)}" });
+        await PutAsync("oauth", new { callback_url = endpoint.UrlOf("oauth"), oauth = new { token_url = endpoint.UrlOf("failing"), client_id = "id", client_secret = "value" } });
+        await PostAsync(node, "subscriptions/paused/secret");
+        await PostAsync(node, "subscriptions/paused/pause");
+        await PostAsync(node, "subscriptions/cancelled/pause");
+        foreach (var id in Resting)
+        {
+            await node.HandOverUntilAcceptedAsync(id, "event-1");
+        }
+
+        (await node.Api.DeleteAsync(new Uri("/v1/subscriptions/cancelled", UriKind.Relative))).EnsureSuccessStatusCode().Dispose();
+        (await node.HandOverAsync("cancelled", "event-2")).Dispose();
+        foreach (var id in Resting.Except(["paused", "cancelled"]))
+        {
+            await Eventually.TrueAsync(
+                async () => (await node.ReadSubscriptionAsync(id)).GetProperty("phase").GetString() != "Delivering", $"{id} has recorded its failure");
+        }
+
+        async Task PutAsync(string id, object settings) =>
+            (await node.Api.PutAsJsonAsync($"/v1/subscriptions/{id}", settings)).EnsureSuccessStatusCode().Dispose();
+    }
+
+    private static async Task<string[]> ReadStatesAsync(INode node)
+    {
+        string[] fields = ["id", "callback_url", "authorization_set", "secret_set", "phase", "undelivered", "parked", "next_due_at"];
+        return await Task.WhenAll(Resting.Select(async id => Describe(await node.ReadSubscriptionAsync(id))));
+
+        string Describe(JsonElement view) => string.Join(' ', fields.Select(name => view.GetProperty(name)));
+    }
+
+    private static async Task PostAsync(INode node, string path) =>
+        (await node.Api.PostAsync(new Uri($"/v1/{path}", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
+}

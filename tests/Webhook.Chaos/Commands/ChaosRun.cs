@@ -109,10 +109,16 @@ internal sealed class ChaosRun(ChaosSettings settings)
                 () => "events are reaching all endpoints",
                 NodeFleet.HealTimeout,
                 cancellation);
+            var outboxes = new Outboxes(fleet, senders, hasCheckpoints: settings.Program is null);
+            if (await outboxes.WaitUntilCurrentAsync(cancellation) is { } problem)
+            {
+                throw new InvalidOperationException(problem);
+            }
+
             var journal = new JournalAuditor(database);
             await using var retention = new RetentionAccelerator(database, journal, _subscriptions);
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
-            var injector = new FaultInjector(fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), senders, _progress);
+            var injector = new FaultInjector(fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes, _progress);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
             var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);
             await endpoints.SaveAsync(Path.Combine(folder, "arrivals.tsv"));

@@ -8,11 +8,8 @@ namespace Webhook.Chaos.Faults;
 /// <summary>Injects one planned fault, then waits until the cluster has healed and the waiting events have been delivered.</summary>
 internal sealed class FaultInjector(
     NodeFleet fleet, DatabasePair database, JournalAuditor journal, IReadOnlyList<string> busy, UntouchedSubscriptions untouched,
-    DirectTraffic direct, IReadOnlyList<SenderProcess> senders, Progress progress)
+    DirectTraffic direct, Outboxes outboxes, Progress progress)
 {
-    /// <summary>Resending starts this long before the standby began to lag, since the outboxes' SQLite keeps whole seconds.</summary>
-    private static readonly TimeSpan ResendMargin = TimeSpan.FromSeconds(2);
-
     private readonly LossReportCheck _lossReports = new(fleet);
 
     public async Task<FaultRecord> InjectAsync(PlannedFault fault, CancellationToken cancellation)
@@ -20,6 +17,7 @@ internal sealed class FaultInjector(
         await Task.Delay(fault.Pause, cancellation);
         var steps = fault.Steps();
         await using var databaseFault = await DatabaseFault.PrepareAsync(database, fleet, steps.SingleOrDefault(s => FaultKinds.Database.Contains(s.Kind)));
+        var restore = fault.Kind.IsRestore() ? new RestoreFault(database, fleet, outboxes, fault.Kind == FaultKind.EmptyDatabaseAndRestore) : null;
         var untouchedIds = await untouched.CreateAsync(fault.Kind, cancellation);
         var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
@@ -39,7 +37,8 @@ internal sealed class FaultInjector(
         var lagging = databaseFault is { IsLossy: true } ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation) : null;
         var outcomes = await Task.WhenAll(targets
             .Select(t => new NodeFault(t.Node, fleet.Network, mayLoseQuorum).InjectAsync(t.Step, cancellation))
-            .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)]));
+            .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)])
+            .Concat(restore is null ? [] : [restore.InjectAsync(cancellation)]));
         var newer = await journal.LatestSnapshotsAsync(cancellation);
         var healed = await fleet.HealedAsync(cancellation);
         bystanders.ForEach(node => node.Release());
@@ -49,16 +48,15 @@ internal sealed class FaultInjector(
 
         var survivors = fleet.Nodes.Where(node => node.HasRunSince(began)).ToList();
         var lag = lagging is null ? new LagTraffic([], []) : await lagging;
-        var unrepairable = lag.SubscriptionsOn(fleet.Nodes.Except(survivors).Select(node => node.ContactPoint));
+        var unrepairable = restore is not null ? DirectSubscriptions.All : lag.SubscriptionsOn(fleet.Nodes.Except(survivors).Select(node => node.ContactPoint));
         List<EventKey> due = [.. direct.StopQueueing(), .. lag.Events.Where(e => !unrepairable.Contains(e.Subscription))];
         var record = new FaultRecord(fault.Kind, fault.Name, began, outcomes.Max(o => o.Ended), healed, affected)
         {
             Untouched = untouchedIds,
             NewerSnapshots = affected.Select(SubscriptionActor.PersistenceIdOf).Count(id => newer.GetValueOrDefault(id) > snapshots.GetValueOrDefault(id)),
-            LostRecords = databaseFault?.LostRecords,
-            StandbyGap = databaseFault?.StandbyGap,
+            LostRecords = restore?.LostRecords ?? databaseFault?.LostRecords,
+            StandbyGap = restore?.Gap ?? databaseFault?.StandbyGap,
             Unrepairable = unrepairable,
-            Resent = databaseFault?.LostRecords is { } lost ? await ResendAsync(began - ResendMargin, lost, cancellation) : 0,
         };
 
         // The next fault would restart shards, and could wake a forgotten subscription by accident.
@@ -70,7 +68,8 @@ internal sealed class FaultInjector(
         // The next fault could also stop a node that has yet to repair a subscription from memory.
         var undelivered = await direct.WaitForDeliveryAsync(due, record.UntouchedDeadline, cancellation);
         var misreported = await _lossReports.CheckAsync(record.LostRecords is null ? null : record.StandbyGap?.From, survivors, cancellation);
-        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(undelivered).OfType<string>(), .. misreported] };
+        var unresent = await outboxes.WaitUntilCurrentAsync(cancellation);
+        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(undelivered).Append(unresent).OfType<string>(), .. misreported] };
         foreach (var violation in record.Violations)
         {
             progress.Log(violation, "red");
@@ -79,17 +78,10 @@ internal sealed class FaultInjector(
         return record;
     }
 
-    private async Task<long> ResendAsync(DateTimeOffset since, long lostRecords, CancellationToken cancellation)
-    {
-        var resent = (await Task.WhenAll(senders.Select(s => s.ResendAsync(since, cancellation)))).Sum();
-        progress.Log($"The standby lacked {lostRecords} records; the outboxes are resending {resent} events");
-        return resent;
-    }
-
     private List<(PlannedFault Step, SupervisedNode Node)> ChooseTargets(IReadOnlyList<PlannedFault> steps, IReadOnlyDictionary<string, string> placement)
     {
         var targets = new List<(PlannedFault Step, SupervisedNode Node)>();
-        foreach (var step in steps.Where(s => !FaultKinds.Database.Contains(s.Kind)))
+        foreach (var step in steps.Where(s => !FaultKinds.Database.Contains(s.Kind) && !s.Kind.IsRestore()))
         {
             IEnumerable<SupervisedNode> nodes = step.Kind switch
             {
@@ -116,7 +108,7 @@ internal sealed class FaultInjector(
     {
         var node = FaultKinds.Node.Contains(step.Kind) ? $" {targets.First(t => ReferenceEquals(t.Step, step)).Node.ContactPoint}" : "";
         var delay = step.Pause > TimeSpan.Zero ? $" after {step.Pause.TotalSeconds:0} s" : "";
-        return $"{step.Kind}{node}{delay} for {step.Duration.TotalSeconds:0} s";
+        return step.Kind.IsRestore() ? $"{step.Kind}" : $"{step.Kind}{node}{delay} for {step.Duration.TotalSeconds:0} s";
     }
 }
 

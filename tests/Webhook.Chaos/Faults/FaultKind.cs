@@ -52,6 +52,12 @@ internal enum FaultKind
 
     /// <summary>A second node is killed during a node fault.</summary>
     TwoNodes,
+
+    /// <summary>All nodes are killed, and a backup is restored.</summary>
+    Restore,
+
+    /// <summary>Like <see cref="Restore"/>, but a node first runs on an empty database, as after a lost volume.</summary>
+    EmptyDatabaseAndRestore,
 }
 
 internal static class FaultKinds
@@ -67,6 +73,8 @@ internal static class FaultKinds
     /// <summary>The faults that consist of two overlapping steps.</summary>
     public static readonly IReadOnlyList<FaultKind> Overlapping =
         [FaultKind.AsyncFailoverAndKillAll, FaultKind.NodeAndDatabase, FaultKind.DatabaseAndNode, FaultKind.TwoNodes];
+
+    public static bool IsRestore(this FaultKind kind) => kind is FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore;
 
     /// <summary>Whether the nodes must run in network namespaces.</summary>
     public static bool NeedsNetwork(this FaultKind kind) => kind is FaultKind.Cut or FaultKind.Isolate;

@@ -83,7 +83,7 @@ internal static class FaultPlan
     {
         // Half restart immediately, as under a service manager. The others stay down until their subscriptions have moved.
         FaultKind.Kill or FaultKind.KillOldest => random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(40),
-        FaultKind.Terminate => TimeSpan.Zero,
+        FaultKind.Terminate or FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore => TimeSpan.Zero,
         FaultKind.KillAll => Between(random, 0, 10),
         FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),

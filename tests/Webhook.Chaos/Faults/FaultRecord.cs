@@ -25,17 +25,14 @@ internal sealed record FaultRecord(
     /// <summary>How many of <see cref="Subscriptions"/> got a newer snapshot during the fault.</summary>
     public int NewerSnapshots { get; init; }
 
-    /// <summary>How many journal records the promoted standby lacked; null without an asynchronous failover.</summary>
+    /// <summary>How many journal records the promoted standby or the backup lacked; null if the fault loses none.</summary>
     public long? LostRecords { get; init; }
 
-    /// <summary>When the standby stopped and when the primary then crashed; null if the standby kept up.</summary>
+    /// <summary>When the standby stopped or the backup started, and when the primary or the nodes then died; otherwise null.</summary>
     public (DateTimeOffset From, DateTimeOffset To)? StandbyGap { get; init; }
 
-    /// <summary>The direct subscriptions whose node stopped during an asynchronous failover, and so could not repair them.</summary>
+    /// <summary>The direct subscriptions whose node stopped during an asynchronous failover or a restore, and so could not repair them.</summary>
     public IReadOnlyCollection<string> Unrepairable { get; init; } = [];
-
-    /// <summary>How many events the outboxes queued again after an asynchronous failover.</summary>
-    public long Resent { get; init; }
 
     /// <summary>What the nodes did wrong, such as failing to exit.</summary>
     public IReadOnlyList<string> Violations { get; init; } = [];

@@ -13,10 +13,12 @@ internal sealed record LedgerEntry(DateTimeOffset At, string Subscription, strin
     /// <summary>The event was committed to the outbox, or passed to the direct sender.</summary>
     public const string Committed = "Committed";
 
+    public const string NoSubscription = "Rejected:NoSubscription";
+
     /// <summary>Whether the cluster confirmed that it has the event.</summary>
     public bool Accepted => Result is "Accepted" or "Duplicate";
 
-    /// <summary>Whether this is a rejection or an error. No fault should cause either.</summary>
+    /// <summary>Whether this is a rejection or an error. Only an empty database may cause a rejection.</summary>
     public bool Failed => Result != Committed && !Accepted;
 
     public static string IdOf(long number) => $"event-{number}";

@@ -5,7 +5,7 @@ using Webhook.Messages;
 namespace Webhook.Chaos.Ledger;
 
 /// <summary>Wraps the real sender, and writes each receipt to the ledger.</summary>
-internal sealed class RecordingSender(ILessonEventSender inner, TextWriter ledger) : ILessonEventSender
+internal sealed class RecordingSender(LessonEventSender inner, TextWriter ledger) : ILessonEventSender, ICheckpointClient
 {
     private readonly ConcurrentDictionary<string, long> _lastReceipts = new(StringComparer.Ordinal);
 
@@ -17,6 +17,11 @@ internal sealed class RecordingSender(ILessonEventSender inner, TextWriter ledge
 
     public Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default) =>
         RecordAsync(rendered.SubscriptionId, rendered.EventId, () => inner.SendAsync(rendered, cancellation));
+
+    public Task<CheckpointState> ReadCheckpointAsync(string outboxId, CancellationToken cancellation) => inner.ReadCheckpointAsync(outboxId, cancellation);
+
+    public Task<bool> WriteCheckpointAsync(string outboxId, Checkpoint checkpoint, CancellationToken cancellation) =>
+        inner.WriteCheckpointAsync(outboxId, checkpoint, cancellation);
 
     private async Task<Receipt> RecordAsync(string subscription, string eventId, Func<Task<Receipt>> send)
     {

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Data;
 using System.Diagnostics;
-using System.Globalization;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -13,16 +12,13 @@ using Webhook.Outbox;
 namespace Webhook.Chaos.Ledger;
 
 /// <summary>
-/// A service that commits lessons to its outbox at a steady rate, even while the cluster is down. Each line of standard input
-/// is a timestamp from which to resend. At the end of the input, it drains the outbox and exits.
+/// A service that commits lessons to its outbox at a steady rate, even while the cluster is down. When its standard input ends,
+/// it drains the outbox and exits.
 /// </summary>
 internal static class SenderCommand
 {
     public const string Name = "sender";
     public const string LedgerFile = "ledger.tsv";
-
-    /// <summary>Starts the output line that reports how many events were queued again.</summary>
-    public const string ResentPrefix = "Resent ";
 
     /// <summary>
     /// A subscription pauses while this many events lack a receipt. The outbox sends one event per round trip, so on an overloaded
@@ -67,11 +63,7 @@ internal static class SenderCommand
         using var stop = new CancellationTokenSource();
         var sender = service.Services.GetRequiredService<RecordingSender>();
         var committing = Task.Run(() => CommitLessonsAsync(outbox, sender, connection, ledger, subscriptions, every, stop.Token));
-        while (await Console.In.ReadLineAsync() is { } since)
-        {
-            Console.WriteLine($"{ResentPrefix}{await outbox.ResendAsync(DateTimeOffset.Parse(since, CultureInfo.InvariantCulture))}");
-        }
-
+        await Console.In.ReadToEndAsync();
         await stop.CancelAsync();
         await committing;
         await DrainAsync(connection);

@@ -1,7 +1,5 @@
 using System.Diagnostics;
-using System.Globalization;
 using System.Net;
-using System.Threading.Channels;
 
 namespace Webhook.Chaos.Ledger;
 
@@ -10,16 +8,13 @@ internal sealed class SenderProcess : IDisposable
 {
     public static readonly TimeSpan DrainTimeout = TimeSpan.FromMinutes(2);
 
-    private static readonly TimeSpan ResendTimeout = TimeSpan.FromMinutes(1);
-
     private readonly Process _process;
     private readonly string _folder;
-    private readonly Channel<long> _resent = Channel.CreateBounded<long>(1);
 
     private SenderProcess(Process process, string folder)
     {
         (_process, _folder) = (process, folder);
-        process.OutputDataReceived += (_, line) => OnOutput(line.Data);
+        process.OutputDataReceived += (_, line) => File.AppendAllText(Path.Combine(folder, "sender.log"), $"{line.Data}\n");
         process.BeginOutputReadLine();
     }
 
@@ -32,13 +27,6 @@ internal sealed class SenderProcess : IDisposable
             "--every-ms", $"{every.TotalMilliseconds:0}", "--contact", .. contacts, "--subscription", .. subscriptions,
         ];
         return new SenderProcess(Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true })!, folder);
-    }
-
-    /// <returns>How many events the outbox queued again.</returns>
-    public async Task<long> ResendAsync(DateTimeOffset since, CancellationToken cancellation)
-    {
-        await _process.StandardInput.WriteLineAsync($"{since:O}");
-        return await _resent.Reader.ReadAsync(cancellation).AsTask().WaitAsync(ResendTimeout, cancellation);
     }
 
     /// <returns>Whether the sender drained its outbox and exited in time.</returns>
@@ -64,15 +52,5 @@ internal sealed class SenderProcess : IDisposable
         _process.Kill();
         _process.WaitForExit();
         _process.Dispose();
-    }
-
-    private void OnOutput(string? line)
-    {
-        if (line?.StartsWith(SenderCommand.ResentPrefix, StringComparison.Ordinal) == true)
-        {
-            _resent.Writer.TryWrite(long.Parse(line.AsSpan(SenderCommand.ResentPrefix.Length), CultureInfo.InvariantCulture));
-        }
-
-        File.AppendAllText(Path.Combine(_folder, "sender.log"), $"{line}\n");
     }
 }

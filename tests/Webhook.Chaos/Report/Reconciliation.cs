@@ -10,14 +10,21 @@ internal static class Reconciliation
     {
         var committed = evidence.Ledger.Where(e => e.Result == LedgerEntry.Committed).Select(KeyOf).ToHashSet();
         var accepted = evidence.Ledger.Where(e => e.Accepted).Select(KeyOf).ToHashSet();
-        var rejected = evidence.Ledger.Where(e => e.Failed).Select(KeyOf).Except(accepted);
+        var fromEmptyDatabase = evidence.Ledger.Where(e => e.Failed && evidence.Faults.Any(f => FailoverRules.IsFromEmptyDatabase(f, e))).ToList();
+        var failures = evidence.Ledger.Where(e => e.Failed).Except(fromEmptyDatabase).ToList();
+        // An outbox must resend what an empty database rejected.
+        var rejected = failures.Concat(fromEmptyDatabase.Where(e => Behaviours.IsDirect(e.Subscription))).Select(KeyOf).Except(accepted);
         var delivered = FirstDeliveries(evidence.Arrivals).ToDictionary(KeyOf, a => a.At);
         var parked = evidence.Held.Where(h => h.Parked).Select(h => new EventKey(h.Subscription, h.EventId)).ToHashSet();
         var queued = evidence.Held.Where(h => !h.Parked).Select(h => new EventKey(h.Subscription, h.EventId)).ToHashSet();
         var refusals = evidence.Arrivals.Where(a => a.Refused).CountBy(KeyOf).ToDictionary();
         // An event that was parked before it had used up its retries counts as lost.
         var rightlyParked = parked.Where(e => refusals.GetValueOrDefault(e) > evidence.Retries);
-        var recovered = FindRecovered(evidence.Ledger, delivered);
+        var recovered = FindRecovered(evidence.Ledger.Where(e => e.Accepted).Concat(fromEmptyDatabase), delivered);
+        // A resend can begin while the fault lasts. If its own receipt is lost, a recovered event ends as a Duplicate.
+        var maybeRecovered = evidence.Ledger
+            .Where(e => e.Accepted && Behaviours.IsBusy(e.Subscription) && evidence.Faults.Any(f => FailoverRules.IsInLostPeriod(f, e)))
+            .Concat(fromEmptyDatabase).Select(KeyOf);
         var duplicates = Duplicates.Find(evidence);
         var lateness = Lateness.Measure(evidence);
         var missing = committed.Union(accepted).Except(rejected).Except(delivered.Keys).Except(queued).Except(rightlyParked).ToList();
@@ -36,10 +43,10 @@ internal static class Reconciliation
             AcceptedWithoutStandby = Sorted(direct.Where(e => evidence.Faults.Any(f => FailoverRules.LackedStandby(f, e))).Select(KeyOf)),
             Stranded = Sorted(queued),
             Duplicates = duplicates,
-            OutOfOrder = FindOutOfOrder(evidence, recovered),
+            OutOfOrder = FindOutOfOrder(evidence, recovered.Concat(maybeRecovered)),
             Corrupted = [.. evidence.Arrivals.Where(a => a.Corruption is not null && a.Status != Behaviours.NoResponse).Select(a => $"{KeyOf(a)}: {a.Corruption}")],
             Early = Lateness.FindEarly(evidence),
-            SenderFailures = evidence.Ledger.Where(e => e.Failed).CountBy(e => e.Result).ToDictionary(),
+            SenderFailures = failures.CountBy(e => e.Result).ToDictionary(),
             LongestReceipt = evidence.Ledger.Select(e => e.Waited).DefaultIfEmpty().Max(),
             SecondWriters = evidence.SecondWriters,
             DeletedRecords = evidence.DeletedRecords,
@@ -60,11 +67,11 @@ internal static class Reconciliation
     private static EventKey KeyOf(LedgerEntry entry) => new(entry.Subscription, entry.EventId);
 
     /// <summary>A resent event gets <c>Accepted</c> instead of <c>Duplicate</c> if the cluster had lost it.</summary>
-    private static HashSet<EventKey> FindRecovered(IEnumerable<LedgerEntry> ledger, Dictionary<EventKey, DateTimeOffset> delivered) =>
+    private static HashSet<EventKey> FindRecovered(IEnumerable<LedgerEntry> receipts, Dictionary<EventKey, DateTimeOffset> delivered) =>
     [
-        .. ledger.Where(e => e.Accepted).OrderBy(e => e.At).GroupBy(KeyOf)
-            .Where(receipts => receipts.Skip(1).Any(e => e.Result == "Accepted" && delivered.GetValueOrDefault(receipts.Key) >= e.At - e.Waited))
-            .Select(receipts => receipts.Key),
+        .. receipts.OrderBy(e => e.At).GroupBy(KeyOf)
+            .Where(ofEvent => ofEvent.Skip(1).Any(e => e.Result == "Accepted" && delivered.GetValueOrDefault(ofEvent.Key) >= e.At - e.Waited))
+            .Select(ofEvent => ofEvent.Key),
     ];
 
     /// <summary>Order does not apply to failed or refused events, to the probes that follow them, or to recovered events.</summary>

@@ -26,8 +26,8 @@ internal static class ReportTable
         table.AddRow("Sender failures", $"{findings.SenderFailures.Values.Sum()}", "0");
         table.AddRow("Unplanned exits", $"{findings.UnplannedExits.Count}", "");
         table.AddRow("Unplanned timeouts", $"{findings.UnplannedTimeouts}", "");
-        table.AddRow("Records lost in failovers", $"{findings.Faults.Sum(f => f.Fault.LostRecords)}", "");
-        table.AddRow("Events recovered by resending", $"{findings.Recovered} of {findings.Faults.Sum(f => f.Fault.Resent)} resent", "");
+        table.AddRow("Records lost in failovers and restores", $"{findings.Faults.Sum(f => f.Fault.LostRecords)}", "");
+        table.AddRow("Events recovered by resending", $"{findings.Recovered}", "");
         table.AddRow("Records deleted by retention", $"{findings.DeletedRecords}", "");
         table.AddRow("Longest wait for a receipt", Format(findings.LongestReceipt), "");
         table.AddRow("Time to resume: kill", Summarize(Verdict.TimesToResume(findings, FaultKind.Kill, FaultKind.KillOldest)), "");

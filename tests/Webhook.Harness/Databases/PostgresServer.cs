@@ -112,11 +112,15 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <summary>Writes a backup of the database as it is at this moment, while it is in use.</summary>
     public Task BackUpAsync(string file) => ToolRun.OfAsync(Path.Combine(_binaries, "pg_dump"), "--format=custom", $"--file={file}", $"--dbname={Uri(Name)}");
 
-    /// <summary>Replaces the database by what a backup holds, and ends connections that a pool has kept.</summary>
+    /// <summary>Replaces the database by an empty one, and ends connections that a pool has kept.</summary>
+    public Task EmptyAsync() => ToolRun.OfAsync(
+        Path.Combine(_binaries, "psql"), $"--dbname={Uri("postgres")}", "--set=ON_ERROR_STOP=1",
+        "--command", $"DROP DATABASE {Name} WITH (FORCE)", "--command", $"CREATE DATABASE {Name}");
+
+    /// <summary>Replaces the database by what a backup holds.</summary>
     public async Task RestoreAsync(string file)
     {
-        string[] tool = [Path.Combine(_binaries, "psql"), $"--dbname={Uri("postgres")}", "--set=ON_ERROR_STOP=1"];
-        await ToolRun.OfAsync([.. tool, "--command", $"DROP DATABASE {Name} WITH (FORCE)", "--command", $"CREATE DATABASE {Name}"]);
+        await EmptyAsync();
         await ToolRun.OfAsync(Path.Combine(_binaries, "pg_restore"), "--exit-on-error", $"--dbname={Uri(Name)}", file);
     }
 

@@ -39,6 +39,8 @@ internal sealed class TimelineGuard(string connectionString) : ConnectionInterce
     {
         for (var tries = 1; await IsOlderAsync(connection, cancellationToken); tries++)
         {
+            // Back in the pool, the connection would be reused even after DNS or a proxy leads to the current primary again.
+            NpgsqlConnection.ClearPool(connection);
             MoveToEnd(connection.Host!, connection.Port);
             await connection.CloseAsync();
             if (tries == _hostCount)

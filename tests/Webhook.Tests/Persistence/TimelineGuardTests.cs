@@ -65,6 +65,20 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Connections_to_the_old_primary_are_not_pooled_so_that_a_single_host_name_is_resolved_again()
+    {
+        const string query = "SELECT count(*) FROM pg_stat_activity WHERE application_name = 'guarded'";
+        var database = Open($"{_first.ConnectionString};Command Timeout=4;Application Name=guarded");
+        await _first.FailOverToAsync(_second, TimeSpan.Zero);
+        await InsertAsync(database, 1);
+
+        await _first.SwapDataAsync(_second);
+        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 2)));
+        var observer = Open(_first.ConnectionString);
+        await Eventually.TrueAsync(async () => await observer.ReadAsync(connection => connection.ExecuteAsync<long>(query)) == 0, "the connections are closed");
+    }
+
+    [Fact]
     public async Task A_role_that_may_not_read_the_timeline_can_still_use_the_database()
     {
         await Open(_first.ConnectionString).ExecuteAsync(

@@ -81,7 +81,7 @@ internal sealed partial class FailoverRepair(
 
     private async Task<bool> TryResendAsync(UnverifiedState state, CancellationToken cancellationToken)
     {
-        var (lost, isDone) = (0, true);
+        var (lost, rejected, isDone) = (0, 0, true);
         foreach (var accept in RecoveryRules.EventsToResend(state.SubscriptionId, state.Snapshot.State, state.StoppedAt))
         {
             var receipt = await client.SendAsync(accept, cancellationToken);
@@ -91,11 +91,19 @@ internal sealed partial class FailoverRepair(
                 isDone = false;
                 break;
             }
+
+            // Not retried: each retry would end the subscription's suspension, and send more POSTs to a failing endpoint.
+            rejected += receipt is Rejected { Reason: RejectReason.OutboxFull } ? 1 : 0;
         }
 
         if (lost > 0)
         {
             LogResent(state.SubscriptionId, lost);
+        }
+
+        if (isDone && rejected > 0)
+        {
+            LogQueueFull(state.SubscriptionId, rejected);
         }
 
         return isDone;
@@ -109,6 +117,13 @@ internal sealed partial class FailoverRepair(
         "Subscription {Subscription}: resent {Count} lost events from memory to the subscription's new node"
     )]
     private partial void LogResent(string subscription, int count);
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Subscription {Subscription}: failed to resend {Count} lost events from memory, because its queue is full. Discarding "
+            + "them; have senders resend its latest events once the queue has room"
+    )]
+    private partial void LogQueueFull(string subscription, int count);
 
     [LoggerMessage(
         LogLevel.Error,

@@ -8,10 +8,7 @@ internal static class FailureText
 {
     private const string MayHaveReceived = "The endpoint may have received the event.";
 
-    /// <param name="failure">The exception that ended the POST.</param>
-    /// <param name="isSent">Whether sending the request had started.</param>
-    /// <param name="timeout">The attempt's timeout.</param>
-    /// <param name="timedOut">Whether the timeout expired.</param>
+    /// <summary><paramref name="isSent"/> is true once sending the request has started.</summary>
     public static string Describe(Exception failure, bool isSent, TimeSpan timeout, bool timedOut)
     {
         if (timedOut)

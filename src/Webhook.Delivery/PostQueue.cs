@@ -7,9 +7,6 @@ namespace Webhook.Delivery;
 /// Runs each POST under a permit from the limiter. A POST that fails because of a node fault does not count as an attempt: it is
 /// retried with exponential backoff, and the health check reports the fault.
 /// </summary>
-/// <param name="poster">Sends the POSTs.</param>
-/// <param name="limiter">Grants permits.</param>
-/// <param name="clock">Times the backoff.</param>
 internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, TimeProvider clock)
     : IPostQueue,
         IHealthCheck,

@@ -8,10 +8,7 @@ using Webhook.Domain;
 
 namespace Webhook.Delivery;
 
-/// <summary>The result of a token request: a token or an error.</summary>
-/// <param name="Authorization">The <c>Authorization</c> header value; null on failure.</param>
-/// <param name="Error">The error message, worded to follow a colon.</param>
-/// <param name="ErrorKind">The category of the error.</param>
+/// <summary>The <c>Authorization</c> header value from a token request, or an error that is worded to follow a colon.</summary>
 internal sealed record TokenResult(Secret? Authorization, string? Error = null, ErrorKind ErrorKind = ErrorKind.Other)
 {
     /// <summary>The token server's own description of the error.</summary>
@@ -48,10 +45,6 @@ internal sealed class TokenClient : IDisposable
     private readonly TimeProvider _clock;
     private readonly HttpClient _http;
 
-    /// <param name="options">Provides the timeout.</param>
-    /// <param name="connector">The connector that deliveries use.</param>
-    /// <param name="secrets">Decrypts client secrets.</param>
-    /// <param name="clock">Provides timestamps.</param>
     public TokenClient(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
     {
         (_timeout, _secrets, _clock) = (options.Timeout, secrets, clock);

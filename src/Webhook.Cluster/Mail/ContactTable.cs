@@ -13,7 +13,6 @@ namespace Webhook.Cluster.Mail;
 /// Stores each subscription's contact verification status, the address notified last, and the time of the last parked-events
 /// email. Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
 /// </summary>
-/// <param name="database">The journal's database.</param>
 public sealed class ContactTable(Database database)
 {
     public const string Name = "webhook_contacts";

@@ -9,8 +9,6 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>One row per outage that a customer was emailed about. Can be queried without waking any subscription.</summary>
-/// <param name="database">The journal's database.</param>
-/// <param name="list">The subscription list, which shows which subscriptions are failing.</param>
 public sealed class CustomerOutageTable(Database database, SubscriptionListTable list)
 {
     public const string Name = "webhook_outages";
@@ -20,10 +18,6 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
             + "flows_since bigint NOT NULL, ended_at bigint NOT NULL, recoveries int NOT NULL");
 
     /// <summary>Returns one page of subscriptions that may need an email or an updated outage record, ordered by id.</summary>
-    /// <param name="after">Paging cursor: the last id of the previous page.</param>
-    /// <param name="limit">The page size.</param>
-    /// <param name="now">The current time, which decides whether an email about parked events may be due.</param>
-    /// <param name="cancellationToken">Cancels the query.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<CustomerOutageRow>> PageAsync(
         string after, int limit, DateTimeOffset now, CancellationToken cancellationToken)

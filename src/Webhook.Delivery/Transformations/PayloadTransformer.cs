@@ -101,10 +101,7 @@ internal sealed class TransformationExpression(JmesPathExpression expression, Wo
     }
 }
 
-/// <summary>An expression could not be parsed or evaluated.</summary>
-/// <param name="message">The error message for users.</param>
-/// <param name="position">The 1-based character position of the error in the expression, if known.</param>
-/// <param name="cause">The library's exception, if any.</param>
+/// <summary>An expression could not be parsed or evaluated. <paramref name="cause"/> is the library's exception.</summary>
 internal sealed class TransformationException(string message, int? position = null, Exception? cause = null)
     : Exception(message, cause)
 {

@@ -8,11 +8,7 @@ public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionM
 public sealed record GetSubscription(string SubscriptionId)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
 
-/// <summary>Lists queued or parked events.</summary>
-/// <param name="SubscriptionId">The subscription's id.</param>
-/// <param name="Parked">Whether to list parked events instead of queued events.</param>
-/// <param name="After">The cursor: only events after this position are listed.</param>
-/// <param name="Limit">The maximum number of events.</param>
+/// <summary>Lists queued or parked events after the position <paramref name="After"/>.</summary>
 public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<EventList>
 {

@@ -63,9 +63,7 @@ public sealed record ResumeSubscription(string SubscriptionId)
     public bool ByCustomer { get; init; }
 }
 
-/// <summary>Moves parked events to the end of the queue.</summary>
-/// <param name="SubscriptionId">The subscription's id.</param>
-/// <param name="EventIds">The events to replay; null for all parked events.</param>
+/// <summary>Moves parked events to the end of the queue: all of them if <paramref name="EventIds"/> is null.</summary>
 public sealed record ReplayParkedEvents(string SubscriptionId, IReadOnlyList<string>? EventIds)
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<Replayed>;
 

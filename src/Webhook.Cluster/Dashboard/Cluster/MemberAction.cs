@@ -2,12 +2,7 @@ using Webhook.Cluster.Operations;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
-/// <summary>An operator action on a cluster member: leave or down.</summary>
-/// <param name="Operation">The operation to run.</param>
-/// <param name="Verb">The button label.</param>
-/// <param name="Confirmation">The text of the confirmation dialog.</param>
-/// <param name="Begun">The status message once the action has started.</param>
-/// <param name="Ended">The status message once the member has been removed.</param>
+/// <summary>Leave or down, with its button label, its confirmation, and the status messages for its start and end.</summary>
 internal sealed record MemberAction(Operation Operation, string Verb, string Confirmation, string Begun, string Ended)
 {
     public static readonly MemberAction Leave = new(

@@ -68,9 +68,5 @@ internal sealed record LinkReader(
         (null, CustomerLinkEndpoints.Page(status, text));
 }
 
-/// <summary>A link whose token is valid.</summary>
-/// <param name="Link">The token's contents.</param>
-/// <param name="Until">When the link expires.</param>
-/// <param name="View">The subscription.</param>
-/// <param name="GrantsAccess">Whether the link grants portal access. If false, it shows only the delivery status.</param>
+/// <summary>A link whose token is valid. Without <paramref name="GrantsAccess"/>, it shows only the delivery status.</summary>
 internal sealed record OpenedLink(CustomerLink Link, DateTimeOffset Until, SubscriptionView View, bool GrantsAccess);

@@ -10,10 +10,8 @@ namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>
 /// Reads delivered events and past attempts from the journal. It bypasses the actor, so that a long search never delays a
-/// delivery.
+/// delivery. A search reads at most <paramref name="maxScannedRecords"/> records per page of results.
 /// </summary>
-/// <param name="journal">The journal reader.</param>
-/// <param name="maxScannedRecords">The maximum number of records that a search reads per page of results.</param>
 public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 100_000)
 {
     /// <summary>The error detail for an event that is unknown or has expired.</summary>
@@ -41,13 +39,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Lists delivered events by their latest delivery, newest first. A replayed event is omitted until it is delivered again.
+    /// Reads only records below <paramref name="before"/>. A page may exceed <paramref name="limit"/>, because events in
+    /// one record stay together.
     /// </summary>
-    /// <param name="subscriptionId">The subscription id.</param>
-    /// <param name="start">The subscription's current generation.</param>
-    /// <param name="filter">The search criteria.</param>
-    /// <param name="before">The cursor: only records below this number are read. Null for the first page.</param>
-    /// <param name="limit">The page size. It may be exceeded, because events in one record stay together.</param>
-    /// <param name="cancellation">Cancels the search.</param>
     /// <returns>A page. If the search hit its record or time limit, the page states how far back it got.</returns>
     public async Task<EventList> DeliveredAsync(
         string subscriptionId, GenerationStart start, EventFilter filter, long? before, int limit, CancellationToken cancellation)
@@ -74,13 +68,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Returns the ids of the events in a time range whose deliveries retention has summarized. Erased events are omitted.
+    /// <paramref name="start"/> is the generation's first record. Only records older than <paramref name="writtenBefore"/>
+    /// can have been summarized.
     /// </summary>
-    /// <param name="subscriptionId">The subscription id.</param>
-    /// <param name="start">The first record of the current generation.</param>
-    /// <param name="since">The start of the range.</param>
-    /// <param name="until">The end of the range.</param>
-    /// <param name="writtenBefore">Only older records can have been summarized.</param>
-    /// <param name="cancellation">Cancels the read.</param>
     public async IAsyncEnumerable<string> SummarizedBetweenAsync(
         string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, DateTimeOffset writtenBefore,
         [EnumeratorCancellation] CancellationToken cancellation)
@@ -112,10 +102,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Returns the given events with their payloads, in delivery order. Events that are no longer in the journal are omitted.
+    /// <paramref name="events"/> maps each event id to the first record that may mention the event.
     /// </summary>
-    /// <param name="subscriptionId">The subscription id.</param>
-    /// <param name="events">Maps each event id to the first record that may mention the event.</param>
-    /// <param name="cancellation">Cancels the read.</param>
     public async IAsyncEnumerable<EventAccepted> DeliveredByIdAsync(
         string subscriptionId,
         IReadOnlyDictionary<string, long> events,

@@ -141,9 +141,6 @@ internal sealed class EventLookup
     }
 
     /// <summary>Reads an event's payload and attempts, including those of its replays.</summary>
-    /// <param name="location">Where the event was found.</param>
-    /// <param name="isHeld">Whether the event is queued or parked.</param>
-    /// <param name="cancellation">Cancels the read.</param>
     public async Task<EventTrail> ReadTrailAsync(EventLocation location, bool isHeld, CancellationToken cancellation)
     {
         var accepted = location.Number > 0 ? await _numbers.FindAsync(location.Number, cancellation) : null;

@@ -12,9 +12,8 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>
 /// Reads a subscription's records directly from the journal table, without waking its actor. Each page is a separate query, so
 /// memory is bounded and a slow consumer holds no transaction open.
+/// A page has <paramref name="pageSize"/> records by default. A record with payloads can reach 128 KiB.
 /// </summary>
-/// <param name="database">The journal's database.</param>
-/// <param name="pageSize">The maximum number of records in memory. A record with payloads can reach 128 KiB.</param>
 public sealed class JournalReader(Database database, int pageSize = 100)
 {
     /// <summary>The maximum number of records that one statement scans.</summary>
@@ -206,8 +205,5 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         throw new NotSupportedException("This function runs only in the database.");
 }
 
-/// <summary>A subscription's raw journal record.</summary>
-/// <param name="SequenceNumber">The record's position in the subscription's journal, starting at 1.</param>
-/// <param name="Manifest">Identifies the record's format.</param>
-/// <param name="Message">The serialized record.</param>
+/// <summary>A raw journal record. <paramref name="SequenceNumber"/> is its record number, starting at 1.</summary>
 public sealed record JournalRow(long SequenceNumber, string Manifest, byte[] Message);

@@ -44,11 +44,10 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     public static TimeSpan GetLifetime(DeliveryPolicy policy) =>
         policy.Statement > policy.Retention ? policy.Statement : policy.Retention;
 
-    /// <summary>Returns a subscription's latest rejections, newest first.</summary>
-    /// <param name="subscriptionId">The subscription.</param>
-    /// <param name="generation">Omits other generations, which may have belonged to another customer; null for all.</param>
-    /// <param name="limit">The maximum number of rejections.</param>
-    /// <param name="cancellationToken">Cancels the query.</param>
+    /// <summary>
+    /// Returns a subscription's latest rejections, newest first. <paramref name="generation"/>, if given, omits other
+    /// generations, which may have belonged to another customer.
+    /// </summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<IReadOnlyList<RejectedEvent>> LatestAsync(
         string subscriptionId, int? generation, int limit, CancellationToken cancellationToken)

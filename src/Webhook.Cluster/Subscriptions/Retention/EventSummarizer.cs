@@ -82,7 +82,5 @@ internal sealed class EventSummarizer(
     }
 }
 
-/// <summary>A summary that replaces a range of records.</summary>
-/// <param name="Position">The record number under which the summary is stored.</param>
-/// <param name="Record">The summary.</param>
+/// <summary>A summary that replaces a range of records, stored under the record number <paramref name="Position"/>.</summary>
 internal sealed record StoredSummary(long Position, EventsSummarized Record);

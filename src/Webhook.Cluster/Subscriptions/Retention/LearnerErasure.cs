@@ -34,11 +34,7 @@ public sealed class LearnerErasure(
 
     private readonly TimeSpan _timeLimit = timeLimit ?? TimeSpan.FromSeconds(20);
 
-    /// <summary>Finds and erases a learner's events.</summary>
-    /// <param name="learner">The learner.</param>
-    /// <param name="after">The previous call's <see cref="Erasure.Next"/>, or null to start.</param>
-    /// <param name="isDryRun">Whether to list the events without erasing them.</param>
-    /// <param name="cancellation">Cancels the search. Completed erasures are not undone.</param>
+    /// <summary>Finds and erases a learner's events. Cancellation does not undo completed erasures.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<Erasure> RunAsync(LearnerKey learner, ErasurePosition? after, bool isDryRun, CancellationToken cancellation)
     {

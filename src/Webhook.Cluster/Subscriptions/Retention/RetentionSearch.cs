@@ -22,10 +22,7 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     private static readonly string IdPrefix = SubscriptionActor.PersistenceIdOf("");
 
     /// <summary>Finds the next subscriptions with records older than <paramref name="writtenBefore"/>.</summary>
-    /// <param name="after">The persistence id to resume after.</param>
-    /// <param name="writtenBefore">The expiry cutoff.</param>
-    /// <param name="cancellationToken">Cancels the query.</param>
-    /// <returns>The subscription ids and the next cursor, which is null at the end.</returns>
+    /// <returns>The subscription ids and the next cursor (a persistence id), which is null at the end.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<(IReadOnlyList<string> SubscriptionIds, string? Next)> PageAsync(
         string after, DateTimeOffset writtenBefore, CancellationToken cancellationToken)

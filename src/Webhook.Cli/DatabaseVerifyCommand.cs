@@ -144,7 +144,11 @@ internal static class DatabaseVerifyCommand
             Console.WriteLine($"Newest record: {time} UTC ({TimeText.Format(newest, DateTimeOffset.UtcNow)})");
         }
 
-        if (shared.ShardingDamage.Count > 0)
+        if (shared.IsFileCorrupt)
+        {
+            Console.WriteLine("The database file is corrupt. Restore a backup.");
+        }
+        else if (shared.ShardingDamage.Count > 0)
         {
             Console.WriteLine("The database has corrupt sharding records. Run \"webhook database repair\" to rebuild them.");
         }

@@ -21,6 +21,9 @@ public sealed record DatabaseReport
 
     public IReadOnlyList<string> ShardingDamage { get; init; } = [];
 
+    /// <summary>Whether the sharding records are on corrupt pages of the SQLite file, which no repair can fix.</summary>
+    public bool IsFileCorrupt { get; init; }
+
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
     /// <summary>When the newest sharding record was written; the default value if there is none.</summary>

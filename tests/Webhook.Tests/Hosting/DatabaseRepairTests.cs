@@ -41,6 +41,34 @@ public sealed class DatabaseRepairTests
         Assert.Matches("(?s)Newest record: 2.* UTC .* ago.*is sound", await node.RunAsync(0, "verify"));
     }
 
+    [Fact]
+    public async Task Subscriptions_are_still_verified_if_a_page_with_sharding_records_is_corrupt()
+    {
+        const int pageSize = 4096;
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("a", endpoint.Url);
+        await node.StopAsync();
+        await node.ExecuteAsync(
+            $"UPDATE journal SET message = CAST(hex(zeroblob(10000)) AS BLOB) WHERE persistence_id = '{ShardingRecords.CoordinatorId}'");
+        await node.ExecuteAsync("PRAGMA wal_checkpoint(TRUNCATE)");
+
+        // Each overflow page of those records starts with the number of the next one.
+        var path = Assert.Single(Directory.GetFiles(node.Folder, "*.db"));
+        var bytes = await File.ReadAllBytesAsync(path);
+        for (var page = 0; page < bytes.Length; page += pageSize)
+        {
+            if (!bytes.AsSpan(page + 4, pageSize - 4).ContainsAnyExcept((byte)'0'))
+            {
+                bytes[page] = 0x7F;
+            }
+        }
+
+        await File.WriteAllBytesAsync(path, bytes);
+        Assert.Matches(@"(?s)Damaged: sharding.*Subscriptions +1\b.*Restore a backup", await node.RunAsync(1, "verify"));
+    }
+
     [Theory]
     [InlineData(DatabaseProvider.Sqlite, "DROP INDEX journal_uq")]
     [InlineData(DatabaseProvider.PostgreSql, "ALTER TABLE journal DROP CONSTRAINT \"PK_journal\"")]

@@ -36,13 +36,28 @@ internal sealed class DatabaseVerifier(
             return new DatabaseReport { MissingKeys = missing };
         }
 
-        var stores = await ShardingCheck.RunAsync(database, stored, cancellation);
-        return new DatabaseReport
+        var report = new DatabaseReport
         {
-            ShardingDamage = [.. stores.Select(store => store.Problem).OfType<string>()],
             Warnings = await keys.IsLockedOutAsync(cancellation) ? [StoredKeys.LockedOutText] : [],
-            NewestRecordAt = stores.Max(store => store.NewestRecordAt),
         };
+        try
+        {
+            var stores = await ShardingCheck.RunAsync(database, stored, cancellation);
+            return report with
+            {
+                ShardingDamage = [.. stores.Select(store => store.Problem).OfType<string>()],
+                NewestRecordAt = stores.Max(store => store.NewestRecordAt),
+            };
+        }
+        catch (Exception e) when (ReadOnlyDatabase.IsCorruption(e))
+        {
+            // Subscriptions' records share these pages, so the verification must go on and name the damaged ones.
+            return report with
+            {
+                ShardingDamage = [$"The records cannot be read: {DatabaseFault.Describe(e)}."],
+                IsFileCorrupt = true,
+            };
+        }
     }
 
     /// <summary>Whether a subscription's records are damaged. Its secrets don't count, because they can be set again.</summary>

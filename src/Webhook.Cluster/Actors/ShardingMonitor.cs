@@ -69,8 +69,9 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
         {
             return await query;
         }
-        catch (AskTimeoutException)
+        catch (Exception e) when (e is not OperationCanceledException)
         {
+            // A failure counts as no reply. An exception that escaped this service would shut the node down.
             return null;
         }
     }

@@ -157,8 +157,14 @@ internal sealed class ImportPlan
         return secrets
             .Concat(HeaderNames(_row).Except(HeaderNames(_active).Concat(given), StringComparer.OrdinalIgnoreCase)
                 .Select(name => $"headers.{name}"))
-            .Concat(_row["oauth"] is JsonObject && LacksOAuthSecret() ? ["oauth"] : []);
+            .Concat(_row["oauth"] is JsonObject && LacksOAuthSecret() ? ["oauth"] : [])
+            .Concat(KeepsSecretOfAnotherClient() ? ["oauth.client_secret"] : []);
     }
+
+    /// <summary>Whether the row changes the OAuth client but not the stored secret, which is then probably wrong.</summary>
+    private bool KeepsSecretOfAnotherClient() =>
+        Settings["oauth"] is JsonObject oauth && _active["oauth"] is JsonObject stored && oauth["client_secret"] is null
+        && oauth.Any(field => field.Key is "token_url" or "client_id" && !JsonNode.DeepEquals(field.Value, stored[field.Key]));
 
     private bool LacksOAuthSecret() => _active["oauth"] is null && _row["oauth"]!["client_secret"] is null;
 

@@ -21,6 +21,12 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
     /// <exception cref="ApiException">The file has errors, or the node is unavailable.</exception>
     public async Task<IReadOnlyList<ImportPlan>> PlanAsync(ImportFile file)
     {
+        if (file.Rows.Count == 0 && file.Errors.Count == 0)
+        {
+            // After a lost volume, the export of the empty database must not pass for the subscriptions' latest state.
+            throw new ApiException("Nothing was imported. The file has no subscriptions.");
+        }
+
         var errors = file.Errors.Concat(file.Rows.SelectMany(r => ImportPlan.Check(r).Select(e => new ImportError(r.Line, e))))
             .ToList();
         var invalid = errors.Select(error => error.Line).ToHashSet();
@@ -86,6 +92,10 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
             // The import creates it.
+        }
+        catch (ApiException e) when (e.IsTemporary)
+        {
+            throw new ApiException($"Nothing was imported. Cannot read {ImportPlan.IdOf(row)} (line {row.Line}): {e.Message}");
         }
 
         var plan = new ImportPlan(row, current, discard is not null);

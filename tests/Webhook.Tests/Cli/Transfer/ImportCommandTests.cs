@@ -93,6 +93,27 @@ public sealed class ImportCommandTests : IDisposable
         Assert.Equal(2, (await ExportAsync(empty)).Split('\n').Except(csv.Split('\n')).Count());
     }
 
+    [Theory]
+    [InlineData("{\"subscriptions\":[\n]}")]
+    [InlineData("id,callback_url\n")]
+    public async Task A_file_without_subscriptions_is_an_error(string text)
+    {
+        await using var node = await ApiNode.StartAsync();
+        var (code, _, error) = await ImportAsync(node, text);
+        Assert.Equal(1, code);
+        Assert.Contains("no subscriptions", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_OAuth_client_needs_its_secret_again()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await PutAsync(node, "tokens", new { callback_url = Url, oauth = new { token_url = Url, client_id = "new", client_secret = "hunter2" } });
+        var json = await ExportAsync(node, "--output", "json");
+        await PutAsync(node, "tokens", new { oauth = new { client_id = "former", client_secret = "hunter1" } });
+        Assert.Matches("(?s)secrets again.*tokens.*oauth.client_secret", (await ImportAsync(node, json)).Output);
+    }
+
     private static Task<JsonElement> PutAsync(ApiNode node, string id, object settings) =>
         node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
 

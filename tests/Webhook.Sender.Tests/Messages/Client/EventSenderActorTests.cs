@@ -45,6 +45,16 @@ public sealed class EventSenderActorTests : TestKit
     }
 
     [Fact]
+    public void Unanswered_checkpoint_request_replaces_the_client_of_an_idle_sender()
+    {
+        var first = Retry();
+        Watch(first);
+        Pass(EventSenderActor.SilenceTimeout);
+        _actor.Tell(EventSenderActor.Unanswered.Instance);
+        ExpectTerminated(first);
+    }
+
+    [Fact]
     public void Cancellation_discards_the_buffer_of_a_silent_client()
     {
         var first = Retry();

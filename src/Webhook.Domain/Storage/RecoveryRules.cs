@@ -6,8 +6,9 @@ namespace Webhook.Domain;
 /// <summary>Rebuilds a subscription's state from its journal, which may lack records after a failover.</summary>
 internal static class RecoveryRules
 {
-    /// <summary>Well within the deduplication window, so that an event that was not lost is a duplicate.</summary>
-    private static readonly TimeSpan MaxResendAge = TimeSpan.FromMinutes(5);
+    // Both limits are well within the deduplication window, so that an event that was not lost is a duplicate.
+    private const int ResendCount = 500;
+    private static readonly TimeSpan ResendAge = TimeSpan.FromMinutes(5);
 
     /// <summary>
     /// The events to send again if a subscription stopped with an unverified state and now runs on another node. That node may
@@ -15,7 +16,7 @@ internal static class RecoveryRules
     /// </summary>
     public static IEnumerable<AcceptEvent> EventsToResend(string id, SubscriptionState state, DateTimeOffset stoppedAt) =>
         state.Held.Queued.Values.Concat(state.Held.Parked.Values)
-            .Where(e => stoppedAt - e.AcceptedAt <= MaxResendAge)
+            .Where(e => state.LastNumber - e.Number < ResendCount || stoppedAt - e.AcceptedAt <= ResendAge)
             .OrderBy(e => e.Number)
             .Select(e => new AcceptEvent(id, e.EventId, e.Payload)
             {

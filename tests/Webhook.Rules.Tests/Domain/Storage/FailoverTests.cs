@@ -100,10 +100,13 @@ public sealed class FailoverTests
     {
         var subscription = TestSubscription.Active();
         subscription.Pause();
-        subscription.Accept("old");
-        subscription.Minutes(6);
-        subscription.AcceptAll("a", "b");
-        Assert.Equal(["a", "b"], RecoveryRules.EventsToResend(TestSubscription.Id, subscription.Durable, subscription.Now).Select(e => e.EventId));
+        string[] ids = [.. Enumerable.Range(0, 600).Select(i => $"event-{i}")];
+        subscription.AcceptAll(ids);
+        Assert.Equal(ids, Resent());
+        subscription.Minutes(60);
+        Assert.Equal(ids.TakeLast(500), Resent());
+
+        IEnumerable<string> Resent() => RecoveryRules.EventsToResend(TestSubscription.Id, subscription.Durable, subscription.Now).Select(e => e.EventId);
     }
 
     [Fact]

@@ -95,7 +95,9 @@ internal static class DatabaseCommands
         var effect = $"This deletes {id} for good, with its settings, queued events and history.";
         var repair = node.GetRequiredService<IDatabaseRepair>();
         return await repair.RemoveAsync(id, () => Confirmation.Ask(parsed, effect), cancellation)
-            ? Succeed($"Removed {id}. Create the subscription again, then resend its undelivered events.")
+            ? Succeed(
+                $"Removed {id} from the database. A node that still has it in memory will restore it. Otherwise, create the "
+                    + "subscription again, then resend its undelivered events.")
             : Fail($"Nothing was removed: {id} has no damaged records. To end a working subscription, use subscription cancel.");
     }
 

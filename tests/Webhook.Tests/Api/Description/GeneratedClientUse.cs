@@ -18,6 +18,8 @@ public static class GeneratedClientUse
         await client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = $"{callbackUrl}?old", Authorization = "Bearer of-the-customer", Max_in_flight = 2, Headers = new Dictionary<string, string> { ["X-Api-Key"] = "hush" } });
         var changed = await client.PutSubscriptionAsync(Id, null, null, new PutBody { Callback_url = callbackUrl });
         Assert.Equal((callbackUrl, true, 2, "X-Api-Key"), (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
+        await client.ValidateSettingsAsync(Id, new PutBody { Callback_url = callbackUrl });
+        Assert.Equal(callbackUrl, Assert.Single((await client.ExportSubscriptionsAsync(null)).Subscriptions, s => s.Id == Id).Callback_url);
         Assert.Contains("Sampleson", $"{(await client.PreviewTransformationAsync(Id, new PreviewBody { Transformation = "{name: user.name}" })).Result}");
 
         Assert.Equal("accepted", (await client.HandOverEventAsync(Id, "event-1", Lesson("A Sample Lesson"))).Receipt);

@@ -44,7 +44,7 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
             await window.By(AriaRole.Heading, "Delivery is off").WaitForAsync();
             await window.SaysAsync("event-1");
             await window.ShootAsync("delivery-off");
-            Assert.IsType<WakeSweep>(Assert.Single(node.Services.GetServices<IHostedService>().OfType<SweepService>()));
+            Assert.Equal([typeof(WakeSweep), typeof(FailoverRepair)], node.Services.GetServices<IHostedService>().OfType<SweepService>().Select(sweep => sweep.GetType()));
         }
 
         Assert.Empty(endpoint.All);

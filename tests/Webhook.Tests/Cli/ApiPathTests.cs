@@ -18,7 +18,7 @@ public sealed class ApiPathTests
     [InlineData(" customer-1")]
     public void Commands_reject_ids_that_would_change_the_route(string id)
     {
-        foreach (var command in NamesOf("subscription").Except(["list"]))
+        foreach (var command in NamesOf("subscription").Except(["list", "import", "export"]))
         {
             Refuses("id: ", "subscription", command, id);
         }

@@ -152,7 +152,7 @@ public sealed class ApiKeyTests
 
         var tags = paths.EnumerateObject().SelectMany(path => path.Value.EnumerateObject().SelectMany(call => call.Value.GetProperty("tags").EnumerateArray().Select(tag => (Tag: tag.GetString(), path.Name))));
         Assert.Equal(["/v1/mail/test"], tags.Where(call => call.Tag == "Mail").Select(call => call.Name));
-        Assert.All(tags.Where(call => call.Tag == "Subscriptions"), call => Assert.StartsWith("/v1/subscriptions", call.Name, StringComparison.Ordinal));
+        Assert.All(tags.Where(call => call.Tag == "Subscriptions"), call => Assert.Matches("^/v1/(subscriptions|export$)", call.Name));
     }
 
     private static async Task<HttpStatusCode> PutAsync(ApiNode node, string? key)

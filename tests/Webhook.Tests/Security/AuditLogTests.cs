@@ -85,8 +85,8 @@ public sealed class AuditLogTests
         await ExecuteAsync(database, "ALTER TABLE away RENAME TO webhook_audit");
         await Eventually.TrueAsync(async () => Words(await node.GetAsync("/v1/audit")) is ["loopback: create (a) "], "it is written");
 
-        // One sweep for the audit log, and one for rejections.
-        Assert.Equal(2, node.Services.GetServices<IHostedService>().OfType<ExpirySweep>().Count());
+        // One sweep each for the audit log, rejections and checkpoints.
+        Assert.Equal(3, node.Services.GetServices<IHostedService>().OfType<ExpirySweep>().Count());
         await SweepAsync(TimeSpan.FromDays(89));
         Assert.Single(Words(await node.GetAsync("/v1/audit")));
         await SweepAsync(TimeSpan.FromDays(91));

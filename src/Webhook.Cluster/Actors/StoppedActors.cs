@@ -60,6 +60,14 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
         }
     }
 
+    public bool HasState(string id)
+    {
+        lock (_lock)
+        {
+            return _states.ContainsKey(id);
+        }
+    }
+
     public bool Contains(UnverifiedState state)
     {
         lock (_lock)

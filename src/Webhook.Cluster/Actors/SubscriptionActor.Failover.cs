@@ -109,6 +109,7 @@ public sealed partial class SubscriptionActor
             return;
         }
 
+        var wasUnverified = _services.Stopped.HasState(_id);
         if (_services.Stopped.FindLostState(_id, LastSequenceNr) is { } lastKnown)
         {
             RestoreLostRecords(lastKnown);
@@ -134,6 +135,11 @@ public sealed partial class SubscriptionActor
 
         (_isRunning, _hasBackoff) = (true, backoff is not null);
         _machine.Recovered(backoff, Now);
+        if (wasUnverified)
+        {
+            // A snapshot that was saved after a failover can be ahead of the journal, which then rejects every write.
+            CheckDatabase(AfterCheck.Continue);
+        }
     }
 
     /// <summary>

@@ -44,6 +44,21 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
     }
 
     [Fact]
+    public async Task A_subscription_whose_snapshot_is_ahead_of_its_journal_can_write_again()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var database = await NewDatabaseAsync(DatabaseProvider.Sqlite);
+        await using var node = await StartAsync(database, "--Webhook:Cluster:PassivateAfter=01:00:00");
+        await HoldTwoEventsAsync(node, endpoint);
+        // The sweep saves a snapshot.
+        await Webhook.Tests.Subscriptions.Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LoseAsync(database, r => r.SequenceNumber > 3);
+
+        await SucceedAsync(node, HttpMethod.Post, "/resume");
+        await node.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 2, "both are recorded as delivered");
+    }
+
+    [Fact]
     public async Task An_idle_subscription_restores_lost_records_before_it_is_passivated()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

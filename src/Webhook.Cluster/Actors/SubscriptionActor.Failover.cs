@@ -202,7 +202,9 @@ public sealed partial class SubscriptionActor
     {
         (var next, _afterCheck) = (_afterCheck, AfterCheck.None);
         LogResult(result);
-        if (result.Failure is null)
+
+        // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
+        if (result.Failure is null && next != AfterCheck.Continue)
         {
             _machine.DatabaseVerified(result.State);
         }

@@ -174,10 +174,39 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         Assert.Contains("\n4,\"=\"\"v-4", await node.Http.GetStringAsync(new Uri("/v1/subscriptions/paths/statement?since=2026-01-01T00:00:00Z", UriKind.Relative)), StringComparison.Ordinal);
         posts.Release();
 
-        static string Fields(JsonElement item, params string[] names) => string.Join(' ', names.Select(name => item.GetProperty(name)));
+        static List<string> Rejections(JsonElement response) => [.. response.GetProperty("rejections").EnumerateArray().Select(Rejection)];
+    }
 
-        static List<string> Rejections(JsonElement response) =>
-            [.. response.GetProperty("rejections").EnumerateArray().Select(rejection => Fields(rejection, "event_id", "reason", "field", "retryable", "at"))];
+    [Theory]
+    [EachReleased("sqlite", Since = "0.7.0")]
+    [EachReleased("postgresql", Since = "0.7.0")]
+    public async Task Checkpoints_are_kept_a_rejected_learner_is_found_and_an_erased_learner_stays_erased(string version, string database)
+    {
+        const string Rejected = "learner998@example.com";
+        var released = new ReleasedState(version);
+        var contents = released.ContentsOf(database);
+        var posts = new HeldPosts();
+        await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
+
+        var checkpoint = (await node.GetAsync("/v1/outboxes/lessons-1/checkpoint")).GetProperty("checkpoint");
+        Assert.Equal(contents.GetProperty("about").GetProperty("checkpoint_of_lessons-1").GetDateTimeOffset(), checkpoint.GetProperty("time").GetDateTimeOffset());
+
+        var listed = contents.GetProperty("subscriptions").GetProperty("found").GetProperty(Rejected);
+        Assert.Equal(listed.EnumerateArray().Select(Describe), (await FindAsync(Rejected)).Select(Describe));
+
+        // The erased event had the sequence number 2.
+        Assert.DoesNotContain(await FindAsync("learner198@example.com"), found => found.GetProperty("subscription").GetString() == "found");
+        Assert.Equal(HttpStatusCode.NotFound, (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/found/events/f-3")).Status);
+        Assert.Contains(await FindAsync("learner199@example.com"), found => Fields(found, "subscription", "event_id", "number") == "found f-4 3");
+        posts.Release();
+
+        static string Describe(JsonElement found) => $"{Fields(found, "subscription", "event_id", "state", "at", "path")} {Rejection(found.GetProperty("rejection"))}";
+
+        async Task<List<JsonElement>> FindAsync(string email)
+        {
+            var search = JsonSerializer.Serialize(new { email, since = "2026-01-01T00:00:00Z" });
+            return [.. (await node.OkAsync(HttpMethod.Post, "/v1/learners/search", search)).GetProperty("events").EnumerateArray()];
+        }
     }
 
     /// <summary>
@@ -258,6 +287,12 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var signatures = WebhookSignature.Sign(secrets, post.WebhookId, long.Parse(post.Headers["webhook-timestamp"]), post.Body);
         Assert.Equal(signatures, post.Headers["webhook-signature"]);
     }
+
+    private static string Rejection(JsonElement rejection) =>
+        Fields(rejection, "event_id", "reason", "field", "retryable", "at")
+            + (rejection.TryGetProperty("accepted_later", out var accepted) && accepted.GetBoolean() ? " accepted later" : "");
+
+    private static string Fields(JsonElement item, params string[] names) => string.Join(' ', names.Select(name => item.GetProperty(name)));
 
     private static string Line(string id, string what, IEnumerable<string> events) => $"{id} {what}: {string.Join(' ', events)}";
 

@@ -1,59 +1,105 @@
+using System.Collections.Concurrent;
 using System.Formats.Tar;
 using System.IO.Compression;
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
+using System.Security.Cryptography;
+using System.Text;
 using Webhook.Harness.Databases;
 
 namespace Webhook.Tests.Released;
 
-/// <summary>The nodes of released versions, built from the sources that lie beside their data.</summary>
+/// <summary>The node of a released version, built from its <c>sources.tar.gz</c> on first use and cached for all checkouts.</summary>
 internal static class ReleasedNode
 {
-    private static readonly Lazy<Task> Built = new(BuildAsync);
+    /// <summary>Builds only what is needed to run. Warnings of newer tools about old code are ignored.</summary>
+    private const string Properties =
+        "Configuration=Release;UseAppHost=false;DebugType=none;EmbedAllSources=false;GenerateDocumentationFile=false;"
+        + "ProduceReferenceAssembly=false;CompressionEnabled=false;RunAnalyzers=false;NuGetAudit=false;TreatWarningsAsErrors=false";
 
-    /// <summary>The program of a version. All are built at once, when the first is asked for, and stay in the folder artifacts, which git ignores.</summary>
-    public static async Task<string> ProgramOfAsync(string version)
-    {
-        await Built.Value;
-        return Path.Combine(FolderOf(version), "Webhook.Cluster.dll");
-    }
+    private const string WorkPrefix = "building-";
 
-    private static async Task BuildAsync()
+    private static readonly string Cache = Path.Combine(
+        Environment.GetEnvironmentVariable("XDG_CACHE_HOME") is { } configured && Path.IsPathRooted(configured)
+            ? configured
+            : Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".cache"),
+        "webhook-actors", "released-nodes");
+
+    private static readonly ConcurrentDictionary<string, Lazy<Task<string>>> Programs = new();
+
+    /// <summary>Parallel builds would starve the tests that are running meanwhile.</summary>
+    private static readonly SemaphoreSlim OneBuild = new(1);
+
+    /// <summary>Returns the path of the version's <c>Webhook.Cluster.dll</c>.</summary>
+    public static Task<string> ProgramOfAsync(string version) =>
+        Programs.GetOrAdd(version, static version => new(() => FindOrBuildAsync(version))).Value;
+
+    private static async Task<string> FindOrBuildAsync(string version)
     {
-        var missing = ReleasedState.Versions.Where(version => !Directory.Exists(FolderOf(version))).ToList();
-        if (missing.Count == 0)
+        var sources = await File.ReadAllBytesAsync(new ReleasedState(version).PathOf("sources.tar.gz"));
+        var hash = SHA256.HashData([.. sources, .. Encoding.UTF8.GetBytes(Properties)]);
+        var folder = Path.Combine(Cache, $"{version}-{Convert.ToHexStringLower(hash, 0, 8)}");
+        if (!Directory.Exists(folder))
         {
-            return;
+            await OneBuild.WaitAsync();
+            try
+            {
+                await BuildAsync(sources, folder);
+            }
+            finally
+            {
+                OneBuild.Release();
+            }
         }
 
-        var sources = FolderOf($"{Guid.NewGuid():N}");
+        return Path.Combine(folder, "Webhook.Cluster.dll");
+    }
+
+    /// <summary>Builds in a private folder and then renames the result, so <paramref name="folder"/> is complete if it exists.</summary>
+    private static async Task BuildAsync(byte[] sources, string folder)
+    {
+        var work = Directory.CreateDirectory(Path.Combine(Cache, $"{WorkPrefix}{Guid.NewGuid():N}")).FullName;
         try
         {
-            foreach (var version in missing)
+            DeleteInterruptedBuilds();
+            await using (var archive = new GZipStream(new MemoryStream(sources), CompressionMode.Decompress))
             {
-                await using var archive = new GZipStream(File.OpenRead(new ReleasedState(version).PathOf("sources.tar.gz")), CompressionMode.Decompress);
-                await TarFile.ExtractToDirectoryAsync(archive, Directory.CreateDirectory(Path.Combine(sources, version)).FullName, overwriteFiles: false);
+                await TarFile.ExtractToDirectoryAsync(archive, work, overwriteFiles: false);
             }
 
-            // It may start the compiler's server, which stays for later builds and would be slow with the settings of tests.
-            await ToolRun.OfAsync(
-                "env", "-u", "DOTNET_TieredCompilation", "-u", "DOTNET_JITMinOpts",
-                "dotnet", "build", Repository.PathOf("tests", "Webhook.Tests", "Released", "Nodes.proj"), $"-p:Sources={sources}");
-            foreach (var version in missing)
-            {
-                var built = Path.Combine(sources, version, "src", "Webhook.Cluster", "bin", "Release", "net10.0");
-                UseCompiledLibraries(built);
-                // Whole or not at all: a run that is ended half-way leaves nothing that looks finished.
-                Directory.Move(built, FolderOf(version));
-            }
+            // The build may start the compiler server, which outlives it and would be slow with the tests' JIT settings.
+            var project = Path.Combine(work, "src", "Webhook.Cluster");
+            await ToolRun.OfAsync("env", "-u", "DOTNET_TieredCompilation", "-u", "DOTNET_JITMinOpts", "dotnet", "build", project, $"-p:{Properties}");
+            var built = Path.Combine(project, "bin", "Release", "net10.0");
+            UseCompiledLibraries(built);
+            Directory.Move(built, folder);
+        }
+        catch (IOException) when (Directory.Exists(folder))
+        {
+            // Another test run finished the same build first.
         }
         finally
         {
-            Directory.Delete(sources, recursive: true);
+            Directory.Delete(work, recursive: true);
         }
     }
 
-    /// <summary>Where the tests have the very same library, takes theirs, which may be compiled ahead of time.</summary>
+    private static void DeleteInterruptedBuilds()
+    {
+        foreach (var work in new DirectoryInfo(Cache).GetDirectories($"{WorkPrefix}*").Where(work => work.LastWriteTimeUtc < DateTime.UtcNow.AddDays(-1)))
+        {
+            try
+            {
+                work.Delete(recursive: true);
+            }
+            catch (IOException)
+            {
+                // Another test run is deleting the same folder.
+            }
+        }
+    }
+
+    /// <summary>Replaces each library with the tests' precompiled copy, if that was compiled from the same build.</summary>
     private static void UseCompiledLibraries(string folder)
     {
         foreach (var file in Directory.GetFiles(folder, "*.dll"))
@@ -72,6 +118,4 @@ internal static class ReleasedNode
             return metadata.GetGuid(metadata.GetModuleDefinition().Mvid);
         }
     }
-
-    private static string FolderOf(string version) => Repository.PathOf("artifacts", "released", version);
 }

@@ -185,8 +185,13 @@ public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset
 /// <summary>The operators' subscription acknowledged notifications.</summary>
 /// <param name="UpTo">The record number of the last acknowledged notification.</param>
 /// <param name="At">When the acknowledgement was recorded.</param>
-public sealed record OperatorsNotified(long UpTo, DateTimeOffset At) : SubscriptionEvent(At)
+public sealed record OperatorsNotified(long UpTo, DateTimeOffset At) : SubscriptionEvent(At);
+
+/// <summary>
+/// A record that changes nothing. Its commit takes a record number, and proves that the records before it are durable.
+/// </summary>
+public static class CommitBarrier
 {
-    /// <summary>A no-op record, written only to advance the record number or to force a commit.</summary>
-    public static OperatorsNotified NoOp(DateTimeOffset at) => new(0, at);
+    /// <summary>The barrier is stored as an acknowledgement of no notifications, which every release can read.</summary>
+    public static SubscriptionEvent Create(DateTimeOffset at) => new OperatorsNotified(UpTo: 0, at);
 }

@@ -235,9 +235,9 @@ internal sealed class PendingWrites(
             }
 
             // Records in memory may have been lost in a failover, or may not have reached the standby. The journal commits a
-            // record only if its predecessor exists, so a no-op record proves that all earlier records are durable.
-            // Concurrent duplicates share the no-op record.
-            records = [OperatorsNotified.NoOp(now)];
+            // record only if its predecessor exists, so a barrier proves that all earlier records are durable.
+            // Concurrent duplicates share the barrier.
+            records = [CommitBarrier.Create(now)];
         }
 
         var pending = _pending ??= new(capacity: 1);

@@ -271,7 +271,7 @@ public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList
     /// </summary>
     public IReadOnlyList<KeyValuePair<long, SubscriptionEvent>> RecordsAfter(long highest, DateTimeOffset now)
     {
-        var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = OperatorsNotified.NoOp(now) };
+        var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = CommitBarrier.Create(now) };
         foreach (var record in State.Held.Queued.Values.Concat(State.Held.Parked.Values)
                 .Where(e => e.PayloadRecord > highest)
                 .GroupBy(e => e.PayloadRecord))

@@ -65,7 +65,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     public List<SubscriptionEvent> Journal { get; } = [];
 
     /// <summary>The durable records other than no-op records, which only force a commit.</summary>
-    public IReadOnlyList<SubscriptionEvent> Changes => [.. Journal.Where(record => record != OperatorsNotified.NoOp(record.At))];
+    public IReadOnlyList<SubscriptionEvent> Changes => [.. Journal.Where(record => record != CommitBarrier.Create(record.At))];
 
     /// <summary>Records that are being written.</summary>
     public IEnumerable<SubscriptionEvent> Unconfirmed => _writing;

@@ -170,7 +170,7 @@ public sealed class EventLookupTests : IDisposable
     {
         for (var i = 0; i < records; i++)
         {
-            journal.Write(OperatorsNotified.NoOp(journal.Now));
+            journal.Write(CommitBarrier.Create(journal.Now));
         }
 
         return new RecordRange(journal.State.Sequence - records + 1, journal.State.Sequence);

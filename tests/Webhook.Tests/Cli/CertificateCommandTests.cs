@@ -1,12 +1,9 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Webhook.Cli;
-using Webhook.Cluster.Hosting;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Cli;
 
-[Collection(nameof(Consoles))]
 public sealed class CertificateCommandTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -16,8 +13,8 @@ public sealed class CertificateCommandTests : IDisposable
     [Fact]
     public async Task Certificates_share_one_CA_and_only_the_owner_can_read_their_keys()
     {
-        Assert.Equal(0, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-1", "sender", "--password", "trial"], Node.Create));
-        Assert.Equal(0, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-2", "--password", "trial"], Node.Create));
+        Assert.Equal(0, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-1", "sender", "--password", "trial")).Code);
+        Assert.Equal(0, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-2", "--password", "trial")).Code);
         foreach (var name in new[] { "node-1", "sender", "node-2" })
         {
             var file = Path.Combine(_folder.Path, $"{name}.pfx");
@@ -45,7 +42,7 @@ public sealed class CertificateCommandTests : IDisposable
     [InlineData("")]
     public async Task Invalid_name_is_rejected_and_no_files_are_created(string name)
     {
-        Assert.Equal(1, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", name], Node.Create));
+        Assert.Equal(1, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", name)).Code);
         Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
     }
 
@@ -53,7 +50,7 @@ public sealed class CertificateCommandTests : IDisposable
     public async Task Wrong_CA_password_issues_nothing()
     {
         ShortKeys.Open(_folder.Path, "trial").Dispose();
-        Assert.Equal(1, await CommandLine.RunAsync(["certificates", "create", _folder.Path, "--name", "node-2", "--password", "other"], Node.Create));
+        Assert.Equal(1, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-2", "--password", "other")).Code);
         Assert.False(File.Exists(Path.Combine(_folder.Path, "node-2.pfx")));
     }
 }

@@ -1,11 +1,9 @@
-using System.Text;
 using System.Text.Json;
 using Spectre.Console;
 using Webhook.Cli;
 
 namespace Webhook.Tests.Cli;
 
-[Collection(nameof(Consoles))]
 public sealed class NarrowTerminalTests
 {
     private const string EventId = "0e0a7c1c-9f0f-4f57-a7dc-3f9a0f3c1e55";
@@ -74,40 +72,9 @@ public sealed class NarrowTerminalTests
 
     private static string Print(int width, Action print)
     {
-        using var written = new ThisThreadWriter();
-        var (before, output) = (AnsiConsole.Console, Console.Out);
-        Console.SetOut(written);
-        AnsiConsole.Console = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(written) });
+        using var console = new CapturedConsole();
         AnsiConsole.Profile.Width = width;
-        try
-        {
-            print();
-        }
-        finally
-        {
-            AnsiConsole.Console = before;
-            Console.SetOut(output);
-        }
-
-        return written.ToString();
-    }
-
-    /// <summary>Ignores what samples in parallel tests write to the console.</summary>
-    private sealed class ThisThreadWriter : TextWriter
-    {
-        private readonly int _thread = Environment.CurrentManagedThreadId;
-        private readonly StringBuilder _text = new();
-
-        public override Encoding Encoding => Encoding.Unicode;
-
-        public override void Write(char value)
-        {
-            if (Environment.CurrentManagedThreadId == _thread)
-            {
-                _text.Append(value);
-            }
-        }
-
-        public override string ToString() => _text.ToString();
+        print();
+        return console.Output;
     }
 }

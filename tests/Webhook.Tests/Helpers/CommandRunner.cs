@@ -1,28 +1,48 @@
 using System.Diagnostics;
+using System.Text;
+using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests;
 
-/// <summary>A command as operators run it: a process of its own.</summary>
+/// <summary>Runs the CLI and other programs, and returns the exit code and the output.</summary>
 internal static class CommandRunner
 {
-    /// <summary>Runs the command; its exit code and what it printed.</summary>
-    public static Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
-        RunProgramAsync("dotnet", Environment.CurrentDirectory, [typeof(Node).Assembly.Location, .. arguments]);
+    /// <summary>The commands share their static options, which must not be added to two command trees at once.</summary>
+    private static readonly Lock Parsing = new();
 
-    /// <summary>The same with the environment variable <c>WEBHOOK_KEY</c>.</summary>
+    /// <summary>Runs a command, in this process unless it needs its own.</summary>
+    public static Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) => RunWithInputAsync("", arguments);
+
+    /// <summary>Runs a command in its own process, with the environment variable <c>WEBHOOK_KEY</c>.</summary>
     public static Task<(int Code, string Output, string Error)> RunWithKeyAsync(string key, params string[] arguments) =>
         RunProgramAsync("dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, .. arguments], ("WEBHOOK_KEY", key));
 
-    /// <summary>The same with <paramref name="input"/> on its standard input.</summary>
-    public static Task<(int Code, string Output, string Error)> RunWithInputAsync(string input, params string[] arguments) =>
-        RunProgramAsync("dotnet", Environment.CurrentDirectory, input, [typeof(Node).Assembly.Location, .. arguments]);
+    /// <summary>Runs a command with <paramref name="input"/> on its standard input, in this process unless it needs its own.</summary>
+    public static async Task<(int Code, string Output, string Error)> RunWithInputAsync(string input, params string[] arguments)
+    {
+        // Only a real console decodes its input.
+        if (NeedsProcess(arguments) || !Ascii.IsValid(input))
+        {
+            return await RunProgramAsync("dotnet", Environment.CurrentDirectory, input, [typeof(Node).Assembly.Location, .. arguments]);
+        }
+
+        using var console = new CapturedConsole(input);
+        Task<int> command;
+        lock (Parsing)
+        {
+            command = CommandLine.RunAsync(arguments, Node.Create);
+        }
+
+        var code = await command.WaitAsync(TimeSpan.FromMinutes(2));
+        return (code, console.Output, console.Error);
+    }
 
     /// <summary>Runs any program to its end, for at most two minutes.</summary>
     public static Task<(int Code, string Output, string Error)> RunProgramAsync(string program, string folder, params string[] arguments) =>
         RunProgramAsync(program, folder, input: "", arguments);
 
-    /// <summary>The same with <paramref name="input"/> on its standard input.</summary>
+    /// <summary>Runs any program with <paramref name="input"/> on its standard input.</summary>
     public static async Task<(int Code, string Output, string Error)> RunProgramAsync(string program, string folder, string input, string[] arguments, params (string Name, string Value)[] environment)
     {
         var start = new ProcessStartInfo(program, arguments)
@@ -55,4 +75,8 @@ internal static class CommandRunner
 
         return (process.ExitCode, await output, await error);
     }
+
+    /// <summary>Whether the command starts a node or a server, reads a node's settings, or uses the standard streams as bytes.</summary>
+    private static bool NeedsProcess(string[] arguments) => CommandLine.StartsNode(arguments) || arguments is
+        ["demo" or "sample" or "database" or "health", ..] or ["subscription", "export", ..] or ["event", "send" or "statement", ..];
 }

@@ -5,7 +5,6 @@ using Webhook.Bench.Scenarios;
 
 namespace Webhook.Tests.Bench;
 
-[Collection(nameof(Consoles))]
 public sealed class BenchRunTests
 {
     [Fact]

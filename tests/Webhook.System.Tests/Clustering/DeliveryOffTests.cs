@@ -1,11 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.DependencyInjection;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Playwright;
 using Webhook.Cluster.Mail;
-using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Rejections;
-using Webhook.Cluster.Sweeps;
 using Webhook.Harness.Nodes;
 using Webhook.Tests.Released;
 
@@ -45,7 +41,6 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
             await window.By(AriaRole.Heading, "Delivery is off").WaitForAsync();
             await window.SaysAsync("event-1");
             await window.ShootAsync("delivery-off");
-            Assert.Equal([typeof(WakeSweep), typeof(FailoverRepair), typeof(RejectionResolver)], node.Services.GetServices<IHostedService>().OfType<SweepService>().Select(sweep => sweep.GetType()));
         }
 
         Assert.Empty(endpoint.All);

@@ -3,10 +3,9 @@ using System.Net.Sockets;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Webhook.Cluster.Hosting;
-using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
+using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Sweeps;
 
@@ -65,31 +64,65 @@ public sealed class SweepTableTests : IDisposable
     }
 
     [Fact]
+    public async Task Member_claims_every_sweep()
+    {
+        var clock = new LaterClock();
+        await using var node = await ApiNode.StartAsync(_folder, clock.AddTo, MailSettings(Ports.Free()));
+        Assert.Equal(Enum.GetValues<Sweep>(), await ClaimedSweepsAsync(node.Services, clock));
+    }
+
+    [Fact]
+    public async Task Node_with_delivery_off_claims_no_sweep_that_deletes_data_or_sends_email()
+    {
+        var clock = new LaterClock();
+        await using var node = await ApiNode.StartAsync(_folder, clock.AddTo, ["--Webhook:Delivery:Enabled=false", .. MailSettings(Ports.Free())]);
+        Assert.Equal([Sweep.Wake], await ClaimedSweepsAsync(node.Services, clock));
+    }
+
+    [Fact]
     public async Task Node_that_has_not_joined_claims_no_sweep()
     {
         // Plays the seed node and the mail server, and never responds.
         using var silent = new TcpListener(IPAddress.Loopback, 0);
         silent.Start();
         var port = ((IPEndPoint)silent.LocalEndpoint).Port;
+        var clock = new LaterClock();
         await using var node = Node.Create(
             [
                 "--Webhook:Http:Url=http://127.0.0.1:0", "--Webhook:Remoting:Port=0", "--Logging:LogLevel:Default=None",
                 $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}",
-                $"--Webhook:Cluster:SeedNodes:0=akka.tcp://webhook@127.0.0.1:{port}",
-                "--Webhook:Http:PublicUrl=https://webhooks.example.com", "--Webhook:Mail:From=webhooks@example.com",
-                "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={port}",
+                $"--Webhook:Cluster:SeedNodes:0=akka.tcp://webhook@127.0.0.1:{port}", .. MailSettings(port),
             ],
-            new LaterClock(TimeSpan.FromDays(10)).AddTo);
+            clock.AddTo);
         await node.StartAsync();
-        var services = node.Services.GetServices<IHostedService>().OfType<SweepService>().Where(service => service is not (FailoverRepair or RejectionResolver)).ToList();
-        Assert.Equal(Enum.GetValues<Sweep>().Length, services.Count);
-        await Task.WhenAll(services.Select(service => service.RunOnceAsync(default)));
-        foreach (var sweep in Enum.GetValues<Sweep>())
+        Assert.Empty(await ClaimedSweepsAsync(node.Services, clock));
+        await node.StopAsync();
+    }
+
+    private static string[] MailSettings(int port) =>
+    [
+        "--Webhook:Http:PublicUrl=https://webhooks.example.com", "--Webhook:Mail:From=webhooks@example.com",
+        "--Webhook:Mail:Host=127.0.0.1", $"--Webhook:Mail:Port={port}",
+    ];
+
+    /// <summary>Runs all of the node's periodic jobs, now and after the retention period, and returns the sweeps that they claimed.</summary>
+    private static async Task<List<Sweep>> ClaimedSweepsAsync(IServiceProvider node, LaterClock clock)
+    {
+        foreach (var later in new[] { TimeSpan.Zero, TimeSpan.FromDays(10) })
         {
-            var progress = await node.Services.GetRequiredService<SweepTable>().ReadAsync(sweep, default);
-            Assert.Equal((sweep, DateTimeOffset.MinValue), (sweep, progress.DueAt));
+            clock.Later = later;
+            await Task.WhenAll(node.GetServices<IHostedService>().OfType<SweepService>().Select(service => service.RunOnceAsync(default)));
         }
 
-        await node.StopAsync();
+        var claimed = new List<Sweep>();
+        foreach (var sweep in Enum.GetValues<Sweep>())
+        {
+            if ((await node.GetRequiredService<SweepTable>().ReadAsync(sweep, default)).DueAt != DateTimeOffset.MinValue)
+            {
+                claimed.Add(sweep);
+            }
+        }
+
+        return claimed;
     }
 }

@@ -3,6 +3,15 @@ namespace Webhook.Tests;
 /// <summary>For tests that use what only Linux has. Elsewhere <see cref="TestRun"/> leaves them out, as if a program were missing.</summary>
 internal static class Linux
 {
+    /// <summary>
+    /// Starts a command that creates namespaces. Other users need a user namespace for that. Root must not get one, because it
+    /// would lose access to other users' folders, which may contain the checkout.
+    /// </summary>
+    public static string[] Unshare => Environment.IsPrivilegedProcess ? ["unshare"] : ["unshare", "--map-root-user"];
+
+    /// <summary>The options with which <c>nsenter</c> enters the user namespace of <see cref="Unshare"/>, if there is one.</summary>
+    public static string[] EnterUser => Environment.IsPrivilegedProcess ? [] : ["--user", "--preserve-credentials"];
+
     /// <param name="what">What the test uses.</param>
     public static void Require(string what)
     {

@@ -6,10 +6,15 @@ using Xunit.Sdk;
 
 namespace Webhook.Tests;
 
-/// <summary>Ends what all tests share, and leaves out tests whose programs are missing, but not where <c>CI=true</c>.</summary>
+/// <summary>
+/// Stops the servers that tests share. Unless <c>CI=true</c>, it also leaves out system tests whose programs are missing,
+/// and tests that need Linux on another system.
+/// </summary>
 public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
     private static readonly ConcurrentBag<Func<Task>> Shared = [];
+
+    private static readonly bool IsSystemProject = typeof(TestRun).Assembly.GetName().Name == "Webhook.System.Tests";
 
     /// <summary>What the first test that asks for it starts, and all tests use until the run ends.</summary>
     public static Lazy<Task<T>> Share<T>(Func<Task<T>> start)
@@ -26,6 +31,10 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
             });
             return started;
         });
+
+    /// <inheritdoc />
+    protected override ITestFrameworkDiscoverer CreateDiscoverer(IAssemblyInfo assemblyInfo) =>
+        new TestDiscoverer(assemblyInfo, SourceInformationProvider, DiagnosticMessageSink, IsSystemProject);
 
     /// <inheritdoc />
     protected override ITestFrameworkExecutor CreateExecutor(AssemblyName assemblyName) =>
@@ -45,6 +54,8 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
     private sealed class Executor(TestRun framework, AssemblyName assembly, ISourceInformationProvider sources, IMessageSink diagnostics)
         : XunitTestFrameworkExecutor(assembly, sources, diagnostics)
     {
+        protected override ITestFrameworkDiscoverer CreateDiscoverer() => framework.CreateDiscoverer(AssemblyInfo);
+
         protected override async void RunTestCases(
             IEnumerable<IXunitTestCase> testCases, IMessageSink executionMessageSink, ITestFrameworkExecutionOptions executionOptions)
         {
@@ -60,6 +71,7 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
         public bool OnMessage(IMessageSinkMessage message)
         {
             if (message is ITestFailed failed
+                && (IsSystemProject || failed.ExceptionTypes.Contains(typeof(PlatformNotSupportedException).FullName))
                 && Environment.GetEnvironmentVariable("CI") != "true"
                 && failed.Messages.Select(m => Missing().Match(m ?? "")).FirstOrDefault(m => m.Success) is { } match)
             {

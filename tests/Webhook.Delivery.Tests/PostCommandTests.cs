@@ -8,11 +8,13 @@ using Webhook.Harness.Databases;
 namespace Webhook.Tests.Delivery;
 
 /// <summary>The curl and PowerShell commands that users copy. The curl command is run in a real shell.</summary>
+[HasSystemTests]
 public sealed partial class PostCommandTests
 {
     private static readonly Secret Secret = new("whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
 
     [Theory]
+    [SystemTest]
     [InlineData("/hook")]
     [InlineData("")]
     [InlineData("/hook[1-3]/{a,b}?ids[]=7&ids[]=8")]

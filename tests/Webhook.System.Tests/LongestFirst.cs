@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 using Xunit.Sdk;
 using Collection = System.Tuple<Xunit.Abstractions.ITestCollection, System.Collections.Generic.List<Xunit.Sdk.IXunitTestCase>>;
 
-[assembly: TestFramework("Webhook.Tests.LongestFirstRun", "Webhook.Tests")]
+[assembly: TestFramework("Webhook.Tests.LongestFirstRun", "Webhook.System.Tests")]
 
 namespace Webhook.Tests;
 
@@ -27,18 +27,18 @@ internal sealed class LongestFirst(
     private static readonly string[] UnderTraffic = [nameof(Released.RollingUpdateTests), nameof(SharedCluster), nameof(Chaos.ChaosRunTests)];
 
     /// <summary>Before the rest, while little else runs in this process: the released nodes are still being built then.</summary>
-    private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests), nameof(WholeProcess)];
+    private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests)];
 
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
         nameof(Browsers), nameof(Clustering.DatabaseFailoverTests), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Outbox.ClusterDataLossTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
-        nameof(Consoles), nameof(Telemetry.NodeLogTests),
-        nameof(Cli.DemoCommandTests), nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
-        nameof(Cli.SubscriptionCommandTests), nameof(Api.ClusterApiTests), nameof(Hosting.StartupErrorTests),
-        nameof(Messages.BurstTests), nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
-        nameof(Security.RedactionTests), nameof(Security.SecretsAtRestTests), nameof(Persistence.MySqlTests),
+        nameof(Telemetry.NodeLogTests),
+        nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
+        nameof(Api.ClusterApiTests),
+        nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
+        nameof(Persistence.MySqlTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),
     ];

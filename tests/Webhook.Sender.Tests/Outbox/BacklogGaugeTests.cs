@@ -4,6 +4,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private static readonly DateTimeOffset Start = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds()).AddHours(-1);

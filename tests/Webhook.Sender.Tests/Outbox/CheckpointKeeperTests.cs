@@ -6,6 +6,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private static readonly TimeSpan Keep = TimeSpan.FromDays(2);

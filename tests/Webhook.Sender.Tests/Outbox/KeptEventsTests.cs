@@ -11,6 +11,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private static readonly TimeSpan Keep = TimeSpan.FromDays(2);
@@ -234,6 +235,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_million_kept_events_are_not_read_by_sending_resending_or_one_purge()
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql, Keep);

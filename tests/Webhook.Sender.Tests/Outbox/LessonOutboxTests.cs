@@ -8,6 +8,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private readonly FakeLessonEventSender _cluster = new();
@@ -167,6 +168,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     }
 
     [Fact]
+    [SystemTest]
     public async Task Each_registered_database_gets_its_table_and_its_own_dispatcher()
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
@@ -204,6 +206,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
     }
 
     [Fact]
+    [SystemTest]
     public async Task One_instance_dispatches_and_another_takes_over_when_it_stops()
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql);

@@ -7,7 +7,7 @@ namespace Webhook.Tests.Clustering;
 /// <summary>The node is process 1 of its PID namespace, as in a container.</summary>
 public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
-    private static readonly string[] Container = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"];
+    private static readonly string[] Container = [.. Linux.Unshare, "--pid", "--fork", "--mount-proc", "--kill-child"];
 
     [Fact]
     public async Task Process_1_exits_after_a_long_pause_and_shuts_down_gracefully_on_SIGTERM()

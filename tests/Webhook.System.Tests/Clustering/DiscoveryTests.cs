@@ -35,7 +35,7 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
             """;
         using var node = new NodeProcess(new NodeSetup
         {
-            Launcher = ["unshare", "--map-root-user", "--net", "sh", "-ec", networks],
+            Launcher = [.. Linux.Unshare, "--net", "sh", "-ec", networks],
             Settings = ["--Webhook:Remoting:HostName=0.0.0.0", "--Webhook:Remoting:PublicNetwork=10.2.0.0/16"],
         });
         await node.StartAsync(untilReady: false);
@@ -50,7 +50,7 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         var setup = new NodeSetup
         {
             Database = NodeDatabase.Sqlite(folder.File),
-            Launcher = ["unshare", "--map-root-user", "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""],
+            Launcher = [.. Linux.Unshare, "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""],
             Settings = ["--Webhook:Cluster:Discovery=Database"],
         };
         using NodeProcess first = new(setup), second = new(setup);

@@ -16,7 +16,7 @@ internal sealed record ReleasedState(string Version)
     /// <summary>All that there are.</summary>
     public static IReadOnlyList<string> Versions { get; } = [.. Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order()];
 
-    private static string Root => Repository.PathOf("tests", "Webhook.Tests", "Released");
+    private static string Root => Repository.PathOf("tests", "Webhook.System.Tests", "Released");
 
     public string PathOf(string file) => Path.Combine(Root, Version, file);
 

@@ -14,6 +14,7 @@ namespace Webhook.Tests.Actors;
 /// <summary>
 /// Records vanish behind the back of a running node, as they do when the database fails over to a standby that lagged behind.
 /// </summary>
+[HasSystemTests]
 public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mariaDb)
     : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {

@@ -4,6 +4,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     [Theory]
@@ -51,6 +52,7 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     }
 
     [Fact]
+    [SystemTest]
     public async Task Killed_member_is_unreachable_cannot_leave_and_is_removed_when_downed()
     {
         using var folder = new TempFolder();

@@ -5,11 +5,13 @@ using System.Text.Json;
 namespace Webhook.Tests.Api;
 
 /// <summary>OAuth 2.0 end to end, from the PUT that configures it to the delivery that carries a token.</summary>
+[HasSystemTests]
 public sealed class OAuthSettingsTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
 
     [Fact]
+    [SystemTest]
     public async Task Events_and_tests_carry_a_token_and_the_client_secret_is_shown_nowhere()
     {
         using var provider = await OpenIdProvider.StartAsync();

@@ -4,6 +4,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class ConsoleOutputTests
 {
     [Fact]
@@ -31,6 +32,7 @@ public sealed class ConsoleOutputTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Follow_prints_new_attempts_across_node_restarts_until_interrupted()
     {
         using var folder = new TempFolder();

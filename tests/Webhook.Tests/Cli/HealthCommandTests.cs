@@ -8,6 +8,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNode>, IDisposable
 {
     private static readonly string Program = typeof(Node).Assembly.Location;
@@ -59,13 +60,14 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
     }
 
     [Fact]
+    [SystemTest]
     public async Task Check_in_a_container_finds_a_node_that_got_HTTPS_and_a_path_prefix_as_arguments()
     {
         using var authority = ShortKeys.Open(_folder.Path);
         var port = Ports.Free();
         using var node = new NodeProcess(new NodeSetup
         {
-            Launcher = ["unshare", "--map-root-user", "--pid", "--fork", "--mount-proc", "--kill-child"],
+            Launcher = [.. Linux.Unshare, "--pid", "--fork", "--mount-proc", "--kill-child"],
             Settings =
             [
                 $"--Webhook:Http:Url=https://127.0.0.1:{port}", $"--Kestrel:Certificates:Default:Path={authority.Issue("webhooks.example.com")}",
@@ -78,7 +80,7 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
 
         await Eventually.TrueAsync(
             async () => (await CommandRunner.RunProgramAsync(
-                "nsenter", _folder.Path, $"--target={process1}", "--user", "--mount", "--pid", "--preserve-credentials", "dotnet", Program, "health")).Code == 0,
+                "nsenter", _folder.Path, [$"--target={process1}", .. Linux.EnterUser, "--mount", "--pid", "dotnet", Program, "health"])).Code == 0,
             "the health check passes");
 
         // Only the local node's certificate is exempt from validation.

@@ -1,12 +1,8 @@
-using System.CommandLine;
 using System.Globalization;
 using System.Reflection;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Webhook.Bench.Commands;
-using Webhook.Chaos.Commands;
-using Webhook.Chaos.Waiting;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Hosting.Options;
@@ -20,10 +16,6 @@ namespace Webhook.Tests.Documentation;
 /// <summary>Checks the manual's links, names, commands and settings against the code.</summary>
 public sealed partial class ManualTests
 {
-    [Fact]
-    public void The_manual_has_at_most_30000_words() => Assert.InRange(
-        Manual.Pages.Sum(page => page.Text.Split([' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries).Length), 1, 30_000);
-
     [Fact]
     public void Each_link_resolves_to_a_file_and_a_heading()
     {
@@ -52,23 +44,6 @@ public sealed partial class ManualTests
             : !IsAboutCode(page) || !ClassName().IsMatch(name) || Regex.IsMatch(source, $@"\b{name}\b");
 
         static bool IsAboutCode(Page page) => page.Name.Contains("architecture", StringComparison.Ordinal) || page.Name.Contains("decisions", StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public void Each_command_line_parses()
-    {
-        var chaos = ChaosCommand.Create();
-        chaos.Subcommands.Add(WaitingCommand.Create());
-        var programs = new Dictionary<string, RootCommand>
-        {
-            ["src/Webhook.Cluster"] = CommandLine.Create(Node.Create),
-            ["bench/Webhook.Bench"] = BenchCommand.Create(),
-            ["tests/Webhook.Chaos"] = chaos,
-        };
-        // Node settings are checked by another test, and the fuzzer has no options.
-        var commands = Manual.Pages.SelectMany(page => page.Commands).Where(c => !c.Arguments.StartsWith("--Webhook:", StringComparison.Ordinal) && c.Project != "tests/Webhook.Fuzz").ToList();
-        Assert.Equal(programs.Keys.Order(), commands.Select(c => c.Project).Distinct().Order());
-        Assert.All(commands, c => Assert.Empty(programs[c.Project].Parse(c.Arguments).Errors));
     }
 
     [Fact]

@@ -1,7 +1,7 @@
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
-using static Webhook.Tests.Subscriptions.Listing.SubscriptionListTableTests;
+using static Webhook.Tests.Subscriptions.Listing.ListRows;
 
 namespace Webhook.Tests.Hosting;
 

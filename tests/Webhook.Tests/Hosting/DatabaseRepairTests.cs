@@ -6,6 +6,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Hosting;
 
+[HasSystemTests]
 public sealed class DatabaseRepairTests
 {
     [Theory]

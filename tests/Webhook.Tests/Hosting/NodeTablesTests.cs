@@ -10,6 +10,7 @@ using Webhook.Tests.Sweeps;
 namespace Webhook.Tests.Hosting;
 
 /// <summary>Runs the SQL of the node's small tables on each database. The tests of their features mostly use SQLite.</summary>
+[HasSystemTests]
 public sealed class NodeTablesTests : IDisposable
 {
     private static readonly DateTimeOffset Noon = new(2026, 1, 1, 12, 0, 0, TimeSpan.Zero);

@@ -4,6 +4,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Hosting;
 
+[HasSystemTests]
 public sealed class PrerequisitesTests
 {
     [Theory]

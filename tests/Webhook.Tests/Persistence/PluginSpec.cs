@@ -7,44 +7,11 @@ using Akka.TestKit.Xunit2;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
-using Npgsql;
 using Webhook.Cluster.Clustering;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
 
 namespace Webhook.Tests.Persistence;
-
-/// <summary>The plugins on an SQLite file.</summary>
-public sealed class SqlitePluginTests : LibraryTablesSpec, IDisposable
-{
-    private readonly TempFolder _folder = new();
-
-    public void Dispose() => _folder.Dispose();
-
-    protected override Task<Database> NewDatabaseAsync() => Task.FromResult(_folder.OpenDatabase());
-}
-
-/// <summary>The plugins on a PostgreSQL server.</summary>
-public sealed class PostgreSqlPluginTests(SharedPostgres postgres) : LibraryTablesSpec, IDisposable, IClassFixture<SharedPostgres>
-{
-    public void Dispose() => NpgsqlConnection.ClearAllPools();
-
-    protected override async Task<Database> NewDatabaseAsync()
-    {
-        var own = await postgres.NewDatabaseAsync();
-        return Database.Open(own.Provider, own.ConnectionString);
-    }
-}
-
-/// <summary>The plugins on a MariaDB or MySQL server.</summary>
-public sealed class MySqlPluginTests(SharedMariaDb mariaDb) : PluginSpec, IClassFixture<SharedMariaDb>
-{
-    protected override async Task<Database> NewDatabaseAsync()
-    {
-        var own = await mariaDb.NewDatabaseAsync();
-        return Database.Open(own.Provider, own.ConnectionString);
-    }
-}
 
 /// <summary>Adds tests for databases on which Akka.Persistence.Sql can create its own tables.</summary>
 public abstract class LibraryTablesSpec : PluginSpec

@@ -9,6 +9,7 @@ using Webhook.Persistence.Journal;
 
 namespace Webhook.Tests.Subscriptions;
 
+[HasSystemTests]
 public sealed class OverdueSearchTests : IDisposable
 {
     private readonly TempFolder _folder = new();

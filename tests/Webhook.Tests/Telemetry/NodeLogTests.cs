@@ -9,6 +9,7 @@ using Webhook.Messages;
 namespace Webhook.Tests.Telemetry;
 
 /// <summary>The node's console output.</summary>
+[HasSystemTests]
 public sealed partial class NodeLogTests
 {
     [Fact]
@@ -35,6 +36,7 @@ public sealed partial class NodeLogTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Node_under_nohup_with_blocked_output_accepts_events_ignores_SIGHUP_and_stops_on_SIGTERM()
     {
         Linux.Require("/proc");

@@ -12,7 +12,7 @@ public sealed class GeneratedClientTests(KeyedNode keyed) : IClassFixture<KeyedN
     public async Task Generated_client_sends_an_event_updates_single_settings_and_parses_every_response()
     {
         var description = await keyed.Node.Http.GetStringAsync(new Uri("/openapi/v1.json", UriKind.Relative));
-        var use = Repository.Read("tests", "Webhook.Tests", "Api", "Description", "GeneratedClientUse.cs");
+        var use = Repository.Read("tests", "Webhook.System.Tests", "Api", "Description", "GeneratedClientUse.cs");
         Assert.All(CallsIn(description), call => Assert.Contains($"{call}Async(", use, StringComparison.Ordinal));
 
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 200);

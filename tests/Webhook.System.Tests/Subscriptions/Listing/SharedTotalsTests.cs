@@ -24,7 +24,7 @@ public sealed class SharedTotalsTests : IDisposable
         var nodes = Enumerable.Range(1, 4).Select(i => Node(database, outboxLimit: 10 * i)).ToList();
         for (var period = 1; period <= 3; period++)
         {
-            await new SubscriptionListTable(database).UpsertAsync([SubscriptionListTableTests.Row($"id-{period}", 1, 1, "Idle") with { OldestQueuedAt = _clock.Start }]);
+            await new SubscriptionListTable(database).UpsertAsync([ListRows.Row($"id-{period}", 1, 1, "Idle") with { OldestQueuedAt = _clock.Start }]);
             var concurrent = await Task.WhenAll(nodes.Select(node => node.GetAsync(default)));
             var later = await Task.WhenAll(nodes.Select(node => node.GetAsync(default)));
             Assert.Single(concurrent.Concat(later).Where(totals => totals?.Subscriptions == period).DistinctBy(totals => totals!.NearlyFullAt));

@@ -131,7 +131,7 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
     {
         var command = new AcceptInvitation("invited-6", SettingsChange.None with { CallbackUrl = Url });
         var manifest = ClusterRecords.Table.ManifestOf(command);
-        var released = Repository.Read("tests", "Webhook.Tests", "Released", "0.5.0", "formats.sha256");
+        var released = Repository.Read("tests", "Webhook.System.Tests", "Released", "0.5.0", "formats.sha256");
         Assert.Contains("cluster/cn1", released, StringComparison.Ordinal);
         Assert.DoesNotContain($"cluster/{manifest}", released, StringComparison.Ordinal);
         Assert.IsType<AcceptInvitation>(ClusterRecords.Table.Read(ClusterRecords.Table.Write(command), manifest));

@@ -9,6 +9,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.History;
 
+[HasSystemTests]
 public sealed class EventLookupTests : IDisposable
 {
     private const string Id = "a";

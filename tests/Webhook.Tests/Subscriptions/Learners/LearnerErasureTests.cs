@@ -15,6 +15,7 @@ using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Subscriptions.Learners;
 
+[HasSystemTests]
 public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, IClassFixture<SharedPostgres>
 {
     private readonly TempFolder _folder = new();
@@ -22,6 +23,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [SystemTest]
     public async Task A_deletion_that_outlasts_the_call_is_awaited_with_the_cursor()
     {
         var database = await postgres.NewDatabaseAsync();

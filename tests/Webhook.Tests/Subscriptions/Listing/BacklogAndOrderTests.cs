@@ -7,6 +7,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.Listing;
 
+[HasSystemTests]
 public sealed class BacklogAndOrderTests : IDisposable
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);

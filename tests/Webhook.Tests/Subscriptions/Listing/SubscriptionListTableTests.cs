@@ -3,6 +3,7 @@ using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Persistence;
+using static Webhook.Tests.Subscriptions.Listing.ListRows;
 
 namespace Webhook.Tests.Subscriptions.Listing;
 
@@ -92,7 +93,4 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
         Assert.Equal(20, rows.Count);
         Assert.All(rows, r => Assert.Equal((7, 10L), (r.Generation, r.SequenceNumber)));
     }
-
-    internal static SubscriptionListRow Row(string id, int generation, long sequenceNumber, string phase) =>
-        new(id, "example.com", phase, 1, 0, null, generation, sequenceNumber);
 }

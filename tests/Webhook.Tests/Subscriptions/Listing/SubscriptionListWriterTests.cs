@@ -3,7 +3,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
-using static Webhook.Tests.Subscriptions.Listing.SubscriptionListTableTests;
+using static Webhook.Tests.Subscriptions.Listing.ListRows;
 
 namespace Webhook.Tests.Subscriptions.Listing;
 

@@ -13,6 +13,7 @@ using Webhook.Tests.Subscriptions.Listing;
 
 namespace Webhook.Tests.Subscriptions.Rejections;
 
+[HasSystemTests]
 public sealed class RejectionStorageTests : IDisposable
 {
     private const string Id = "customer-1";
@@ -43,7 +44,7 @@ public sealed class RejectionStorageTests : IDisposable
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
         var table = TableIn(database);
         await table.AddAsync([(Id, Invalid)], default);
-        await new SubscriptionListTable(database).UpsertAsync([SubscriptionListTableTests.Row(Id, generation: 2, 1, "Idle")]);
+        await new SubscriptionListTable(database).UpsertAsync([ListRows.Row(Id, generation: 2, 1, "Idle")]);
         await table.AddAsync([(Id, Full(1))], default);
         Assert.Equal([Full(1)], await table.LatestAsync(Id, generation: 2, 10, default));
     }

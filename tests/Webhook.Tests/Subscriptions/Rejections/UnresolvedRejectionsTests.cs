@@ -7,10 +7,11 @@ using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
-using static Webhook.Tests.Subscriptions.Listing.SubscriptionListTableTests;
+using static Webhook.Tests.Subscriptions.Listing.ListRows;
 
 namespace Webhook.Tests.Subscriptions.Rejections;
 
+[HasSystemTests]
 public sealed class UnresolvedRejectionsTests : IDisposable
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);

@@ -18,6 +18,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Subscriptions.Retention;
 
 /// <summary>Plants learners' names in payloads, then searches the database's tables and files for them.</summary>
+[HasSystemTests]
 public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private static readonly TimeSpan Retention = TimeSpan.FromDays(3);
@@ -137,6 +138,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Fact]
+    [SystemTest]
     public async Task Dropped_payload_is_deleted_despite_a_crash_between_snapshot_and_deletion()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

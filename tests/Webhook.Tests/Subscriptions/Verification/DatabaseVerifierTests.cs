@@ -13,6 +13,7 @@ using Webhook.Tests.Subscriptions.History;
 namespace Webhook.Tests.Subscriptions.Verification;
 
 /// <summary>Damage, failovers and concurrency. <see cref="StatementPropertyTests"/> checks random histories for false alarms.</summary>
+[HasSystemTests]
 public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private readonly TempFolder _folder = new();

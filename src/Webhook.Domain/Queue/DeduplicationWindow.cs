@@ -9,6 +9,10 @@ public sealed class DeduplicationWindow
 {
     private const int MinCount = 1_000;
     private const int MaxCount = 50_000;
+
+    /// <summary>Otherwise the first event after an outage would evict the ids that senders are about to resend.</summary>
+    private const int MaxEvictedPerEvent = 2;
+
     private static readonly TimeSpan MinAge = TimeSpan.FromMinutes(10);
 
     public static readonly DeduplicationWindow None = new(null, 0, 0);
@@ -34,13 +38,14 @@ public sealed class DeduplicationWindow
 
     public DeduplicationEntry? Find(string eventId) => _log?.Find(eventId, _first, _end);
 
-    /// <summary>Adds <paramref name="id"/> and drops the ids that fall out of the window.</summary>
+    /// <summary>Adds <paramref name="id"/> and evicts up to two of the oldest ids, if they have expired.</summary>
     public DeduplicationWindow Add(DeduplicationEntry id)
     {
         var (log, first) = Appendable();
         log.Append(id);
         var end = log.Count;
-        while (end - first > MinCount && (end - first > MaxCount || id.AcceptedAt - log[first].AcceptedAt > MinAge))
+        var maxFirst = Math.Min(first + MaxEvictedPerEvent, end - MinCount);
+        while (first < maxFirst && (end - first > MaxCount || id.AcceptedAt - log[first].AcceptedAt > MinAge))
         {
             first++;
         }

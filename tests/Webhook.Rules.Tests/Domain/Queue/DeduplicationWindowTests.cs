@@ -25,10 +25,40 @@ public class DeduplicationWindowTests
         var ids = Remember(DeduplicationWindow.None, 0, 3_000, TestSubscription.Epoch);
         ids = Remember(ids, 3_000, 1, TestSubscription.Epoch + TenMinutes);
         Assert.Equal(3_001, ids.Count);
-        ids = Remember(ids, 3_001, 1, TestSubscription.Epoch + TenMinutes + TimeSpan.FromTicks(1));
-        Assert.Equal(1_000, ids.Count);
-        Assert.NotNull(ids.Find("e3001"));
+        ids = Remember(ids, 3_001, 2_001, TestSubscription.Epoch + TenMinutes + TimeSpan.FromTicks(1));
+        Assert.Equal(2_002, ids.Count);
+        Assert.Null(ids.Find("e2999"));
+        Assert.NotNull(ids.Find("e3000"));
     }
+
+    [Fact]
+    public void Each_event_after_an_outage_evicts_only_the_two_oldest_ids_until_1000_are_left()
+    {
+        var ids = Remember(DeduplicationWindow.None, 0, 3_000, TestSubscription.Epoch);
+        ids = Remember(ids, 3_000, 1, TestSubscription.Epoch.AddMinutes(15));
+        Assert.Equal(("e2", 2_999), (ids.ByAge[0].EventId, ids.Count));
+        for (var i = 3_001; i < 5_500; i++)
+        {
+            ids = Remember(ids, i, 1, TestSubscription.Epoch.AddHours(i));
+        }
+
+        Assert.Equal(1_000, ids.Count);
+    }
+
+    [Fact]
+    public void A_window_restored_from_a_snapshot_continues_like_the_original() => Gen.Select(Gen.Int[0, 1_500], Gen.Int[0, 15]).List[1, 8].Sample(bursts =>
+    {
+        var (original, restored, count, at) = (DeduplicationWindow.None, DeduplicationWindow.None, 0, TestSubscription.Epoch);
+        foreach (var (events, minutes) in bursts)
+        {
+            at = at.AddMinutes(minutes);
+            original = Remember(original, count, events, at);
+            restored = Remember(DeduplicationWindow.Restore([.. restored.ByAge]), count, events, at);
+            count += events;
+        }
+
+        return original.ByAge.SequenceEqual(restored.ByAge);
+    }, iter: 30);
 
     [Fact]
     public void The_window_keeps_at_most_50000_ids()

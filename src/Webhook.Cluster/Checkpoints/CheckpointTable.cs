@@ -31,6 +31,23 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
 
     private const string Name = "webhook_checkpoints";
 
+    /// <summary>Covers the interval between an outbox's checkpoints, and differences between the nodes' clocks.</summary>
+    private static readonly TimeSpan RewindMargin = TimeSpan.FromSeconds(30);
+
+    /// <remarks>
+    /// The table has no common clock with the outboxes, so checkpoints move by a duration. A checkpoint that was written long
+    /// ago, as in a restored backup, moves only to shortly before the loss, or its outbox would resend twice the lost period.
+    /// </remarks>
+    public static RewindCheckpoints CreateRewind(TimeProvider clock) => (connection, elapsed, cancellationToken) =>
+    {
+        var (ticks, margin) = (elapsed.Ticks, RewindMargin.Ticks);
+        var since = clock.GetUtcNow().UtcTicks - ticks;
+        var (earliest, recent) = (since - margin, since - margin + ticks);
+        return connection.GetTable<CheckpointRow>().Where(r => r.UpdatedAt >= since && r.CheckedUntil >= ticks)
+            .Set(r => r.CheckedUntil, r => r.CheckedUntil - (r.UpdatedAt >= recent ? ticks : r.UpdatedAt - earliest))
+            .UpdateAsync(cancellationToken);
+    };
+
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task<CheckpointState> ReadAsync(string outbox, CancellationToken cancellationToken) => RunAsync(
         async (rows, epoch) => new CheckpointState(

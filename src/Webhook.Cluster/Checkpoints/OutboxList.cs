@@ -11,7 +11,8 @@ internal sealed record OutboxList(string Epoch, IReadOnlyList<OutboxView> Outbox
 /// <param name="Id">The outbox's id.</param>
 /// <param name="Status">
 /// <c>current</c> if the outbox is on the current epoch and has resent everything; <c>behind</c> if it has not checked since the
-/// epoch changed; <c>resending</c>; or <c>incomplete</c> if it could not resend everything by itself.
+/// epoch changed; <c>resending</c>; or <c>incomplete</c> if it could not resend everything by itself, or shares its id
+/// with a copy.
 /// </param>
 /// <param name="Resending">The number of resent events that had no receipt yet.</param>
 /// <param name="CheckedUntil">The checkpoint's time, by the outbox's clock.</param>

@@ -70,6 +70,7 @@ internal static class ServiceSetup
         .AddSingleton<JournalHealthCheck>()
         .AddSingleton<JoinStatus>()
         .AddSingleton<DatabaseLosses>()
+        .AddSingleton(s => CheckpointTable.CreateRewind(s.GetRequiredService<TimeProvider>()))
         .AddSingleton<DatabaseEpoch>()
         .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
             s,

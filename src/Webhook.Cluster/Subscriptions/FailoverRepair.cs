@@ -45,7 +45,7 @@ internal sealed partial class FailoverRepair(
     public override Task StartAsync(CancellationToken cancellationToken)
     {
         // The children of the region's shards. Unlike a message through the region, this starts no actor.
-        losses.Found += () => system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
+        losses.Found += _ => system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
         return base.StartAsync(cancellationToken);
     }
 

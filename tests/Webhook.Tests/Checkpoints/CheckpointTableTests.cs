@@ -40,10 +40,90 @@ public sealed class CheckpointTableTests : IDisposable
         Assert.NotEqual(first.Epoch, second!.Epoch);
         Assert.Equal(new CheckpointState(second.Epoch, checkpoint), await table.ReadAsync("lessons", default));
 
-        _losses.Report(new DatabaseLoss(Noon, IsExact: true));
+        _losses.Report(new DatabaseLoss(Noon, Noon, IsExact: true));
         var third = await table.ReadAsync("lessons", default);
         Assert.NotEqual(second.Epoch, third.Epoch);
         Assert.Equal(third.Epoch, (await table.ListAsync(default)).Epoch);
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task Loss_of_a_heartbeat_from_the_current_epoch_rewinds_the_checkpoints_written_since_to_before_the_loss_once(string provider)
+    {
+        var database = await AnyDatabase.OpenAsync(provider, _folder);
+        var table = TableOf(database);
+        var epoch = (await table.ReadAsync("running", default)).Epoch;
+        await database.ExecuteAsync("UPDATE webhook_epoch SET created_at = created_at - 3000000", []);
+        var now = DateTimeOffset.UtcNow;
+        // The outboxes' clocks are unrelated to the cluster's. By theirs, it is noon now, and the loss began at 11:00.
+        foreach (var (outbox, minutes) in new[] { ("running", 0), ("stopped-during-the-loss", -40), ("stopped-before-the-loss", -90) })
+        {
+            await table.WriteAsync(outbox, new Checkpoint(Noon.AddMinutes(minutes), epoch), default);
+            await database.ExecuteAsync($"UPDATE webhook_checkpoints SET updated_at = {now.AddMinutes(minutes).UtcTicks} WHERE outbox = '{outbox}'", []);
+        }
+
+        var otherNode = TableOf(database);
+        _losses.Report(new DatabaseLoss(now.AddHours(-1), LastConfirmed: now.AddMinutes(-1), IsExact: true));
+        await Task.WhenAll(table.ReadAsync("running", default), otherNode.ReadAsync("running", default));
+
+        var outboxes = (await table.ListAsync(default)).Outboxes.ToDictionary(outbox => outbox.Id);
+        Assert.All(outboxes.Values, outbox => Assert.Equal("behind", outbox.Status));
+        // Some databases stamp heartbeats in whole seconds.
+        Assert.InRange(outboxes["running"].CheckedUntil, Noon.AddMinutes(-62), Noon.AddMinutes(-60).AddSeconds(1));
+        Assert.InRange(outboxes["stopped-during-the-loss"].CheckedUntil, Noon.AddMinutes(-62), Noon.AddMinutes(-60));
+        Assert.Equal(Noon.AddMinutes(-90), outboxes["stopped-before-the-loss"].CheckedUntil);
+    }
+
+    [Fact]
+    public async Task Loss_from_before_the_current_epoch_rewinds_no_checkpoint()
+    {
+        var table = TableOf(await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder));
+        var now = DateTimeOffset.UtcNow;
+        await table.WriteAsync("lessons", new Checkpoint(Noon, (await table.ReadAsync("lessons", default)).Epoch), default);
+
+        _losses.Report(new DatabaseLoss(now.AddHours(-1), LastConfirmed: now.AddSeconds(-5), IsExact: true));
+        Assert.Equal(Noon, (await table.ReadAsync("lessons", default)).Checkpoint!.Time);
+    }
+
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Write_that_overlaps_the_replacement_of_its_epoch_is_rolled_back(string provider)
+    {
+        var database = await AnyDatabase.OpenAsync(provider, _folder);
+        var table = TableOf(database);
+        var first = (await table.ReadAsync("lessons", default)).Epoch;
+        await table.WriteAsync("lessons", new Checkpoint(Noon, first), default);
+
+        var last = await EpochOf(database).RunAsync(
+            async (connection, epoch) =>
+            {
+                if (epoch == first)
+                {
+                    await EpochOf(database).ReplaceAsync(default);
+                    await connection.ExecuteAsync("UPDATE webhook_checkpoints SET checked_until = checked_until + 1");
+                }
+
+                return epoch;
+            },
+            default);
+
+        Assert.Equal(new CheckpointState(last, new Checkpoint(Noon, first)), await table.ReadAsync("lessons", default));
+    }
+
+    [Fact]
+    public async Task Epoch_table_of_0_7_keeps_its_epoch_and_gets_the_new_column()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        await database.ExecuteAsync(
+            """
+            DROP TABLE IF EXISTS webhook_epoch;
+            CREATE TABLE webhook_epoch (id int NOT NULL PRIMARY KEY, epoch varchar(64) NOT NULL, server varchar(64) NOT NULL, started_at bigint NOT NULL);
+            INSERT INTO webhook_epoch VALUES (1, 'released', '', 0)
+            """,
+            []);
+        await SchemaCreationService.CreateAsync(database, default);
+        Assert.Equal("released", (await TableOf(database).ReadAsync("lessons", default)).Epoch);
     }
 
     [Fact]
@@ -81,5 +161,7 @@ public sealed class CheckpointTableTests : IDisposable
         Assert.Empty((await table.ListAsync(default)).Outboxes);
     }
 
-    private CheckpointTable TableOf(Database database) => new(database, new DatabaseEpoch(database, _losses), TimeProvider.System);
+    private DatabaseEpoch EpochOf(Database database) => new(database, _losses, CheckpointTable.CreateRewind(TimeProvider.System));
+
+    private CheckpointTable TableOf(Database database) => new(database, EpochOf(database), TimeProvider.System);
 }

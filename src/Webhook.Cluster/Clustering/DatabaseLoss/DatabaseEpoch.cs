@@ -7,6 +7,9 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Clustering;
 
+/// <summary>Moves back each checkpoint that was written since a loss began, which was <paramref name="elapsed"/> ago.</summary>
+internal delegate Task RewindCheckpoints(DataConnection connection, TimeSpan elapsed, CancellationToken cancellationToken);
+
 /// <summary>
 /// A random value in the table <c>webhook_epoch</c> that changes whenever the database may have lost records: when a cluster
 /// bootstraps, when a node finds a loss, and when another server has the database. Outboxes then resend their latest events.
@@ -15,24 +18,33 @@ internal sealed class DatabaseEpoch
 {
     public static readonly TableDefinition Definition = new(
         Name,
-        _ => "id int NOT NULL PRIMARY KEY, epoch varchar(64) NOT NULL, server varchar(64) NOT NULL, started_at bigint NOT NULL");
+        _ => $"""
+            id int NOT NULL PRIMARY KEY,
+            epoch varchar(64) NOT NULL,
+            server varchar(64) NOT NULL,
+            started_at bigint NOT NULL,
+            created_at {CreatedAtType}
+            """,
+        AddCreatedAtAsync);
 
     private const string Name = "webhook_epoch";
+    private const string CreatedAtType = "bigint NULL";
 
     private readonly Database _database;
-    private int _losses;
+    private readonly RewindCheckpoints _rewind;
 
-    /// <summary>The value of <see cref="_losses"/> before the last committed replacement.</summary>
-    private volatile int _handledLosses;
+    /// <summary>The loss for which this node has not replaced the epoch yet.</summary>
+    private DatabaseLoss? _loss;
 
-    public DatabaseEpoch(Database database, DatabaseLosses losses)
+    public DatabaseEpoch(Database database, DatabaseLosses losses, RewindCheckpoints rewind)
     {
-        _database = database;
-        losses.Found += () => Interlocked.Increment(ref _losses);
+        (_database, _rewind) = (database, rewind);
+        losses.Found += loss => Volatile.Write(
+            ref _loss, _loss is { } earlier && earlier.Since < loss.Since ? loss with { Since = earlier.Since } : loss);
     }
 
     /// <summary>Whether this node has found a loss, and has not replaced the epoch yet.</summary>
-    public bool IsOutdated => Volatile.Read(ref _losses) != _handledLosses;
+    public bool IsOutdated => Volatile.Read(ref _loss) is not null;
 
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task ReplaceAsync(CancellationToken cancellationToken) =>
@@ -45,41 +57,78 @@ internal sealed class DatabaseEpoch
     public Task<T> RunAsync<T>(Func<DataConnection, string, Task<T>> work, CancellationToken cancellationToken) =>
         RunAsync(mustReplace: false, work, cancellationToken);
 
+    // compat: 0.7
+    private static Task AddCreatedAtAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken) =>
+        TableDefinition.AddColumnAsync(connection, Name, "created_at", CreatedAtType, cancellationToken);
+
     private async Task<T> RunAsync<T>(
         bool mustReplace, Func<DataConnection, string, Task<T>> work, CancellationToken cancellationToken)
     {
         await _database.EnsureAsync(Definition, cancellationToken);
-        var losses = Volatile.Read(ref _losses);
-        mustReplace |= losses != _handledLosses;
+        var loss = Volatile.Read(ref _loss);
         T result = default!;
-        await _database.WriteAsync(
-            async connection => result = await work(connection, await ReadAsync(connection, mustReplace, cancellationToken)),
-            cancellationToken);
-        if (mustReplace)
+        try
         {
-            _handledLosses = losses;
+            await _database.WriteAsync(
+                async connection =>
+                {
+                    var epoch = await ReadAsync(connection, mustReplace, loss, cancellationToken);
+                    result = await work(connection, epoch);
+                    // A checkpoint that was written on the former epoch could undo a concurrent rewind, so roll it back.
+                    if (!await connection.GetTable<EpochRow>().AnyAsync(r => r.Epoch == epoch, cancellationToken))
+                    {
+                        throw new EpochReplacedException();
+                    }
+                },
+                cancellationToken);
+        }
+        catch (EpochReplacedException)
+        {
+            return await RunAsync(mustReplace, work, cancellationToken);
         }
 
+        Interlocked.CompareExchange(ref _loss, null, loss);
         return result;
     }
 
-    private async Task<string> ReadAsync(DataConnection connection, bool mustReplace, CancellationToken cancellationToken)
+    private async Task<string> ReadAsync(
+        DataConnection connection, bool mustReplace, DatabaseLoss? loss, CancellationToken cancellationToken)
     {
-        var server = await _database.Engine.ReadServerIdentityAsync(connection, cancellationToken);
-        var row = await connection.GetTable<EpochRow>().FirstOrDefaultAsync(cancellationToken);
-        if (mustReplace || row is null || !server.IsSameAs(new ServerIdentity(row.Server, row.StartedAt)))
+        var rows = connection.GetTable<EpochRow>();
+        if (loss is not null)
         {
-            row = new EpochRow
-            {
-                Epoch = RandomNumberGenerator.GetHexString(16, lowercase: true),
-                Server = server.Name,
-                StartedAt = server.StartedAt,
-            };
-            await connection.InsertOrReplaceAsync(row, token: cancellationToken);
+            // Locks the row, so that only the first of several concurrent transactions rewinds the checkpoints.
+            await rows.Set(r => r.Epoch, r => r.Epoch).UpdateAsync(cancellationToken);
         }
 
+        var server = await _database.Engine.ReadServerIdentityAsync(connection, cancellationToken);
+        var row = await rows.FirstOrDefaultAsync(cancellationToken);
+        if (!mustReplace && loss is null && row is not null && server.IsSameAs(new ServerIdentity(row.Server, row.StartedAt)))
+        {
+            return row.Epoch;
+        }
+
+        var now = await MemberTable.NowAsync(connection, cancellationToken);
+        // If a heartbeat from this epoch was lost, checkpoints may have advanced here while another server accepted events.
+        if (loss is not null
+            && loss.LastConfirmed.ToUnixTimeMilliseconds() >= (row?.CreatedAt ?? 0)
+            && DateTimeOffset.FromUnixTimeMilliseconds(now) - loss.Since is { Ticks: > 0 } elapsed)
+        {
+            await _rewind(connection, elapsed, cancellationToken);
+        }
+
+        row = new EpochRow
+        {
+            Epoch = RandomNumberGenerator.GetHexString(16, lowercase: true),
+            Server = server.Name,
+            StartedAt = server.StartedAt,
+            CreatedAt = now,
+        };
+        await connection.InsertOrReplaceAsync(row, token: cancellationToken);
         return row.Epoch;
     }
+
+    private sealed class EpochReplacedException : Exception;
 
     [Table(Name)]
     private sealed class EpochRow
@@ -95,5 +144,12 @@ internal sealed class DatabaseEpoch
 
         [Column("started_at")]
         public long StartedAt { get; set; }
+
+        /// <summary>
+        /// When the epoch began, by the heartbeats' clock. Version 0.7.0 leaves it null or unchanged, which at worst causes a
+        /// needless rewind.
+        /// </summary>
+        [Column("created_at"), Nullable]
+        public long? CreatedAt { get; set; }
     }
 }

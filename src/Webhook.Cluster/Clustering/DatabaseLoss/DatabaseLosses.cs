@@ -22,7 +22,7 @@ internal sealed partial class DatabaseLosses
             "Unix time from which records may be lost, for 24 hours after the database went back in time; otherwise 0");
     }
 
-    public event Action? Found;
+    public event Action<DatabaseLoss>? Found;
 
     /// <summary>The earliest time from which records may be lost; null if no loss was found recently.</summary>
     public DateTimeOffset? Since =>
@@ -33,7 +33,7 @@ internal sealed partial class DatabaseLosses
         _reported = new Reported(Since < loss.Since ? Since.Value : loss.Since, _clock.GetTimestamp());
         var since = loss.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
         LogLoss(since, loss.IsExact ? "" : " or earlier");
-        Found?.Invoke();
+        Found?.Invoke(loss);
     }
 
     [LoggerMessage(

@@ -50,11 +50,12 @@ internal sealed class OwnHeartbeats(string process)
 
     private DatabaseLoss? FindLoss(long confirmed, long now, IReadOnlyList<MemberHeartbeat> rows, IReadOnlySet<string> peers)
     {
+        var confirmedAt = DateTimeOffset.FromUnixTimeMilliseconds(confirmed);
         if (rows.FirstOrDefault(row => row.Process == process) is { SeenAt: var found })
         {
             return found == confirmed || (found >= _unconfirmed.Min && found <= _unconfirmed.Max)
                 ? null
-                : new DatabaseLoss(DateTimeOffset.FromUnixTimeMilliseconds(found), IsExact: true);
+                : new DatabaseLoss(DateTimeOffset.FromUnixTimeMilliseconds(found), confirmedAt, IsExact: true);
         }
 
         // Other nodes delete the row when it expires, and when they bootstrap a cluster.
@@ -66,11 +67,13 @@ internal sealed class OwnHeartbeats(string process)
 
         // The database predates this process. Other processes' heartbeats may show by how much.
         var latest = rows.Where(row => row.SeenAt < _first).Max(row => (long?)row.SeenAt);
-        return new DatabaseLoss(DateTimeOffset.FromUnixTimeMilliseconds(latest ?? _first!.Value), IsExact: latest is not null);
+        return new DatabaseLoss(
+            DateTimeOffset.FromUnixTimeMilliseconds(latest ?? _first!.Value), confirmedAt, IsExact: latest is not null);
     }
 }
 
 /// <summary>The database has gone back in time.</summary>
 /// <param name="Since">The time from which records may be lost, by the database's clock.</param>
+/// <param name="LastConfirmed">The time of the newest heartbeat that was confirmed and then lost.</param>
 /// <param name="IsExact">False if the database has no heartbeat to go by, so that earlier records may be lost too.</param>
-internal sealed record DatabaseLoss(DateTimeOffset Since, bool IsExact);
+internal sealed record DatabaseLoss(DateTimeOffset Since, DateTimeOffset LastConfirmed, bool IsExact);

@@ -167,7 +167,8 @@ public sealed class MemberTable(Database database)
     private static Task<List<MemberRow>> RowsAsync(DataConnection connection, CancellationToken cancellationToken) =>
         connection.GetTable<MemberRow>().OrderBy(r => r.Address).ToListAsync(cancellationToken);
 
-    private static async Task<long> NowAsync(DataConnection connection, CancellationToken cancellationToken) =>
+    /// <summary>Reads the clock that stamps the heartbeats, in Unix milliseconds.</summary>
+    internal static async Task<long> NowAsync(DataConnection connection, CancellationToken cancellationToken) =>
         (long)
             (
                 DateTime.SpecifyKind(

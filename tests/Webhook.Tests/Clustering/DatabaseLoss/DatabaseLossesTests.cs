@@ -18,9 +18,9 @@ public sealed class DatabaseLossesTests
         var since = new DateTimeOffset(2026, 3, 1, 12, 0, 7, TimeSpan.Zero);
         gauge.RecordObservableInstruments();
 
-        losses.Report(new DatabaseLoss(since, IsExact: true));
+        losses.Report(new DatabaseLoss(since, since.AddSeconds(2), IsExact: true));
         Assert.Equal((LogLevel.Error, "2026-03-01T12:00:07Z"), (log.LatestRecord.Level, log.LatestRecord.GetStructuredStateValue("Since")));
-        losses.Report(new DatabaseLoss(since.AddHours(1), IsExact: true));
+        losses.Report(new DatabaseLoss(since.AddHours(1), since.AddHours(2), IsExact: true));
         clock.Advance(TimeSpan.FromHours(23));
         gauge.RecordObservableInstruments();
         clock.Advance(TimeSpan.FromHours(1));

@@ -42,7 +42,7 @@ public sealed class OwnHeartbeatsTests
         Assert.Null(Write(Last + step, Own(Last)));
         _heartbeats.Confirmed(Last + step);
         Assert.Null(Write(Last + step + 2_000, Own(Last + step)));
-        Assert.Equal(Loss(Last, isExact: true), Write(Last + step + 4_000, Own(Last)));
+        Assert.Equal(Loss(Last, isExact: true, lastConfirmed: Last + step), Write(Last + step + 4_000, Own(Last)));
     }
 
     [Fact]
@@ -67,7 +67,8 @@ public sealed class OwnHeartbeatsTests
     [InlineData(2 * Hour)]
     public void An_empty_table_is_a_loss_of_unknown_extent(long outage) => Assert.Equal(Loss(Start, isExact: false), Write(Last + outage));
 
-    private static DatabaseLoss Loss(long since, bool isExact) => new(DateTimeOffset.FromUnixTimeMilliseconds(since), isExact);
+    private static DatabaseLoss Loss(long since, bool isExact, long lastConfirmed = Last) =>
+        new(DateTimeOffset.FromUnixTimeMilliseconds(since), DateTimeOffset.FromUnixTimeMilliseconds(lastConfirmed), isExact);
 
     private static MemberHeartbeat Own(long seenAt) => new("self", "own", seenAt, Recent: true);
 

@@ -22,6 +22,10 @@ internal sealed class CheckpointKeeper(
     private bool _isUndetectedLogged;
     private bool _isFailing;
 
+    /// <summary>The time in the checkpoint that this instance has written since its last read; null if there is none.</summary>
+    private DateTimeOffset? _confirmed;
+    private int _overwrites;
+
     /// <summary>Checks periodically until <paramref name="end"/>. Holds up the session's first step for the first read.</summary>
     public async Task RunAsync(DispatchSession session, CancellationToken end)
     {
@@ -58,7 +62,40 @@ internal sealed class CheckpointKeeper(
         }
     }
 
-    private async Task CheckAsync(DispatchSession session, bool holdsSending, CancellationToken end)
+    /// <summary>
+    /// Writes a checkpoint that covers every receipt, so that a later change of epoch resends nothing. Call it only after the
+    /// session has ended. Failures are logged.
+    /// </summary>
+    /// <param name="renewLease">Returns false if another instance has taken over, and may be recording receipts.</param>
+    /// <param name="cancellation">Gives up before the timeout.</param>
+    public async Task FinishAsync(Func<CancellationToken, Task<bool>> renewLease, CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(times.CheckpointTimeout);
+        string error;
+        try
+        {
+            if (!await renewLease(timeout.Token).ConfigureAwait(false)
+                || await CheckAsync(session: null, holdsSending: false, timeout.Token).ConfigureAwait(false))
+            {
+                return;
+            }
+
+            error = "The epoch changed during the check.";
+        }
+        catch (Exception e)
+        {
+            error = timeout.IsCancellationRequested ? "The check timed out." : e.Message;
+        }
+
+        if (!_isUndetectedLogged)
+        {
+            OutboxLog.FinalCheckFailed(logger, kept.DatabaseName, error);
+        }
+    }
+
+    /// <summary>Returns whether the checkpoint was written. Without a session, this is the final check.</summary>
+    private async Task<bool> CheckAsync(DispatchSession? session, bool holdsSending, CancellationToken end)
     {
         LocalCheckpoint local;
         CheckpointState state;
@@ -68,16 +105,16 @@ internal sealed class CheckpointKeeper(
             if (holdsSending)
             {
                 // Lets resent events go ahead of newer ones.
-                await session.PauseAsync().ConfigureAwait(false);
+                await PauseAsync().ConfigureAwait(false);
             }
 
             // The clock is read first: only receipts from before the cluster's reply are known to be in its database.
             local = await store.ReadAsync(end).ConfigureAwait(false);
             state = await AskAsync(token => cluster.ReadCheckpointAsync(local.OutboxId, token), end).ConfigureAwait(false);
-            decision = CheckpointRule.Decide(local, state, kept.Retention);
+            decision = CheckpointRule.Decide(local, state, kept.Retention, isFinal: session is null);
             if (decision.ResendSince is { } since)
             {
-                await session.PauseAsync().ConfigureAwait(false);
+                await PauseAsync().ConfigureAwait(false);
                 var until = decision.CoveredUntil!.Value;
                 var count = await kept.ResendAllAsync(since, until, end).ConfigureAwait(false);
                 var level = decision.IsLoss ? LogLevel.Warning : LogLevel.Information;
@@ -87,11 +124,12 @@ internal sealed class CheckpointKeeper(
         }
         finally
         {
-            session.Resume();
+            session?.Resume();
         }
 
+        var isShared = ReportSharedId(local, state);
         var hasGap = await ReportGapsAsync(local, decision, end).ConfigureAwait(false);
-        var incompleteAt = hasGap ? decision.Time : decision.IncompleteAt;
+        var incompleteAt = hasGap || isShared ? decision.Time : decision.IncompleteAt;
         if (incompleteAt != local.IncompleteAt)
         {
             await store.SetIncompleteAsync(incompleteAt, end).ConfigureAwait(false);
@@ -99,14 +137,35 @@ internal sealed class CheckpointKeeper(
 
         var resending = await kept.CountUnsentCopiesAsync(end).ConfigureAwait(false);
         var next = new Checkpoint(decision.Time, state.Epoch, resending, Incomplete: incompleteAt is not null);
-        if (await AskAsync(token => cluster.WriteCheckpointAsync(local.OutboxId, next, token), end).ConfigureAwait(false))
+        if (!await AskAsync(token => cluster.WriteCheckpointAsync(local.OutboxId, next, token), end).ConfigureAwait(false))
         {
-            await store.SetLastWrittenAsync(local.OutboxId, next.Time, end).ConfigureAwait(false);
-            if (local.LastWritten is null)
-            {
-                OutboxLog.FirstCheckpoint(logger, local.OutboxId, kept.DatabaseName, next.Time);
-            }
+            return false;
         }
+
+        await store.SetLastWrittenAsync(local.OutboxId, next.Time, end).ConfigureAwait(false);
+        _confirmed = next.Time;
+        if (local.LastWritten is null)
+        {
+            OutboxLog.FirstCheckpoint(logger, local.OutboxId, kept.DatabaseName, next.Time);
+        }
+
+        return true;
+
+        Task PauseAsync() => session?.PauseAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Returns whether another outbox is using this id, and logs when that starts.</summary>
+    private bool ReportSharedId(LocalCheckpoint local, CheckpointState state)
+    {
+        var wasShared = _overwrites >= CheckpointRule.OverwritesOfSharedId;
+        (_overwrites, _confirmed) = (CheckpointRule.CountOverwrites(_overwrites, _confirmed, local, state), null);
+        var isShared = _overwrites >= CheckpointRule.OverwritesOfSharedId;
+        if (isShared && !wasShared)
+        {
+            OutboxLog.SharedId(logger, local.OutboxId, kept.DatabaseName);
+        }
+
+        return isShared;
     }
 
     /// <summary>Logs periods that no resend covers. Returns whether events may have been lost in them.</summary>

@@ -42,13 +42,20 @@ internal static class CheckpointRule
     /// <summary>Without this limit, days on nodes without checkpoints would end in days of duplicates.</summary>
     public static readonly TimeSpan MaxUnchecked = TimeSpan.FromMinutes(10);
 
+    /// <summary>A write whose reply was lost also looks like another writer's, but not this many times in a row.</summary>
+    public const int OverwritesOfSharedId = 3;
+
     private static readonly TimeSpan IncompleteFor = TimeSpan.FromHours(24);
 
-    public static CheckpointDecision Decide(LocalCheckpoint local, CheckpointState cluster, TimeSpan keepAccepted)
+    /// <param name="local">The outbox's own state.</param>
+    /// <param name="cluster">The cluster's state, which was read after <paramref name="local"/>.</param>
+    /// <param name="keepAccepted">How long events are kept.</param>
+    /// <param name="isFinal">Whether sending has stopped, and no more receipts will be recorded.</param>
+    public static CheckpointDecision Decide(LocalCheckpoint local, CheckpointState cluster, TimeSpan keepAccepted, bool isFinal)
     {
         // A checkpoint from before the incomplete period means that a better backup was restored, and the resend covers it.
         var isSettled = local.Now - local.IncompleteAt > IncompleteFor || cluster.Checkpoint?.Time < local.IncompleteAt;
-        var decision = new CheckpointDecision(local.Now - Margin) { IncompleteAt = isSettled ? null : local.IncompleteAt };
+        var decision = new CheckpointDecision(NextTime(local, isFinal)) { IncompleteAt = isSettled ? null : local.IncompleteAt };
         if (cluster.Checkpoint is not { } checkpoint)
         {
             return decision with { IsMissing = local.LastWritten is not null };
@@ -62,5 +69,37 @@ internal static class CheckpointRule
             IsLoss = isLoss,
             IsExpired = isLoss && local.Now - checkpoint.Time > keepAccepted,
         };
+    }
+
+    /// <summary>Counts the consecutive checkpoints that another writer has overwritten.</summary>
+    /// <param name="before">The count after the previous read.</param>
+    /// <param name="confirmed">The time of the checkpoint that this instance wrote since that read, if any.</param>
+    /// <param name="local">The outbox's own state.</param>
+    /// <param name="cluster">The cluster's state.</param>
+    public static int CountOverwrites(int before, DateTimeOffset? confirmed, LocalCheckpoint local, CheckpointState cluster)
+    {
+        // An operator has reset the id, or another instance has held the lease.
+        if (local.LastWritten is null || (confirmed is not null && confirmed != local.LastWritten))
+        {
+            return 0;
+        }
+
+        // A checkpoint from a former epoch may differ because of a restore, so it proves nothing.
+        return confirmed is null || cluster.Checkpoint is not { } checkpoint || checkpoint.Epoch != cluster.Epoch ? before
+            : checkpoint.Time == confirmed ? 0
+            : before + 1;
+    }
+
+    private static DateTimeOffset NextTime(LocalCheckpoint local, bool isFinal)
+    {
+        if (isFinal)
+        {
+            // The clock's reading is rounded down, so the newest receipt can be up to a millisecond later.
+            return local.Now.AddMilliseconds(1);
+        }
+
+        // After a quick restart, the margin would move the final checkpoint back, which could look like a loss.
+        var time = local.Now - Margin;
+        return local.LastWritten is { } last && last > time && last <= local.Now ? last : time;
     }
 }

@@ -40,10 +40,14 @@ internal sealed class CheckpointStore(OutboxDatabase database)
                 cancellation).ConfigureAwait(false)).Single();
     }
 
-    public Task SetLastWrittenAsync(string outboxId, DateTimeOffset time, CancellationToken cancellation) =>
-        database.WriteAsync(
-            _ => "UPDATE lesson_outbox SET subscription_id = @state WHERE id = 0",
-            [("state", $"{outboxId.Split('-')[^1]} {Format(time)}")], cancellation);
+    /// <summary>Does nothing if an operator has reset the id since it was read.</summary>
+    public Task SetLastWrittenAsync(string outboxId, DateTimeOffset time, CancellationToken cancellation)
+    {
+        var random = outboxId.Split('-')[^1];
+        return database.WriteAsync(
+            _ => "UPDATE lesson_outbox SET subscription_id = @state WHERE id = 0 AND subscription_id LIKE @prefix",
+            [("state", $"{random} {Format(time)}"), ("prefix", $"{random}%")], cancellation);
+    }
 
     public Task SetIncompleteAsync(DateTimeOffset? at, CancellationToken cancellation) =>
         database.WriteAsync(

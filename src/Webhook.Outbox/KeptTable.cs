@@ -49,9 +49,10 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
                 .Select(sent => sent.Stored.Id);
 
         // An id is already taken only if two dispatchers overlap. See MoveAsideAsync for ids that were reset.
+        // The lock makes an erasure wait until the kept row is visible.
         string Insert(string rows, string accepted) => sql.InsertOrReplaceKept(
             $"lesson_outbox_kept ({EventColumns}, accepted, received_at) "
-                + $"SELECT {EventColumns}, {accepted}, {sql.Now} FROM lesson_outbox WHERE {rows}");
+                + $"SELECT {EventColumns}, {accepted}, {sql.Now} FROM lesson_outbox WHERE {rows}{sql.LockRows}");
     }
 
     public Task CreateAsync(CancellationToken cancellation) =>

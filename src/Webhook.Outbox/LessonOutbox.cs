@@ -166,6 +166,34 @@ public sealed class LessonOutbox
     }
 
     /// <summary>
+    /// Deletes a learner's unsent, rejected and kept events from each registered database, for an erasure request. Give the
+    /// learner's email address, id or both.
+    /// </summary>
+    /// <remarks>
+    /// Erase the learner in the cluster afterwards, because an event that is already being sent can still reach it. The call
+    /// reads every row of both tables. If it fails, some events may already be deleted, and it is safe to repeat it.
+    /// </remarks>
+    /// <param name="email">The address in any case, also as pasted, such as <c>Ann &lt;ann@example.com&gt;</c>.</param>
+    /// <param name="id">The learner's <see cref="User.Id"/>, which is case-sensitive.</param>
+    /// <param name="cancellation">Stops deleting events.</param>
+    /// <returns>The number of events deleted in all databases.</returns>
+    /// <exception cref="ArgumentException">Both are blank, or <paramref name="email"/> is not one address.</exception>
+    /// <exception cref="InvalidOperationException">New events of the learner keep arriving.</exception>
+    public async Task<int> EraseLearnerAsync(string? email = null, string? id = null, CancellationToken cancellation = default)
+    {
+        var learner = new LearnerFilter(email, id);
+        var total = 0;
+        foreach (var table in _tables)
+        {
+            var erased = await table.Eraser.EraseAsync(learner, cancellation).ConfigureAwait(false);
+            OutboxLog.Erased(_logger, erased, table.DatabaseName);
+            total += erased;
+        }
+
+        return total;
+    }
+
+    /// <summary>
     /// Creates the table <c>lesson_outbox</c> in each registered database, and <c>lesson_outbox_kept</c> where events are kept,
     /// unless they exist. To create them in your own migrations instead, use the SQL from the documentation.
     /// </summary>

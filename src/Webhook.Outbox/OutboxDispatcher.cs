@@ -42,6 +42,14 @@ internal sealed class OutboxDispatcher(
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
         if (_leasedAt is not null)
         {
+            // A session that outlasted the host's timeout could still record receipts.
+            if (_checkpoints is not null && ExecuteTask is { IsCompleted: true })
+            {
+                await _checkpoints.FinishAsync(token => table.TryLeaseAsync(_owner, token), cancellationToken)
+                    .ConfigureAwait(false);
+            }
+
+            _leasedAt = null;
             try
             {
                 await table.ReleaseLeaseAsync(_owner, cancellationToken).ConfigureAwait(false);
@@ -205,7 +213,7 @@ internal sealed class OutboxDispatcher(
 }
 
 /// <param name="CheckpointInterval">The time between checks for lost events.</param>
-/// <param name="CheckpointTimeout">How long to wait for the reply to a checkpoint request.</param>
+/// <param name="CheckpointTimeout">The time limit of a checkpoint request, and of the whole check when stopping.</param>
 /// <param name="SilenceLimit">How long an instance keeps the lease without receipts. Longer than a node's failover.</param>
 internal sealed record DispatchTimes(TimeSpan CheckpointInterval, TimeSpan CheckpointTimeout, TimeSpan SilenceLimit)
 {

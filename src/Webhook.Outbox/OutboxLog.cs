@@ -88,6 +88,22 @@ internal static partial class OutboxLog
     [LoggerMessage(LogLevel.Warning, "Failed to check the outbox in {Database} for lost events; will retry. {Error}")]
     public static partial void CheckFailed(ILogger logger, string? database, string error);
 
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The outbox in {Database} stopped without a final checkpoint. If the cluster restarts before this service does, the "
+            + "events of the last seconds are resent, and may be delivered again. {Error}")]
+    public static partial void FinalCheckFailed(ILogger logger, string? database, string error);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Another outbox is overwriting the checkpoints of {Outbox} in {Database}, so lost events may not be resent. If this "
+            + "database or the other outbox's is a copy, reset the id in the copy only: "
+            + "UPDATE lesson_outbox SET subscription_id = '' WHERE id = 0")]
+    public static partial void SharedId(ILogger logger, string outbox, string? database);
+
+    [LoggerMessage(LogLevel.Information, "Erased {Count} events of a learner in {Database}")]
+    public static partial void Erased(ILogger logger, int count, string? database);
+
     [LoggerMessage(LogLevel.Information, "The outbox in {Database} is checking for lost events again")]
     public static partial void Detecting(ILogger logger, string? database);
 

@@ -26,9 +26,12 @@ internal sealed class OutboxTable
         _database = new OutboxDatabase(connect);
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
         Checkpoints = new CheckpointStore(_database);
+        Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);
     }
 
     public CheckpointStore Checkpoints { get; }
+
+    public LearnerEraser Eraser { get; }
 
     /// <summary>Null unless <see cref="LessonOutboxOptions.KeepAccepted"/> is set.</summary>
     public KeptTable? Kept { get; }

@@ -39,6 +39,8 @@ internal sealed class SqlDialect
         Now = "now()",
         NowInMilliseconds = "floor(extract(epoch FROM now()) * 1000)::bigint",
         DatabaseName = "current_database()::text",
+        CountKeptTables = "SELECT count(to_regclass('lesson_outbox_kept'))",
+        LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         UtcSuffix = "+00",
         InsertOrIgnore = rows => $"INSERT INTO {rows} ON CONFLICT DO NOTHING",
@@ -80,6 +82,7 @@ internal sealed class SqlDialect
         Now = "strftime('%Y-%m-%d %H:%M:%f', 'now')",
         NowInMilliseconds = "CAST(round((julianday('now') - 2440587.5) * 86400000) AS integer)",
         DatabaseName = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
+        CountKeptTables = "SELECT count(*) FROM sqlite_master WHERE name = 'lesson_outbox_kept' COLLATE NOCASE",
         InSeconds = seconds => $"datetime('now', '{seconds} seconds')",
         InsertOrIgnore = rows => $"INSERT OR IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
@@ -130,6 +133,9 @@ internal sealed class SqlDialect
         Now = "UTC_TIMESTAMP(3)",
         NowInMilliseconds = "TIMESTAMPDIFF(MICROSECOND, '1970-01-01 00:00:00', UTC_TIMESTAMP(3)) DIV 1000",
         DatabaseName = "DATABASE()",
+        CountKeptTables = "SELECT count(*) FROM information_schema.tables "
+            + "WHERE table_schema = DATABASE() AND table_name = 'lesson_outbox_kept'",
+        LockRows = " FOR UPDATE",
         InSeconds = seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
         InsertOrIgnore = rows => $"INSERT IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
@@ -153,6 +159,12 @@ internal sealed class SqlDialect
 
     /// <summary>The database's name or file, without the server, which changes in a failover.</summary>
     public required string DatabaseName { get; init; }
+
+    /// <summary>A query that returns 0 unless <c>lesson_outbox_kept</c> exists.</summary>
+    public required string CountKeptTables { get; init; }
+
+    /// <summary>Makes a <c>SELECT</c> lock its rows. Empty for SQLite, whose writes lock the whole database.</summary>
+    public string LockRows { get; private init; } = "";
 
     /// <summary>Turns <c>table (columns) SELECT …</c> into an insert that skips existing ids.</summary>
     public required Func<string, string> InsertOrIgnore { get; init; }

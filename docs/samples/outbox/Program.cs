@@ -35,6 +35,15 @@ if (app.Configuration.GetValue<DateTimeOffset?>("resend-since") is { } since)
     return;
 }
 
+// For an erasure request: --erase-learner 1234
+if (app.Configuration["erase-learner"] is { } learnerId)
+{
+    var outbox = app.Services.GetRequiredService<LessonOutbox>();
+    var erased = await outbox.EraseLearnerAsync(id: learnerId);
+    Console.WriteLine($"Erased {erased} events.");
+    return;
+}
+
 app.MapPost("/attempts", async (Attempt attempt, LessonsContext lessons, LessonOutbox outbox) =>
 {
     await using var transaction = await lessons.Database.BeginTransactionAsync();

@@ -1,3 +1,5 @@
+using Webhook.Messages;
+
 namespace Webhook.Domain;
 
 /// <summary>Identifies a learner by email address or id.</summary>
@@ -11,13 +13,8 @@ public sealed record LearnerKey(string? Email, string? Id)
     /// <summary>The id, trimmed of invisible characters.</summary>
     public string? Id { get; init; } = Id is null ? null : InvisibleCharacters.Trim(Id);
 
-    /// <summary>Finds the email addresses in pasted text, such as <c>Ann &lt;ann@example.com&gt;</c> or a mailto link.</summary>
-    public static IReadOnlyList<string> FindAddresses(string text) =>
-    [
-        .. string.Concat(text.Select(c => char.IsWhiteSpace(c) || "<>()[],;:\"“”".Contains(c) ? ' ' : c)).Split(' ')
-            .Select(word => InvisibleCharacters.Trim(word).Trim('.', '\'', '?', '!'))
-            .Where(word => word.Length > 2 && word[1..^1].Contains('@')).Distinct(StringComparer.OrdinalIgnoreCase),
-    ];
+    /// <inheritdoc cref="PastedText.FindAddresses"/>
+    public static IReadOnlyList<string> FindAddresses(string text) => PastedText.FindAddresses(text);
 
     /// <summary>Whether a payload is about this learner.</summary>
     public bool IsIn(ReadOnlyMemory<byte> payload) =>

@@ -1,34 +1,14 @@
 using System.Globalization;
 using System.Text;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
 /// <summary>Handles invisible characters, which often end up in text that is pasted or read from a file.</summary>
 public static class InvisibleCharacters
 {
-    /// <summary>Characters that render as blank although Unicode does not classify them as spaces or controls.</summary>
-    private const string Blanks = "\u034F\u115F\u1160\u17B4\u17B5\u2800\u3164\uFFA0";
-
     /// <summary>Removes leading and trailing spaces, line breaks and other invisible characters.</summary>
-    public static string Trim(string text)
-    {
-        ArgumentNullException.ThrowIfNull(text);
-        var (start, end) = (0, text.Length);
-        while (start < end && Rune.TryGetRuneAt(text, start, out var first) && IsInvisible(first))
-        {
-            start += first.Utf16SequenceLength;
-        }
-
-        while (start < end
-            && Rune.DecodeLastFromUtf16(text.AsSpan(start, end - start), out var last, out var length)
-                == System.Buffers.OperationStatus.Done
-            && IsInvisible(last))
-        {
-            end -= length;
-        }
-
-        return text[start..end];
-    }
+    public static string Trim(string text) => PastedText.Trim(text);
 
     public static string Remove(string text)
     {
@@ -54,14 +34,7 @@ public static class InvisibleCharacters
         return null;
     }
 
-    internal static bool IsInvisible(Rune rune) =>
-        Rune.GetUnicodeCategory(rune)
-            is UnicodeCategory.Control
-                or UnicodeCategory.Format
-                or UnicodeCategory.SpaceSeparator
-                or UnicodeCategory.LineSeparator
-                or UnicodeCategory.ParagraphSeparator
-        || (rune.IsBmp && Blanks.Contains((char)rune.Value, StringComparison.Ordinal));
+    internal static bool IsInvisible(Rune rune) => PastedText.IsInvisible(rune);
 
     /// <summary>The name of an invisible character, for error messages.</summary>
     internal static string NameOf(Rune rune) => rune.Value switch

@@ -58,6 +58,107 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
         Assert.Equal(0, counted.Total);
     }
 
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Nothing_is_resent_after_a_graceful_shutdown_however_often_the_cluster_and_the_service_restart(string kind)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        await using (var service = await StartAsync(database))
+        {
+            await SendAsync(database, service, "event-1", "event-2");
+        }
+
+        Assert.Equal([""], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE id = 0"));
+        _cluster.Restore(_cluster.Database);
+        await using var restarted = await StartAsync(database);
+        await SendAsync(database, restarted);
+        _cluster.Restore(_cluster.Database);
+        await SendAsync(database, restarted);
+
+        Assert.Equal(2, _cluster.Sends);
+        Assert.Empty(Warnings(restarted));
+    }
+
+    [Fact]
+    public async Task Loss_just_before_a_graceful_shutdown_is_queued_before_the_final_checkpoint_covers_it()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await using (var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointInterval = TimeSpan.FromHours(1) }))
+        {
+            await UntilCurrentAsync();
+            var backup = _cluster.Database;
+            await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "lost"));
+            await database.UntilHandedOverAsync();
+            _cluster.Restore(backup);
+        }
+
+        Assert.Equal(1, _cluster.Database.Checkpoint!.Resending);
+        await using var restarted = await StartAsync(database);
+        await Eventually.TrueAsync(() => _cluster.Database.Events is ["lost"], "the next start sends the queued event");
+    }
+
+    [Fact]
+    public async Task Shutdown_gives_up_on_a_silent_cluster_with_a_warning_and_releases_the_lease()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointTimeout = TimeSpan.FromMilliseconds(300) });
+        await UntilCurrentAsync();
+        _cluster.IgnoresCheckpoints = true;
+        await service.DisposeAsync();
+
+        Assert.Contains("final checkpoint", Assert.Single(Warnings(service)), StringComparison.Ordinal);
+        Assert.Equal([""], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE id = 0"));
+    }
+
+    [Fact]
+    public async Task Instance_that_has_lost_the_lease_writes_no_final_checkpoint()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await using (await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: Fast with { CheckpointInterval = TimeSpan.FromHours(1) }))
+        {
+            await UntilCurrentAsync();
+            await database.ExecuteAsync("UPDATE lesson_outbox SET event_id = 'another instance' WHERE id = 0");
+        }
+
+        Assert.Equal(1, _cluster.Reads);
+    }
+
+    [Fact]
+    public async Task Outbox_whose_checkpoints_a_copy_overwrites_warns_once_and_is_incomplete_until_it_has_resent_under_its_own_id()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        _cluster.BeforeRead = checkpoint => checkpoint with { Time = checkpoint.Time.AddMilliseconds(100) };
+        await using var service = await StartAsync(database);
+        await Eventually.TrueAsync(() => _cluster.Database.Checkpoint?.Incomplete == true, "the outbox is incomplete");
+        await SendAsync(database, service);
+        var shared = _cluster.OutboxId;
+
+        var warning = Assert.Single(Warnings(service));
+        var reset = warning[warning.IndexOf("UPDATE", StringComparison.Ordinal)..];
+        Assert.Contains(reset, Repository.Read("docs", "sending.md"), StringComparison.Ordinal);
+        _cluster.BeforeRead = checkpoint => checkpoint;
+        await database.ExecuteAsync(reset);
+        await SendAsync(database, service);
+        Assert.NotEqual(shared, _cluster.OutboxId);
+        Assert.True(_cluster.Database.Checkpoint!.Incomplete);
+
+        await service.Outbox.ResendAsync(DateTimeOffset.UtcNow);
+        await Eventually.TrueAsync(() => !_cluster.Database.Checkpoint!.Incomplete, "the outbox is complete");
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Check_in_progress_does_not_undo_the_reset_of_the_id(string kind)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        var table = new OutboxTable(database.Connect);
+        await table.TryLeaseAsync("instance", default);
+        var before = await table.Checkpoints.ReadAsync(default);
+        await database.ExecuteAsync("UPDATE lesson_outbox SET subscription_id = '' WHERE id = 0");
+        await table.Checkpoints.SetLastWrittenAsync(before.OutboxId, before.Now, default);
+        Assert.NotEqual(before.OutboxId, (await table.Checkpoints.ReadAsync(default)).OutboxId);
+    }
+
     [Fact]
     public async Task Older_checkpoint_causes_a_resend_even_on_the_same_epoch()
     {

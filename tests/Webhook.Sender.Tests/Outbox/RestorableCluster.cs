@@ -25,6 +25,9 @@ internal sealed class RestorableCluster : ILessonEventSender, ICheckpointClient
     /// <summary>Runs after an event is stored, and can delay its receipt.</summary>
     public Func<string, CancellationToken, Task> BeforeReceipt { get; set; } = (_, _) => Task.CompletedTask;
 
+    /// <summary>Runs before a checkpoint is read, and can replace it, as another writer would.</summary>
+    public Func<Checkpoint, Checkpoint> BeforeRead { get; set; } = checkpoint => checkpoint;
+
     /// <summary>Whether the outbox has written a checkpoint on the current epoch, with nothing left to resend.</summary>
     public bool IsCurrent => Database.Checkpoint is { Resending: 0 } checkpoint && checkpoint.Epoch == Epoch;
 
@@ -64,6 +67,7 @@ internal sealed class RestorableCluster : ILessonEventSender, ICheckpointClient
         await Task.Delay(IgnoresCheckpoints ? Timeout.Infinite : 0, cancellation);
         lock (_lock)
         {
+            Database = Database.Checkpoint is { } checkpoint ? Database with { Checkpoint = BeforeRead(checkpoint) } : Database;
             return new CheckpointState(Epoch, Database.Checkpoint);
         }
     }

@@ -72,7 +72,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_outbox_sample_delivers_a_lesson_and_can_rebuild_and_resend_its_event()
+    public async Task The_outbox_sample_delivers_a_lesson_and_can_rebuild_resend_and_erase_its_event()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("service-1", endpoint.Url);
@@ -118,6 +118,9 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         string[] resend = [.. settings, "--resend-since", "2000-01-01T00:00:00Z"];
         await Task.Run(() => service.EntryPoint!.Invoke(null, [resend]));
         Assert.Equal(["attempt-1"], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE expires_at IS NULL"));
+        string[] erase = [.. settings, "--erase-learner", "1"];
+        await Task.Run(() => service.EntryPoint!.Invoke(null, [erase]));
+        Assert.Empty(await database.ReadAsync("SELECT id FROM lesson_outbox WHERE id <> 0 UNION SELECT id FROM lesson_outbox_kept"));
     }
 
     [Fact]

@@ -89,7 +89,7 @@ public sealed class RestorePageTests : IDisposable
             "2026-03-01 01:50:00", since.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), StringComparison.Ordinal));
         await StepAsync("webhook outbox list");
         await Eventually.TrueAsync(async () => await service.Database.ReadAsync(Block("restore.md", "SELECT")) is ["0"], "the backlog is gone");
-        await service.Database.ExecuteAsync(Block("restore.md", "DELETE"));
+        await service.Database.ExecuteAsync(Repository.Read("docs", "samples", "outbox", "erase-postgresql.sql"));
         await StepAsync("webhook learner erase");
         Assert.Equal(before, endpoint.All.Count);
         await StopAsync(silent);

@@ -1,0 +1,26 @@
+-- Erases a learner's unsent, rejected and kept events. Enter the bare email address, the id, or both.
+-- Each payload is cut off after the learner's fields, because a very large one is stored truncated.
+-- Write any backslash in them twice. The statements can wait for open transactions that have added events.
+SET NAMES utf8mb4;
+SET @email = 'ann@example.com', @id = '';
+SET @email = CAST(LOWER(NULLIF(TRIM(@email), '')) AS BINARY), @id = CAST(NULLIF(TRIM(@id), '') AS BINARY);
+
+-- Keeps the statements from blocking the service's inserts.
+SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED;
+
+DELETE FROM lesson_outbox WHERE CASE WHEN INSTR(payload, ',"custom_fields":{') OR INSTR(payload, '},"lesson":{') THEN
+  @email = CAST(LOWER(TRIM(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(CONCAT(
+    SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),
+    '$.user.email')))) AS BINARY)
+  OR @id = CAST(TRIM(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(CONCAT(
+    SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),
+    '$.user.id'))) AS BINARY) END;
+
+-- Only needed with KeepAccepted.
+DELETE FROM lesson_outbox_kept WHERE CASE WHEN INSTR(payload, ',"custom_fields":{') OR INSTR(payload, '},"lesson":{') THEN
+  @email = CAST(LOWER(TRIM(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(CONCAT(
+    SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),
+    '$.user.email')))) AS BINARY)
+  OR @id = CAST(TRIM(JSON_UNQUOTE(JSON_EXTRACT(CONVERT(CONCAT(
+    SUBSTRING_INDEX(SUBSTRING_INDEX(payload, ',"custom_fields":{', 1), '},"lesson":{', 1), '}}') USING utf8mb4),
+    '$.user.id'))) AS BINARY) END;

@@ -1,0 +1,15 @@
+-- Erases a learner's unsent, rejected and kept events. Enter the bare email address, the id, or both.
+-- Each payload is cut off after the learner's fields, because a very large one is stored truncated.
+CREATE OR REPLACE FUNCTION pg_temp.is_learner(payload bytea) RETURNS boolean LANGUAGE sql AS $$
+  SELECT lower(trim(fields #>> '{user,email}')) = lower(nullif(trim(email), ''))
+      OR trim(fields #>> '{user,id}') = nullif(trim(id), '')
+  FROM (SELECT 'ann@example.com' AS email, '' AS id) learner,
+    split_part(split_part(encode(payload, 'escape'), ',"custom_fields":{', 1), '},"lesson":{', 1) head,
+    CAST(CASE WHEN head <> encode(payload, 'escape')
+      THEN replace(convert_from(decode(head, 'escape'), 'UTF8'), '\u0000', '\u0020') || '}}' END AS json) fields
+$$;
+
+DELETE FROM lesson_outbox WHERE pg_temp.is_learner(payload);
+
+-- Only needed with KeepAccepted.
+DELETE FROM lesson_outbox_kept WHERE pg_temp.is_learner(payload);

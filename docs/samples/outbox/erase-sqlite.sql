@@ -1,0 +1,22 @@
+-- Erases a learner's unsent, rejected and kept events. Enter the bare email address, the id, or both.
+-- Each payload is cut off after the learner's fields, because a very large one is stored truncated.
+-- SQLite ignores the case of ASCII letters only.
+DROP TABLE IF EXISTS temp.learner;
+CREATE TEMP TABLE learner AS SELECT 'ann@example.com' AS email, '' AS id;
+
+DELETE FROM lesson_outbox WHERE EXISTS (
+  SELECT 1 FROM temp.learner, (
+    SELECT substr(json, 1, instr(replace(json, ',"custom_fields":{', '},"lesson":{'), '},"lesson":{') - 1) || '}}' AS fields
+    FROM (SELECT CAST(payload AS text) AS json))
+  WHERE CASE WHEN json_valid(fields) THEN
+    lower(trim(json_extract(fields, '$.user.email'))) = lower(nullif(trim(learner.email), ''))
+    OR trim(json_extract(fields, '$.user.id')) = nullif(trim(learner.id), '') END);
+
+-- Only needed with KeepAccepted.
+DELETE FROM lesson_outbox_kept WHERE EXISTS (
+  SELECT 1 FROM temp.learner, (
+    SELECT substr(json, 1, instr(replace(json, ',"custom_fields":{', '},"lesson":{'), '},"lesson":{') - 1) || '}}' AS fields
+    FROM (SELECT CAST(payload AS text) AS json))
+  WHERE CASE WHEN json_valid(fields) THEN
+    lower(trim(json_extract(fields, '$.user.email'))) = lower(nullif(trim(learner.email), ''))
+    OR trim(json_extract(fields, '$.user.id')) = nullif(trim(learner.id), '') END);

@@ -1,0 +1,36 @@
+namespace Webhook.Messages;
+
+/// <summary>Recognizes a learner's payloads as the cluster's learner search does, so that an outbox can erase them.</summary>
+public sealed class LearnerFilter
+{
+    private readonly string? _email;
+    private readonly string? _id;
+
+    /// <summary>Creates a filter for the payloads that have the email address or the id. Blank values are ignored.</summary>
+    /// <param name="email">The address in any case, also as pasted, such as <c>Ann &lt;ann@example.com&gt;</c>.</param>
+    /// <param name="id">The learner's <see cref="User.Id"/>, which is case-sensitive.</param>
+    /// <exception cref="ArgumentException">Both are blank, or <paramref name="email"/> is not one address.</exception>
+    public LearnerFilter(string? email, string? id)
+    {
+        if (Trim(email) is { } pasted)
+        {
+            _email = PastedText.FindAddresses(pasted) is [var address]
+                ? Trim(address)
+                : throw new ArgumentException("Expected one email address. Pass a learner's id as id.", nameof(email));
+        }
+
+        _id = Trim(id);
+        if (_email is null && _id is null)
+        {
+            throw new ArgumentException("Expected the learner's email address or id.", nameof(email));
+        }
+    }
+
+    /// <summary>Whether the payload's <c>user</c> is this learner. The payload may be invalid or truncated.</summary>
+    public bool Matches(ReadOnlyMemory<byte> payload) =>
+        RejectedLearner.Read(payload) is { } found
+        && (_email?.Equals(Trim(found.Email), StringComparison.OrdinalIgnoreCase) == true
+            || _id?.Equals(Trim(found.Id), StringComparison.Ordinal) == true);
+
+    private static string? Trim(string? text) => PastedText.Trim(text ?? "") is { Length: > 0 } trimmed ? trimmed : null;
+}

@@ -1,0 +1,72 @@
+using Webhook.Messages;
+
+namespace Webhook.Outbox;
+
+/// <summary>Deletes a learner's events from <c>lesson_outbox</c> and <c>lesson_outbox_kept</c>.</summary>
+/// <remarks>
+/// Payloads are matched here and not in SQL, because the databases differ from the cluster in case folding and trimming, and
+/// cannot parse a truncated payload.
+/// </remarks>
+internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
+{
+    private const int MaxPasses = 10;
+
+    /// <summary>Returns the number of deleted events. A kept event and its resent copy count once.</summary>
+    public async Task<int> EraseAsync(LearnerFilter learner, CancellationToken cancellation)
+    {
+        // Other instances may keep events even if this one does not.
+        var hasKept = keepsEvents
+            || await database.ReadIdsAsync(sql => sql.CountKeptTables, cancellation).ConfigureAwait(false) is [> 0];
+        string[] tables = hasKept ? ["lesson_outbox", "lesson_outbox_kept"] : ["lesson_outbox"];
+
+        // Receipts and resends copy rows between the tables meanwhile, so only a pass that finds nothing proves success.
+        var erased = new HashSet<long>();
+        for (var pass = 0; pass < MaxPasses; pass++)
+        {
+            var found = new List<long>();
+            foreach (var table in tables)
+            {
+                found.AddRange(await EraseFromAsync(table, learner, cancellation).ConfigureAwait(false));
+            }
+
+            if (found.Count == 0)
+            {
+                return erased.Count;
+            }
+
+            erased.UnionWith(found);
+        }
+
+        throw new InvalidOperationException(
+            $"New events of this learner keep arriving in {database.Name}. Stop adding them, then erase the learner again.");
+    }
+
+    /// <summary>Returns the ids of the rows that matched.</summary>
+    private async Task<List<long>> EraseFromAsync(string table, LearnerFilter learner, CancellationToken cancellation)
+    {
+        var found = new List<long>();
+        var after = long.MinValue;
+        while (await database.ReadAsync(
+                _ => $"SELECT id, payload FROM {table} WHERE id > @after ORDER BY id LIMIT {OutboxDatabase.BatchSize}",
+                [("after", after)],
+                row => (
+                    Id: row.GetInt64(0),
+                    Match: row.GetFieldValue<byte[]>(1) is var payload && learner.Matches(payload) ? payload : null),
+                cancellation).ConfigureAwait(false) is { Count: > 0 } batch)
+        {
+            foreach (var (id, payload) in batch.Where(row => row.Match is not null))
+            {
+                // One row per transaction cannot deadlock with the dispatcher. The payload is compared because another event
+                // can take the id after the id sequence was reset.
+                await database.WriteAsync(
+                    _ => $"DELETE FROM {table} WHERE id = @id AND payload = @payload", [("id", id), ("payload", payload)],
+                    cancellation).ConfigureAwait(false);
+                found.Add(id);
+            }
+
+            after = batch[^1].Id;
+        }
+
+        return found;
+    }
+}

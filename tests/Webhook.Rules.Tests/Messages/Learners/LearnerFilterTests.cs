@@ -1,0 +1,45 @@
+using Webhook.Domain;
+using Webhook.Messages;
+
+namespace Webhook.Tests.Messages;
+
+public sealed class LearnerFilterTests
+{
+    [Theory]
+    [InlineData("ann@example.com", "ann@example.com", true)]
+    [InlineData(" ANN@Example.com\u200B\n", "ann@example.com", true)]
+    [InlineData("Ann Lee <ann@example.com>", "\u00A0Ann@example.com\t", true)]
+    [InlineData("mailto:ann@example.com", "ann@example.com", true)]
+    [InlineData("ann@example.com;", "ann@example.com", true)]
+    [InlineData("ÄNN@example.com", "änn@example.com", true)]
+    [InlineData("ann@example.com", "änn@example.com", false)]
+    [InlineData("ann@example.com", "joann@example.com", false)]
+    [InlineData("ann@example.com", "", false)]
+    public void Pasted_address_matches_what_the_clusters_search_finds(string pasted, string stored, bool isMatch)
+    {
+        var payload = PayloadOf(new User("1", "ann@example.com", stored));
+        var search = new LearnerKey(Assert.Single(LearnerKey.FindAddresses(pasted)), null);
+        Assert.Equal((isMatch, isMatch), (search.IsIn(payload), new LearnerFilter(pasted, null).Matches(payload)));
+    }
+
+    [Theory]
+    [InlineData(" a7\n", "a7 ", true)]
+    [InlineData("A7", "a7", false)]
+    [InlineData("lesson-1", "a7", false)]
+    public void Id_matches_what_the_clusters_search_finds(string id, string stored, bool isMatch)
+    {
+        var payload = PayloadOf(new User(stored, "Ann", ""));
+        Assert.Equal((isMatch, isMatch), (new LearnerKey(null, id).IsIn(payload), new LearnerFilter("", id).Matches(payload)));
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData(" ", "\u200B")]
+    [InlineData("Ann Lee", "1")]
+    [InlineData("ann@example.com, bob@example.com", null)]
+    public void Text_that_does_not_name_one_learner_is_rejected(string? email, string? id) =>
+        Assert.Throws<ArgumentException>(nameof(email), () => new LearnerFilter(email, id));
+
+    private static byte[] PayloadOf(User user) =>
+        LessonPayload.Render(new LessonCompleted("customer-1", "event-1", user, new Lesson("lesson-1", "A lesson"), DateTimeOffset.UnixEpoch));
+}

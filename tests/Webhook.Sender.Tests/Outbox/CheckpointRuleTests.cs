@@ -1,0 +1,39 @@
+using Webhook.Messages;
+using Webhook.Outbox;
+
+namespace Webhook.Tests.Outbox;
+
+public sealed class CheckpointRuleTests
+{
+    private static readonly DateTimeOffset Noon = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData(-15_000, false, -5_000)]
+    [InlineData(-15_000, true, 1)]
+    [InlineData(-2_000, false, -2_000)]
+    [InlineData(60_000, false, -5_000)]
+    public void Only_the_final_checkpoint_has_no_margin_and_only_a_clock_step_moves_a_checkpoint_back(int lastWritten, bool isFinal, int expected)
+    {
+        var local = new LocalCheckpoint("lessons", Noon, Noon.AddMilliseconds(lastWritten), null);
+        var cluster = new CheckpointState("epoch", new Checkpoint(local.LastWritten!.Value, "epoch"));
+        Assert.Equal(Noon.AddMilliseconds(expected), CheckpointRule.Decide(local, cluster, TimeSpan.FromDays(2), isFinal).Time);
+    }
+
+    [Theory]
+    [InlineData("a copy wrote a later time", 0, 0, 4, "current", 3)]
+    [InlineData("a copy with a slow clock wrote an earlier time", 0, 0, -60, "current", 3)]
+    [InlineData("the checkpoint is intact", 0, 0, 0, "current", 0)]
+    [InlineData("the reply to the outbox's own write was lost", null, 0, 10, "current", 2)]
+    [InlineData("the database was restored", 0, 0, -60, "former", 2)]
+    [InlineData("another instance held the lease", 0, 30, 30, "current", 0)]
+    [InlineData("the id was reset", null, null, 4, "current", 0)]
+    public void Only_a_confirmed_checkpoint_that_changed_on_the_current_epoch_counts_as_overwritten(
+        string situation, int? confirmed, int? lastWritten, int found, string epoch, int expected)
+    {
+        var local = new LocalCheckpoint("lessons", Noon.AddMinutes(1), At(lastWritten), null);
+        var cluster = new CheckpointState("current", new Checkpoint(Noon.AddSeconds(found), epoch));
+        Assert.Equal((situation, expected), (situation, CheckpointRule.CountOverwrites(before: 2, At(confirmed), local, cluster)));
+
+        static DateTimeOffset? At(int? seconds) => seconds is null ? null : Noon.AddSeconds(seconds.Value);
+    }
+}

@@ -1,0 +1,133 @@
+using System.Data.Common;
+using System.Text.RegularExpressions;
+using MySqlConnector;
+using Webhook.Messages;
+using Webhook.Outbox;
+
+namespace Webhook.Tests.Outbox;
+
+public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
+{
+    private const string Id = @"CORP\ann";
+
+    private static readonly TimeSpan Keep = TimeSpan.FromDays(2);
+    private static readonly User Ann = new(Id, "Änn \"},\" \0 😀", " Ann@Example.com");
+
+    /// <summary>Learners who resemble Ann, or whose events mention her.</summary>
+    private static readonly User[] Others =
+    [
+        new(@"corp\ann", "ann@example.com", "joann@example.com"),
+        new("2", Id, "änn@example.com") { ExtUid = Id },
+        new("3", "", "") { CustomFields = new CustomFields().Add("email", "ann@example.com").Add("id", Id) },
+    ];
+
+    public static TheoryData<string> Kinds => [ServiceDatabases.Sqlite, ServiceDatabases.PostgreSql, ServiceDatabases.MariaDb];
+
+    public static TheoryData<string, bool> KindsAndWays
+    {
+        get
+        {
+            var data = new TheoryData<string, bool>();
+            foreach (var kind in Kinds)
+            {
+                data.Add(kind, false);
+                data.Add(kind, true);
+            }
+
+            return data;
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(KindsAndWays))]
+    public async Task Erasure_deletes_the_learners_events_from_both_tables_and_nothing_else(string kind, bool usesSql)
+    {
+        var database = await databases.NewAsync(kind, Keep);
+        // Without KeepAccepted, as in a tool that does not know the service's options.
+        var outbox = new LessonOutbox(database.Connect);
+        var table = new OutboxTable(database.Connect, Keep);
+        await table.TryLeaseAsync("lease", default);
+        var others = Others.Select(user => EventOf("other", user)).ToList();
+        await database.CommitAsync(outbox, [EventOf("resent", Ann), EventOf("kept", Ann), EventOf("former-address", Ann with { Email = "lee@example.com" }), .. others]);
+        await table.RemoveAsync((await table.ReadAsync([], default)).Select(ReceiptOf), default);
+        await table.Kept!.ResendAsync(DateTimeOffset.UnixEpoch, new HashSet<string> { "resent" }, default);
+        var truncated = Ann with { CustomFields = new CustomFields().Add("notes", new string('€', 100_000)) };
+        await database.CommitAsync(outbox, [EventOf("unsent", Ann), EventOf("rejected", truncated), .. others]);
+        await database.ExecuteAsync("UPDATE lesson_outbox SET reason = 'TooLarge', expires_at = '2100-01-01 00:00:00' WHERE subscription_id = 'rejected'");
+
+        await EraseAsync("ANN@example.com ", "", expected: 4);
+        Assert.Equal(["former-address", "other", "other", "other"], await SubscriptionsInAsync(database, "lesson_outbox_kept"));
+        await EraseAsync("", Id, expected: 1);
+        Assert.Equal(["other", "other", "other"], await SubscriptionsInAsync(database, "lesson_outbox_kept"));
+        Assert.Equal(["", "other", "other", "other"], await SubscriptionsInAsync(database, "lesson_outbox"));
+
+        async Task EraseAsync(string email, string id, int expected)
+        {
+            if (usesSql)
+            {
+                await RunSqlAsync(database, kind, email, id);
+            }
+            else
+            {
+                Assert.Equal(expected, await outbox.EraseLearnerAsync(email, id));
+            }
+        }
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task Erasure_reads_every_batch_of_every_database_even_without_a_table_of_kept_events(string kind)
+    {
+        ServiceDatabase[] both = [await databases.NewAsync(kind), await databases.NewAsync(ServiceDatabases.Sqlite)];
+        var outbox = new LessonOutbox(both.Select(database => new OutboxTable(database.Connect)), null);
+        await both[0].CommitAsync(outbox, [.. Enumerable.Repeat(EventOf("other", Others[0]), OutboxDatabase.BatchSize), EventOf("last", Ann)]);
+        await both[1].CommitAsync(outbox, EventOf("first", Ann));
+
+        Assert.Equal(2, await outbox.EraseLearnerAsync(email: "Ann Lee <ann@example.com>"));
+        Assert.Equal(OutboxDatabase.BatchSize, (await SubscriptionsInAsync(both[0], "lesson_outbox")).Count);
+    }
+
+    [Fact]
+    public async Task Event_that_gets_its_receipt_during_the_erasure_is_not_kept()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.PostgreSql, Keep);
+        var outbox = new LessonOutbox(database.Connect);
+        await database.CommitAsync(outbox, EventOf("customer-1", Ann));
+        var sent = (await new OutboxTable(database.Connect).ReadAsync([], default)).ConvertAll(ReceiptOf);
+        await using var connection = await database.OpenAsync();
+        await using var dispatcher = await connection.BeginTransactionAsync();
+        await using var keep = OutboxDatabase.CreateCommand(connection, dispatcher, KeptTable.Keep(SqlDialect.PostgreSql, sent), []);
+        await keep.ExecuteNonQueryAsync();
+
+        var erasing = outbox.EraseLearnerAsync(id: Id);
+        await Eventually.TrueAsync(
+            async () => erasing.IsCompleted || await database.ReadAsync("SELECT 1 FROM pg_stat_activity WHERE datname = current_database() AND wait_event_type = 'Lock'") is not [],
+            "the erasure is waiting for the dispatcher");
+        await dispatcher.CommitAsync();
+
+        Assert.Equal(1, await erasing);
+        Assert.Empty(await SubscriptionsInAsync(database, "lesson_outbox_kept"));
+    }
+
+    private static LessonCompleted EventOf(string subscription, User user) =>
+        new(subscription, "event-1", user, new Lesson(Id, "A lesson"), DateTimeOffset.UnixEpoch);
+
+    private static SentEvent ReceiptOf(StoredEvent stored) => new(stored, new Accepted(stored.Event.SubscriptionId, stored.Event.EventId));
+
+    private static Task<List<string>> SubscriptionsInAsync(ServiceDatabase database, string table) =>
+        database.ReadAsync($"SELECT subscription_id FROM {table} ORDER BY id");
+
+    private static Task RunSqlAsync(ServiceDatabase database, string kind, string email, string id)
+    {
+        var sql = Repository.Read("docs", "samples", "outbox", $"erase-{kind.ToLowerInvariant()}.sql").Replace("ann@example.com", email, StringComparison.Ordinal);
+        var literal = $"'{(kind == ServiceDatabases.MariaDb ? id.Replace(@"\", @"\\", StringComparison.Ordinal) : id)}'";
+        return new ServiceDatabase(Connect).ExecuteAsync(Regex.Replace(sql, "''(?= AS id)|(?<=@id = )''", _ => literal));
+
+        DbConnection Connect()
+        {
+            var connection = database.Connect();
+            connection.ConnectionString += connection is MySqlConnection ? ";AllowUserVariables=true" : "";
+            return connection;
+        }
+    }
+}

@@ -16,7 +16,19 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  test:
+  quick:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - run: .ci/run --quick
+
+  system:
     runs-on: ubuntu-24.04
     timeout-minutes: 90
     steps:
@@ -33,11 +45,11 @@ jobs:
         run: |
           sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes 'mysql-server*' 'mysql-client*'
           sudo rm -rf /var/lib/mysql
-      - run: .ci/run
+      - run: .ci/run --system
 
   release:
     if: github.ref_type == 'tag'
-    needs: test
+    needs: [quick, system]
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:

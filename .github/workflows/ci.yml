@@ -47,6 +47,25 @@ jobs:
           sudo rm -rf /var/lib/mysql
       - run: .ci/run --system
 
+  # No test covers this optional build, so it is only compiled. A failure blocks neither a merge nor a release.
+  petabridge-cmd:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - name: Compile the build with Petabridge.Cmd
+        id: compile
+        continue-on-error: true
+        timeout-minutes: 10
+        run: dotnet build src/Webhook.Cluster --configuration Release -p:PetabridgeCmd=true
+      - if: steps.compile.outcome == 'failure'
+        run: echo "::warning::The build with -p:PetabridgeCmd=true does not compile."
+
   release:
     if: github.ref_type == 'tag'
     needs: [quick, system]

@@ -6,6 +6,7 @@ using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
 
+[HasSystemTests]
 public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private const string Id = @"CORP\ann";
@@ -88,6 +89,7 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
     }
 
     [Fact]
+    [SystemTest]
     public async Task Event_that_gets_its_receipt_during_the_erasure_is_not_kept()
     {
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql, Keep);

@@ -8,9 +8,6 @@ namespace Webhook.Tests;
 /// <summary>Runs the CLI and other programs, and returns the exit code and the output.</summary>
 internal static class CommandRunner
 {
-    /// <summary>The commands share their static options, which must not be added to two command trees at once.</summary>
-    private static readonly Lock Parsing = new();
-
     /// <summary>Runs a command, in this process unless it needs its own.</summary>
     public static Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) => RunWithInputAsync("", arguments);
 
@@ -28,13 +25,7 @@ internal static class CommandRunner
         }
 
         using var console = new CapturedConsole(input);
-        Task<int> command;
-        lock (Parsing)
-        {
-            command = CommandLine.RunAsync(arguments, Node.Create);
-        }
-
-        var code = await command.WaitAsync(TimeSpan.FromMinutes(2));
+        var code = await CommandLine.RunAsync(arguments, Node.Create).WaitAsync(TimeSpan.FromMinutes(2));
         return (code, console.Output, console.Error);
     }
 
@@ -76,7 +67,11 @@ internal static class CommandRunner
         return (process.ExitCode, await output, await error);
     }
 
-    /// <summary>Whether the command starts a node or a server, reads a node's settings, or uses the standard streams as bytes.</summary>
+    /// <summary>
+    /// Whether the command starts a node or a server, reads a node's settings, prints the program's name or version, or uses the
+    /// standard streams as bytes.
+    /// </summary>
     private static bool NeedsProcess(string[] arguments) => CommandLine.StartsNode(arguments) || arguments is
-        ["demo" or "sample" or "database" or "health", ..] or ["subscription", "export", ..] or ["event", "send" or "statement", ..];
+        ["demo" or "sample" or "database" or "health" or "help" or "version", ..] or [_, "help", ..]
+        or ["subscription", "export", ..] or ["event", "send" or "statement", ..];
 }

@@ -177,10 +177,10 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     /// </summary>
     private static async Task<bool> IsChallengeAsync(HttpResponseMessage response) =>
         !response.IsSuccessStatusCode
-        && Parse(await response.Content.ReadAsByteArrayAsync()) is { } problem
+        && Parse(await response.Content.ReadAsByteArrayAsync()) is { } json
         && (response.StatusCode is HttpStatusCode.Unauthorized
-            ? GetString(problem, "field") == "Authorization"
-            : GetString(problem, "type") == "urn:webhook-actors:problem:too-many-calls");
+            ? ApiProblem.From(json).Field == "Authorization"
+            : ApiProblem.From(json).Kind == ApiProblem.TooManyCalls);
 
     private HttpRequestMessage CreateRequest(
         HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers)
@@ -224,10 +224,11 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
             return json;
         }
 
-        var lines = Describe(json);
+        var problem = ApiProblem.From(json);
+        var lines = Describe(problem);
         throw new ApiException($"{(int)response.StatusCode} {lines[0]}", isTemporary)
         {
-            Status = response.StatusCode,
+            Problem = problem,
             FieldErrors = lines[1..],
         };
     }
@@ -247,14 +248,8 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     }
 
     /// <summary>Returns the problem's message, followed by one line per field if several fields are invalid.</summary>
-    private static string[] Describe(JsonElement problem)
-    {
-        var (field, detail) = (GetString(problem, "field"), GetString(problem, "detail"));
-        return detail is null ? [problem.GetRawText()]
-            : SeveralFields().IsMatch(detail) ? NextFieldError().Split(detail)
-            : field is { Length: > 0 } && !detail.StartsWith($"{field}: ", StringComparison.Ordinal) ? [$"{field}: {detail}"]
-            : [detail];
-    }
+    private static string[] Describe(ApiProblem problem) =>
+        SeveralFields().IsMatch(problem.Detail) ? NextFieldError().Split(problem.Detail) : [problem.Text];
 
     [GeneratedRegex(@"^\d+ fields are invalid\. ")]
     private static partial Regex SeveralFields();
@@ -262,9 +257,6 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     /// <summary>Matches the space before the next field's error. The name of an unknown field may contain spaces.</summary>
     [GeneratedRegex(@"(?<=[.?]) (?=[\w.-]+: |(?:[^.?]|\.\S)+?: Unknown field|\d+ more are not listed)")]
     private static partial Regex NextFieldError();
-
-    private static string? GetString(JsonElement problem, string name) =>
-        problem.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;
 }
 
 /// <summary>How a command prints the API's response.</summary>
@@ -284,8 +276,8 @@ internal sealed class ApiException(string message, bool isTemporary = false) : E
 {
     public bool IsTemporary => isTemporary;
 
-    /// <summary>The status code of a node's error response; null for other errors.</summary>
-    public HttpStatusCode? Status { get; init; }
+    /// <summary>The JSON error response; null for other errors.</summary>
+    public ApiProblem? Problem { get; init; }
 
     /// <summary>One error per field if several fields are invalid; otherwise empty.</summary>
     public IReadOnlyList<string> FieldErrors { get; init; } = [];

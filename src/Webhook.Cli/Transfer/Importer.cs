@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Net;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -89,7 +88,7 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
         {
             current = JsonObject.Create(await RetryAsync(() => api.GetAsync(path)));
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
         {
             // The import creates it.
         }
@@ -106,10 +105,9 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
                 await RetryAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
             }
         }
-        catch (ApiException e) when (e.Status is HttpStatusCode.UnprocessableEntity or HttpStatusCode.RequestEntityTooLarge)
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.Invalid or ApiProblem.TooLarge } problem)
         {
-            // Leave out the status code.
-            plan.Error = e.Message.Split(' ', 2)[1];
+            plan.Error = problem.Text;
         }
 
         return plan;

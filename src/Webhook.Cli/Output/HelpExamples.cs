@@ -35,6 +35,7 @@ internal static class HelpExamples
         "webhook subscription contact acme",
         "webhook subscription verify-contact acme webhooks@example.com",
         "webhook subscription import customers.csv --dry-run",
+        "webhook subscription import crm-report.csv --ignore-unknown-columns",
         "webhook subscription export --output json",
         "webhook event list acme --search ann@example.com --since 2d",
         "webhook event show acme event-1",

@@ -6,6 +6,8 @@ namespace Webhook.Cli.Transfer;
 /// <summary><c>subscription import FILE</c>: creates and updates many subscriptions.</summary>
 internal static class ImportCommand
 {
+    public const string IgnoreOption = "--ignore-unknown-columns";
+
     private const int MaxFileBytes = 256 * 1024 * 1024;
 
     public static readonly JsonSerializerOptions Json = new()
@@ -24,11 +26,16 @@ internal static class ImportCommand
                 "When reactivating cancelled subscriptions with a different URL: true (or no value) deletes their events, false "
                 + "delivers them to the new URL",
         };
+        var ignoreUnknown = new Option<bool>(IgnoreOption)
+        {
+            Description = "Ignore extra columns, such as Company, instead of rejecting the file",
+        };
         var command = new Command("import", "Create or update subscriptions from a file; changes nothing if a row is invalid")
         {
             path,
             dryRun,
             discard,
+            ignoreUnknown,
             Confirmation.Yes,
         };
         command.SetAction(parsed => ApiConnection.RunAsync(
@@ -36,7 +43,8 @@ internal static class ImportCommand
             async api =>
             {
                 var importer = new Importer(api, parsed.GetValue(discard), Console.Error);
-                var plans = await importer.PlanAsync(await ReadAsync(parsed.GetRequiredValue(path)));
+                var file = await ReadAsync(parsed.GetRequiredValue(path), parsed.GetValue(ignoreUnknown));
+                var plans = await importer.PlanAsync(file);
                 if (!parsed.GetValue(dryRun))
                 {
                     if (plans.Count(plan => plan.Steps.Contains(ImportStep.Cancel)) is > 0 and var cancelled)
@@ -55,7 +63,7 @@ internal static class ImportCommand
         return command;
     }
 
-    private static async Task<ImportFile> ReadAsync(string path)
+    private static async Task<ImportFile> ReadAsync(string path, bool ignoreUnknown)
     {
         try
         {
@@ -64,11 +72,17 @@ internal static class ImportCommand
                 throw new ApiException($"{path} is larger than {MaxFileBytes / 1024 / 1024} MiB. Split the file.");
             }
 
-            var file = ImportFile.Parse(await File.ReadAllBytesAsync(path));
+            var file = ImportFile.Parse(await File.ReadAllBytesAsync(path), ignoreUnknown);
             if (file.IsEncodingGuessed)
             {
                 Console.Error.WriteLine(
                     "Reading the file as Windows-1252, since it is not Unicode. If that is wrong, save it as CSV UTF-8.");
+            }
+
+            if (file.IgnoredColumns.Count > 0)
+            {
+                // A misspelled setting would otherwise go unnoticed.
+                Console.Error.WriteLine(TerminalText.Escape($"Ignoring these columns: {string.Join(", ", file.IgnoredColumns)}"));
             }
 
             return file;

@@ -18,9 +18,12 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
     /// <summary>Whether the file is not Unicode, and its code page makes a difference to a value.</summary>
     public bool IsEncodingGuessed { get; private init; }
 
+    /// <summary>The unknown columns or JSON fields that were left out of <see cref="Rows"/>.</summary>
+    public IReadOnlyList<string> IgnoredColumns { get; init; } = [];
+
     public static ImportFile Invalid(int line, string text) => new([], [new ImportError(line, text)]);
 
-    public static ImportFile Parse(byte[] bytes)
+    public static ImportFile Parse(byte[] bytes, bool ignoreUnknown = false)
     {
         if (bytes is [(byte)'P', (byte)'K', 3, 4, ..] or [0xD0, 0xCF, 0x11, 0xE0, ..])
         {
@@ -35,7 +38,9 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
         using var reader = new StreamReader(new MemoryStream(bytes), encoding);
         // Scripts that convert or join files can leave a second byte order mark, or the DOS end-of-file character.
         var text = reader.ReadToEnd().TrimStart('\ufeff').TrimEnd('\u001a');
-        var file = IsJson(text) ? ParseJson(Encoding.UTF8.GetBytes(text)) : SubscriptionCsv.Read(text);
+        var file = IsJson(text)
+            ? ParseJson(Encoding.UTF8.GetBytes(text), ignoreUnknown)
+            : SubscriptionCsv.Read(text, ignoreUnknown);
         return file with
         {
             IsEncodingGuessed = reader.CurrentEncoding.CodePage == WindowsCodePage && file.Rows.Any(row => !IsAscii(row.Fields)),
@@ -52,9 +57,9 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
             : node?.GetValueKind() != JsonValueKind.String || Ascii.IsValid(node.GetValue<string>());
 
     /// <summary>Reads the first array, so that both an export and a plain list of subscriptions work.</summary>
-    private static ImportFile ParseJson(byte[] json)
+    private static ImportFile ParseJson(byte[] json, bool ignoreUnknown)
     {
-        var (rows, line, counted) = (new List<ImportRow>(), 1, 0);
+        var (rows, ignored, line, counted) = (new List<ImportRow>(), new HashSet<string>(), 1, 0);
         try
         {
             var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
@@ -79,6 +84,12 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
 
                 // Nodes are parsed lazily, so find duplicate fields and invalid strings now.
                 _ = IsAscii(fields);
+                foreach (var (name, _) in fields.Where(field => ignoreUnknown && !SubscriptionCsv.HasField(field.Key)).ToList())
+                {
+                    fields.Remove(name);
+                    ignored.Add(name);
+                }
+
                 rows.Add(new ImportRow(line, fields));
             }
 
@@ -87,7 +98,7 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
                 // Fail if the file is cut off.
             }
 
-            return new ImportFile(rows, []);
+            return new ImportFile(rows, []) { IgnoredColumns = [.. ignored] };
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {

@@ -89,12 +89,9 @@ internal sealed class ImportPlan
     /// <summary>Checks the fields that only the import knows. The node checks the settings.</summary>
     public static IEnumerable<string> Check(ImportRow row)
     {
-        var id = IdOf(row);
-        if (Ids.CheckAnySubscriptionId(id) is { } error)
+        if (Ids.CheckAnySubscriptionId(IdOf(row)) is { } error)
         {
-            yield return id?.Contains("E+", StringComparison.OrdinalIgnoreCase) == true
-                ? "id: A spreadsheet has rounded this id. Format the column as text, and enter the ids again."
-                : $"id: {error}";
+            yield return $"id: {error}";
         }
 
         foreach (var flag in Flags.Where(flag =>

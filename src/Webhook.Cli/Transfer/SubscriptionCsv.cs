@@ -18,6 +18,11 @@ internal static partial class SubscriptionCsv
     /// <summary>Excel rejects a formula with a longer string.</summary>
     private const int MaxLiteralLength = 255;
 
+    private const string BrokenQuotes =
+        "The cell's quotes are unbalanced. Close the opening quote, and double every quote inside the cell.";
+
+    private const string QuoteSeparators = "Put a value in quotes if it contains a separator.";
+
     private static readonly string[] Exported =
     [
         "id", "callback_url", "max_in_flight", "transformation", "contact_email", "oauth.token_url", "oauth.client_id",
@@ -46,6 +51,9 @@ internal static partial class SubscriptionCsv
     [GeneratedRegex(@"^headers?\s*[.:]\s*(.+)$", RegexOptions.IgnoreCase)]
     private static partial Regex HeaderColumn { get; }
 
+    /// <summary>Whether a column or a group of columns, such as <c>oauth</c>, has this field name.</summary>
+    public static bool HasField(string name) => name == "headers" || Columns.Values.Any(column => column.Split('.')[0] == name);
+
     public static void Write(IEnumerable<JsonElement> subscriptions, TextWriter to)
     {
         using var csv = new CsvWriter(to, new CsvConfiguration(CultureInfo.InvariantCulture) { ShouldQuote = NeedsQuotes }, true);
@@ -63,7 +71,7 @@ internal static partial class SubscriptionCsv
         static bool NeedsQuotes(ShouldQuoteArgs cell) => cell.Field.AsSpan().ContainsAny(Quoted);
     }
 
-    public static ImportFile Read(string text)
+    public static ImportFile Read(string text, bool ignoreUnknown = false)
     {
         string[] separators = text is ['s', 'e', 'p', '=', var named and not ('"' or '\r' or '\n'), ..]
             ? [$"{named}"]
@@ -77,24 +85,33 @@ internal static partial class SubscriptionCsv
                 .FirstOrDefault();
             if (header is not null)
             {
-                return Read(header, Records(text, separator).Where(record => record.Line > header.Line));
+                return Read(header, Records(text, separator).Where(record => record.Line > header.Line), ignoreUnknown);
             }
         }
 
         return ImportFile.Invalid(1, "No header row was found. The file needs column names, such as id and callback_url.");
     }
 
-    private static ImportFile Read(Record header, IEnumerable<Record> records)
+    private static ImportFile Read(Record header, IEnumerable<Record> records, bool ignoreUnknown)
     {
+        if (header.BrokenCell is { } broken)
+        {
+            return ImportFile.Invalid(header.Line, $"Cell {broken + 1}: {BrokenQuotes}");
+        }
+
         var columns = Array.ConvertAll(header.Cells, FindColumn);
-        var (rows, errors) = (new List<ImportRow>(), new List<ImportError>());
+        var (rows, errors, ignored) = (new List<ImportRow>(), new List<ImportError>(), new List<string>());
         foreach (var (i, name) in header.Cells.Index().Where(cell => cell.Item.Length > 0))
         {
-            if (columns[i] is null)
+            if (columns[i] is null && ignoreUnknown)
+            {
+                ignored.Add(name);
+            }
+            else if (columns[i] is null)
             {
                 errors.Add(new(
                     header.Line,
-                    $"Unknown column \"{name}\". Remove it, or use one of: "
+                    $"Unknown column \"{name}\". Remove it, add {ImportCommand.IgnoreOption}, or use one of: "
                         + $"{string.Join(", ", Columns.Values.Where(c => !c.EndsWith("_set", StringComparison.Ordinal)))}, "
                         + "headers.NAME."));
             }
@@ -104,26 +121,62 @@ internal static partial class SubscriptionCsv
             }
         }
 
-        foreach (var (line, cells) in records.Where(record => record.Cells.Any(cell => cell.Length > 0)))
+        foreach (var record in records.Where(record => record.BrokenCell is not null || record.Cells.Any(c => c.Length > 0)))
         {
-            var fields = new JsonObject();
-            foreach (var (i, cell) in cells.Index().Where(cell => cell.Item.Length > 0))
+            var problems = Check(record, header.Cells, columns).ToList();
+            errors.AddRange(problems.Select(problem => new ImportError(record.Line, problem)));
+            if (problems.Count == 0)
             {
-                if (columns.ElementAtOrDefault(i) is { } column)
-                {
-                    var path = column.Split('.', 2);
-                    (path.Length == 1 ? fields : fields[path[0]] ??= new JsonObject())[path[^1]] = ToValue(column, cell);
-                }
-                else if (string.IsNullOrEmpty(header.Cells.ElementAtOrDefault(i)))
-                {
-                    errors.Add(new(line, $"Cell {i + 1} has no column name. Put a value in quotes if it contains a separator."));
-                }
+                rows.Add(new ImportRow(record.Line, ToFields(record.Cells, columns)));
             }
-
-            rows.Add(new ImportRow(line, fields));
         }
 
-        return new ImportFile(rows, errors);
+        return new ImportFile(rows, errors) { IgnoredColumns = ignored };
+    }
+
+    /// <summary>Finds the cells that do not contain what the file's author meant.</summary>
+    private static IEnumerable<string> Check(Record record, string[] names, string?[] columns)
+    {
+        if (record.BrokenCell is { } broken)
+        {
+            yield return $"{columns.ElementAtOrDefault(broken) ?? $"Cell {broken + 1}"}: {BrokenQuotes}";
+            yield break;
+        }
+
+        foreach (var (i, cell) in record.Cells.Index().Where(cell => cell.Item.Length > 0))
+        {
+            if (columns.ElementAtOrDefault(i) is { } column)
+            {
+                if (!record.IsLiteral[i] && DamagedCell.Check(column, cell) is { } problem)
+                {
+                    yield return $"{column}: {problem} If the value is intended, write it as =\"value\", or import JSON.";
+                }
+            }
+            else if (string.IsNullOrEmpty(names.ElementAtOrDefault(i)))
+            {
+                yield return $"Cell {i + 1} has no column name. {QuoteSeparators}";
+            }
+            else if (record.Cells.Length > names.Length && record.Cells[names.Length..].All(extra => extra.Length == 0))
+            {
+                // The ignored cell may be the second half of a value.
+                yield return $"The row has more cells than the header. {QuoteSeparators}";
+                yield break;
+            }
+        }
+    }
+
+    private static JsonObject ToFields(string[] cells, string?[] columns)
+    {
+        var fields = new JsonObject();
+        foreach (var (cell, column) in cells.Zip(columns))
+        {
+            if (cell.Length > 0 && column?.Split('.', 2) is { } path)
+            {
+                (path.Length == 1 ? fields : fields[path[0]] ??= new JsonObject())[path[^1]] = ToValue(column, cell);
+            }
+        }
+
+        return fields;
     }
 
     private static IEnumerable<Record> Records(string text, string separator)
@@ -136,10 +189,17 @@ internal static partial class SubscriptionCsv
             // Quotes inside an unquoted cell are part of its value, as in Token token="abc".
             BadDataFound = null,
         };
+        // The parser reports such quotes and broken quoting alike, so this pattern tells them apart.
+        var escaped = $@"\u{(int)separator[0]:X4}";
+        var cell = $"""(?> *"(?>[^"]+|"")*" *|(?! *")[^{escaped}]*)""";
+        var quoting = new Regex($@"\A(?>(?<intact>{cell}{escaped})*)(?<last>{cell}[\r\n]*\z)?");
         using var parser = new CsvParser(new StringReader(text), format);
         for (var line = 1; parser.Read(); line = parser.RawRow + 1)
         {
-            yield return new Record(line, Array.ConvertAll(parser.Record!, FromCell));
+            var (cells, groups) = (parser.Record!, quoting.Match(parser.RawRecord).Groups);
+            yield return new Record(
+                line, Array.ConvertAll(cells, FromCell), Array.ConvertAll(cells, TextFormula.IsMatch),
+                groups["last"].Success ? null : groups["intact"].Captures.Count);
         }
     }
 
@@ -190,5 +250,9 @@ internal static partial class SubscriptionCsv
             : "=" + string.Join('&', text.EnumerateRunes().Chunk(MaxLiteralLength / 2)
                 .Select(part => $"\"{string.Concat(part).Replace("\"", "\"\"", StringComparison.Ordinal)}\""));
 
-    private sealed record Record(int Line, string[] Cells);
+    /// <param name="Line">The line on which the record starts.</param>
+    /// <param name="Cells">The values, with text formulas evaluated.</param>
+    /// <param name="IsLiteral">For each cell, whether a text formula marks its value as intended.</param>
+    /// <param name="BrokenCell">The index of the first cell with unbalanced quotes, if any.</param>
+    private sealed record Record(int Line, string[] Cells, bool[] IsLiteral, int? BrokenCell);
 }

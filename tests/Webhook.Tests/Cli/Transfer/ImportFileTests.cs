@@ -42,6 +42,14 @@ public sealed class ImportFileTests
     [InlineData("Title\nid,authorisation\na,hunter2", 2, "authorisation")]
     [InlineData("id,secret,Secret\na,hunter2,", 1, "twice")]
     [InlineData("id,transformation\na,\"{\n}\"\nb,x,hunter2", 4, "quotes")]
+    [InlineData("id,authorization\na,\"Bearer hunter2", 2, "authorization: The cell's quotes")]
+    [InlineData("id,authorization\na,x\nb,\"Bearer hunter2\nc,y\n", 3, "quotes")]
+    [InlineData("id;authorization\r\na; \"Token token=\"hunter2\"\"\r\n", 2, "quotes")]
+    [InlineData("id\tauthorization\tpaused\na\t\"Token token=\\\"hunter2\\\"\"\tno\n", 2, "authorization: The cell's quotes")]
+    [InlineData("id,authorization\na,\"hunter2\" x\n", 2, "quotes")]
+    [InlineData("id,authorization\na,\"hunter2\"\"\n", 2, "quotes")]
+    [InlineData("id,authorization\na,\"", 2, "quotes")]
+    [InlineData("id,secret,\"authorization\na,,hunter2", 1, "quotes")]
     [InlineData("[{\"id\":\"a\"},\n{\"secret\":hunter2}]", 2, "JSON")]
     [InlineData("[{\"id\":\"a\",\"id\":\"hunter2\"}]", 1, "repeats")]
     [InlineData("{\"subscriptions\":[{\"id\":\"a\"}", 1, "incomplete")]
@@ -54,7 +62,59 @@ public sealed class ImportFileTests
     }
 
     [Theory]
+    [InlineData("error", "#N/A", "#REF!", "#NAME?", "#DIV/0!", "#NV", "#¡VALOR!", "#Н/Д", "Err:502", "#####", "Bearer #N/A", "=VLOOKUP(A2,B:C,2)")]
+    [InlineData("missing", "NULL", "null", "\\N", "(null)", "[NULL]", "<NA>", "NaN", "None", "n/a", "undefined", "-", "********", "Bearer NULL")]
+    [InlineData("rounded", "1.23457E+17", "1,23457E+17", "1E+20", "1.2345678901234568e+17", "123456789012345000", "12345678.0")]
+    public void A_damaged_cell_is_an_error_in_every_column_unless_it_is_marked_as_text_or_comes_as_JSON(string word, params string[] cells)
+    {
+        foreach (var cell in cells)
+        {
+            foreach (var column in new[] { "authorization", "oauth.client_secret", "oauth.client_id", "headers.X-Key", "transformation" })
+            {
+                var file = SubscriptionCsv.Read($"id;{column}\na;intact\nb;{cell}\n");
+                Assert.True(file.Errors is [{ Line: 3 }], $"{column}: {cell}");
+                Assert.Matches($"^{column}: .*{word}", file.Errors[0].Text);
+            }
+
+            Assert.All(
+                [$"id;authorization\na;=\"{cell}\"", JsonSerializer.Serialize(new[] { new { id = "a", authorization = cell } })],
+                text => Assert.Equal(cell, (string?)Assert.Single(ImportFile.Parse(Encoding.UTF8.GetBytes(text)).Rows).Fields["authorization"]));
+        }
+    }
+
+    [Theory]
+    [InlineData("authorization", "Token token=\"abc\"", "Token token=\"abc\"")]
+    [InlineData("authorization", "\"Token token=\"\"a,b\"\"\" ", "Token token=\"a,b\"")]
+    [InlineData("authorization", "#Secret1!", "#Secret1!")]
+    [InlineData("authorization", "Bearer nullable", "Bearer nullable")]
+    [InlineData("authorization", "12345678901234567890", "12345678901234567890")]
+    [InlineData("authorization", "0", null)]
+    [InlineData("authorization", "1234567890123450", null)]
+    [InlineData("id", "1234567890123450", "1234567890123450")]
+    [InlineData("id", "123456789012345000", null)]
+    public void A_value_that_only_resembles_damage_is_imported(string column, string cell, string? expected) => Assert.Equal(
+        expected, (string?)SubscriptionCsv.Read($"{(column == "id" ? "secret" : "id")},{column}\r\na,{cell}\r\n").Rows.SingleOrDefault()?.Fields[column]);
+
+    [Theory]
+    [InlineData("Company,id,authorization\n\"Acme, Inc.\",a,x")]
+    [InlineData("id,authorization,Company\na,x,#N/A")]
+    [InlineData("""[{"id":"a","Company":"Acme","authorization":"x"}]""")]
+    public void Unknown_columns_can_be_ignored_and_are_then_named(string text)
+    {
+        var file = ImportFile.Parse(Encoding.UTF8.GetBytes(text), ignoreUnknown: true);
+        Assert.Empty(file.Errors);
+        Assert.Equal(("""{"id":"a","authorization":"x"}""", "Company"), (Assert.Single(file.Rows).Fields.ToJsonString(), Assert.Single(file.IgnoredColumns)));
+    }
+
+    [Theory]
+    [InlineData("id,authorization,Company\na,Digest x=1, y=2,")]
+    [InlineData("id,authorization,Company\na,x,\"Acme\nb,y,Globex")]
+    public void An_ignored_column_swallows_neither_half_a_value_nor_the_next_row(string text) =>
+        Assert.Contains("quotes", Assert.Single(SubscriptionCsv.Read(text, ignoreUnknown: true).Errors).Text, StringComparison.Ordinal);
+
+    [Theory]
     [InlineData("0012", 1)]
+    [InlineData("null", 1)]
     [InlineData("mar-12", 1)]
     [InlineData("=HYPERLINK(\"https://example.com\")", 1)]
     [InlineData("@.user\n| \"a\"&\"b\";-1", 40)]

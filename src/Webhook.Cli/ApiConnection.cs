@@ -18,6 +18,10 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         Recursive = true,
     };
 
+    /// <summary>Web application firewalls reject requests without a user agent.</summary>
+    public static readonly ProductInfoHeaderValue UserAgent = new(
+        "Webhook.Cli", typeof(ApiConnection).Assembly.GetName().Version!.ToString(3));
+
     private static readonly JsonSerializerOptions WithoutNulls = new(JsonSerializerOptions.Web)
     {
         DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull,
@@ -186,6 +190,7 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         HttpMethod method, string path, HttpContent? content, IEnumerable<(string Name, string Value)> headers)
     {
         var request = new HttpRequestMessage(method, path.TrimStart('/')) { Content = content };
+        request.Headers.UserAgent.Add(UserAgent);
         if (key is not null && !_awaitsChallenge)
         {
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", key);
@@ -214,11 +219,18 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
                 or HttpStatusCode.TooManyRequests
                 or HttpStatusCode.BadGateway
                 or HttpStatusCode.GatewayTimeout;
+        var retryAfter = response.Headers.RetryAfter is { } header
+            ? header.Delta ?? (header.Date - (response.Headers.Date ?? DateTimeOffset.UtcNow))
+            : null;
         var json = (response.StatusCode is HttpStatusCode.NoContent ? JsonElement.Parse("{}"u8) : Parse(bytes))
             ?? throw new ApiException(
                 $"{(int)response.StatusCode}: the response did not come from a node. Check that {url} points to a node, and "
                 + $"that the node is running. {CommandLine.UrlHint}",
-                isTemporary);
+                isTemporary)
+            {
+                Status = response.StatusCode,
+                RetryAfter = retryAfter,
+            };
         if (response.IsSuccessStatusCode)
         {
             return json;
@@ -228,6 +240,8 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         var lines = Describe(problem);
         throw new ApiException($"{(int)response.StatusCode} {lines[0]}", isTemporary)
         {
+            Status = response.StatusCode,
+            RetryAfter = retryAfter,
             Problem = problem,
             FieldErrors = lines[1..],
         };
@@ -275,6 +289,11 @@ internal enum OutputFormat
 internal sealed class ApiException(string message, bool isTemporary = false) : Exception(message)
 {
     public bool IsTemporary => isTemporary;
+
+    /// <summary>The status code of the error response, which may come from a proxy; null for other errors.</summary>
+    public HttpStatusCode? Status { get; init; }
+
+    public TimeSpan? RetryAfter { get; init; }
 
     /// <summary>The JSON error response; null for other errors.</summary>
     public ApiProblem? Problem { get; init; }

@@ -53,6 +53,7 @@ internal static class HealthCommand
                 isLocal ? HttpClientHandler.DangerousAcceptAnyServerCertificateValidator : null,
         };
         using var http = new HttpClient(handler) { Timeout = Timeout, MaxResponseContentBufferSize = MaxResponseBytes };
+        http.DefaultRequestHeaders.UserAgent.Add(ApiConnection.UserAgent);
         var shown = url.GetComponents(UriComponents.SchemeAndServer | UriComponents.Path, UriFormat.UriEscaped);
         try
         {

@@ -17,12 +17,13 @@ internal static class ExportCommand
 
     private static async Task<JsonElement> RunAsync(ApiConnection api, ParseResult parsed)
     {
+        using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
         var (subscriptions, unanswered) = (new List<JsonElement>(), new List<string>());
         for (string? after = ""; after is not null;)
         {
             var path = after.Length == 0 ? "/v1/export" : $"/v1/export?after={Uri.EscapeDataString(after)}";
-            var page = await Importer.RetryAsync(() => api.GetAsync(path));
+            var page = await throttle.SendAsync(() => api.GetAsync(path));
             subscriptions.AddRange(page.GetProperty("subscriptions").EnumerateArray());
             unanswered.AddRange(page.GetProperty("unanswered").EnumerateArray().Select(id => id.GetString()!));
             after = page.GetProperty("next").GetString();
@@ -35,7 +36,7 @@ internal static class ExportCommand
             if (isJson)
             {
                 // One subscription per line, so that errors name a line and people can remove one.
-                var lines = subscriptions.Select(subscription => $"\n{TerminalText.Escape(WithRemovals(subscription))}");
+                var lines = subscriptions.Select(subscription => $"\n{ToAscii(WithRemovals(subscription))}");
                 await output.WriteAsync($"{{\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
             }
             else
@@ -51,6 +52,9 @@ internal static class ExportCommand
                 FieldErrors = unanswered,
             };
     }
+
+    /// <summary>Windows PowerShell decodes redirected output with the console's code page, which damages other text.</summary>
+    private static string ToAscii(string json) => string.Concat(json.Select(c => c <= '~' ? $"{c}" : $"\\u{(int)c:x4}"));
 
     /// <summary>Adds a null for each secret that is not set, so that an import removes it.</summary>
     private static string WithRemovals(JsonElement exported)

@@ -42,7 +42,8 @@ internal static class ImportCommand
             parsed,
             async api =>
             {
-                var importer = new Importer(api, parsed.GetValue(discard), Console.Error);
+                using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
+                var importer = new Importer(api, throttle, parsed.GetValue(discard), Console.Error);
                 var file = await ReadAsync(parsed.GetRequiredValue(path), parsed.GetValue(ignoreUnknown));
                 var plans = await importer.PlanAsync(file);
                 if (!parsed.GetValue(dryRun))

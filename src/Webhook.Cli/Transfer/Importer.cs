@@ -6,14 +6,13 @@ namespace Webhook.Cli.Transfer;
 
 /// <summary>Checks an import file against a node, and applies it.</summary>
 /// <param name="api">The node.</param>
+/// <param name="throttle">Retries the requests.</param>
 /// <param name="discard">What happens to a cancelled subscription's events if it is reactivated with a different URL.</param>
 /// <param name="progress">Gets a line every few seconds.</param>
-internal sealed class Importer(ApiConnection api, bool? discard, TextWriter progress)
+internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool? discard, TextWriter progress)
 {
     private const int MaxConcurrency = 16;
-    private const int MaxRetries = 5;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Checks every row without changing anything.</summary>
@@ -54,7 +53,7 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
         {
             foreach (var step in plans[i].Steps)
             {
-                var response = await RetryAsync(() => RunAsync(plans[i], step));
+                var response = await throttle.SendAsync(() => RunAsync(plans[i], step));
                 plans[i].Warning ??= response.TryGetProperty("warning", out var warning) ? warning.GetString() : null;
             }
         }
@@ -64,29 +63,13 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
         }
     });
 
-    /// <summary>Retries a request while a subscription is moving or the node is busy.</summary>
-    public static async Task<JsonElement> RetryAsync(Func<Task<JsonElement>> request)
-    {
-        for (var retries = 0; ; retries++)
-        {
-            try
-            {
-                return await request();
-            }
-            catch (ApiException e) when (e.IsTemporary && retries < MaxRetries)
-            {
-                await Task.Delay(RetryDelay);
-            }
-        }
-    }
-
     private async Task<ImportPlan> PlanAsync(ImportRow row)
     {
         var path = ApiPath.ForSubscription(ImportPlan.IdOf(row)!);
         JsonObject? current = null;
         try
         {
-            current = JsonObject.Create(await RetryAsync(() => api.GetAsync(path)));
+            current = JsonObject.Create(await throttle.SendAsync(() => api.GetAsync(path)));
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.SubscriptionNotFound })
         {
@@ -102,7 +85,7 @@ internal sealed class Importer(ApiConnection api, bool? discard, TextWriter prog
         {
             if (plan.Settings.Count > 0)
             {
-                await RetryAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
+                await throttle.SendAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
             }
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.Invalid or ApiProblem.TooLarge } problem)

@@ -9,6 +9,7 @@ namespace Webhook.Cli;
 internal sealed record ApiProblem(string Kind, string? Field, string Detail)
 {
     public const string Invalid = "invalid";
+    public const string NoSuchRoute = "no-such-call";
     public const string SubscriptionNotFound = "subscription-not-found";
     public const string TooLarge = "too-large";
     public const string TooManyCalls = "too-many-calls";

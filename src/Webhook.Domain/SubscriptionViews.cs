@@ -29,6 +29,7 @@ public static class SubscriptionViews
         return query switch
         {
             GetSubscription q => View(policy, durable, q.SubscriptionId, node, attempts, now),
+            GetSettings => new StoredSettings(durable.Settings!, PhaseOf(durable, attempts, now)),
             GetHeldEvents q => Page(durable, q),
             GetEvent q => Find(durable, q, now),
             GetGenerationStart => new GenerationStart(durable.CreationRecord)

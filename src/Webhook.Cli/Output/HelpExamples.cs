@@ -37,6 +37,7 @@ internal static class HelpExamples
         "webhook subscription import customers.csv --dry-run",
         "webhook subscription import crm-report.csv --ignore-unknown-columns",
         "webhook subscription export --output json",
+        "webhook subscription export --output json --with-secrets",
         "webhook event list acme --search ann@example.com --since 2d",
         "webhook event show acme event-1",
         "webhook event send acme lesson.json --id event-1",

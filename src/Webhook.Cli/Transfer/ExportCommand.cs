@@ -10,28 +10,49 @@ internal static class ExportCommand
 {
     public static Command Create()
     {
-        var command = new Command("export", "Write all subscriptions without their secrets, as CSV or with --output json");
-        command.SetAction(parsed => ApiConnection.RunAsync(parsed, api => RunAsync(api, parsed), _ => { }));
+        var withSecrets = new Option<bool>("--with-secrets")
+        {
+            Description =
+                "Include the secrets, encrypted with this cluster's keys, for an import after a restore. Needs --output json, "
+                + "and is audited",
+        };
+        var command = new Command("export", "Write all subscriptions as CSV or with --output json, by default without secrets")
+        {
+            withSecrets,
+        };
+        command.SetAction(parsed => ApiConnection.RunAsync(
+            parsed,
+            async api =>
+            {
+                using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
+                await using var output = Console.OpenStandardOutput();
+                await WriteAsync(api, throttle, output, ApiConnection.PrintsJson(parsed), parsed.GetValue(withSecrets));
+                return default;
+            },
+            _ => { }));
         return command;
     }
 
-    private static async Task<JsonElement> RunAsync(ApiConnection api, ParseResult parsed)
+    /// <exception cref="ApiException">The export failed, or it was written but is incomplete.</exception>
+    public static async Task WriteAsync(ApiConnection api, RequestThrottle throttle, Stream to, bool isJson, bool withSecrets)
     {
-        using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
+        if (withSecrets && !isJson)
+        {
+            throw new ApiException("A CSV export cannot contain secrets. Add --output json.");
+        }
+
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
-        var (subscriptions, unanswered) = (new List<JsonElement>(), new List<string>());
+        var (subscriptions, missing) = (new List<JsonElement>(), new List<string>());
         for (string? after = ""; after is not null;)
         {
-            var path = after.Length == 0 ? "/v1/export" : $"/v1/export?after={Uri.EscapeDataString(after)}";
-            var page = await throttle.SendAsync(() => api.GetAsync(path));
+            var page = await throttle.SendAsync(() => ReadPageAsync(api, after, withSecrets));
             subscriptions.AddRange(page.GetProperty("subscriptions").EnumerateArray());
-            unanswered.AddRange(page.GetProperty("unanswered").EnumerateArray().Select(id => id.GetString()!));
+            missing.AddRange(page.GetProperty("unanswered").EnumerateArray().Select(id => $"{id}: No response."));
             after = page.GetProperty("next").GetString();
         }
 
-        var isJson = ApiConnection.PrintsJson(parsed);
         // Spreadsheets need the byte order mark to detect UTF-8.
-        await using (var output = new StreamWriter(Console.OpenStandardOutput(), new UTF8Encoding(!isJson)))
+        await using (var output = new StreamWriter(to, new UTF8Encoding(!isJson), leaveOpen: true))
         {
             if (isJson)
             {
@@ -45,12 +66,29 @@ internal static class ExportCommand
             }
         }
 
-        return unanswered.Count == 0
-            ? default
-            : throw new ApiException("The export is incomplete. These subscriptions did not respond:")
-            {
-                FieldErrors = unanswered,
-            };
+        missing.AddRange(
+            from subscription in withSecrets ? subscriptions : []
+            from secret in subscription.GetProperty(ImportSecrets.Field).EnumerateObject()
+            where secret.Value.ValueKind == JsonValueKind.Null
+            select $"{subscription.GetProperty("id")}: The node cannot decrypt {secret.Name}.");
+        if (missing.Count > 0)
+        {
+            throw new ApiException("The export is incomplete. These subscriptions are affected:") { FieldErrors = missing };
+        }
+    }
+
+    private static async Task<JsonElement> ReadPageAsync(ApiConnection api, string after, bool withSecrets)
+    {
+        var query = after.Length == 0 ? "" : $"?after={Uri.EscapeDataString(after)}";
+        try
+        {
+            return await (withSecrets ? api.PostAsync($"/v1/export/secrets{query}") : api.GetAsync($"/v1/export{query}"));
+        }
+        // compat: 0.7
+        catch (ApiException e) when (withSecrets && e.Problem is { Kind: ApiProblem.NoSuchRoute })
+        {
+            throw new ApiException("--with-secrets needs nodes of version 0.8.0 or later. Check --url, or omit the option.");
+        }
     }
 
     /// <summary>Windows PowerShell decodes redirected output with the console's code page, which damages other text.</summary>

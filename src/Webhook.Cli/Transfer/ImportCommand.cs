@@ -136,7 +136,6 @@ internal static class ImportCommand
     {
         public static Outcome From(ImportPlan plan) => new(
             plan.Id, plan.Line, plan.Steps.ConvertAll(step => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{step}")),
-            [.. plan.Settings.Select(field => field.Value is null ? $"{field.Key} (remove)" : field.Key)], plan.MissingSecrets,
-            plan.Warning, plan.Error);
+            [.. plan.ChangedFields], plan.MissingSecrets, plan.Warning, plan.Error);
     }
 }

@@ -51,6 +51,8 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
     private static bool IsJson(string text) =>
         string.Concat(text.Where(c => !char.IsWhiteSpace(c)).Take(2)) is "{\"" or "[{" or "[]";
 
+    private static bool IsKnown(string field) => field == ImportSecrets.Field || SubscriptionCsv.HasField(field);
+
     private static bool IsAscii(JsonNode? node) =>
         node is JsonObject fields
             ? fields.Aggregate(true, (isAscii, field) => IsAscii(field.Value) && isAscii)
@@ -84,7 +86,7 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
 
                 // Nodes are parsed lazily, so find duplicate fields and invalid strings now.
                 _ = IsAscii(fields);
-                foreach (var (name, _) in fields.Where(field => ignoreUnknown && !SubscriptionCsv.HasField(field.Key)).ToList())
+                foreach (var (name, _) in fields.Where(field => ignoreUnknown && !IsKnown(field.Key)).ToList())
                 {
                     fields.Remove(name);
                     ignored.Add(name);

@@ -19,6 +19,7 @@ internal enum ImportStep
 /// <summary>What an import must do to bring one subscription to the state in its row.</summary>
 internal sealed class ImportPlan
 {
+    private const string ClientSecret = "oauth.client_secret";
     private const string OAuthSecretSet = "client_secret_set";
 
     private static readonly string[] Flags = ["paused", "cancelled", "authorization_set", "secret_set"];
@@ -28,12 +29,17 @@ internal sealed class ImportPlan
     /// <summary>The subscription as the API returns it; empty unless it is active, since creating it keeps no setting.</summary>
     private readonly JsonObject _active;
 
+    /// <summary>The row's encrypted secrets that the import restores.</summary>
+    private readonly Dictionary<string, JsonNode?> _secrets;
+
     /// <param name="row">A row that passed <see cref="Check"/>.</param>
     /// <param name="current">The subscription as the API returns it; null if it does not exist.</param>
     /// <param name="hasDiscard">Whether the user has said what happens to a cancelled subscription's events.</param>
-    public ImportPlan(ImportRow row, JsonObject? current, bool hasDiscard)
+    /// <param name="undecryptable">The row's encrypted secrets that the node cannot decrypt.</param>
+    public ImportPlan(ImportRow row, JsonObject? current, bool hasDiscard, IReadOnlyList<string> undecryptable)
     {
         (Line, Id, _row) = (row.Line, IdOf(row)!, row.Fields);
+        _secrets = ImportSecrets.From(_row).Where(secret => !undecryptable.Contains(secret.Key)).ToDictionary();
         var phase = (string?)current?["phase"];
         var (paused, cancelled) = ((bool?)_row["paused"], (bool?)_row["cancelled"]);
         var isCancelled = phase == nameof(Phase.Cancelled);
@@ -46,7 +52,7 @@ internal sealed class ImportPlan
         }
 
         Settings = ChangedSettings();
-        MissingSecrets = cancelled == true ? [] : [.. FindMissingSecrets()];
+        MissingSecrets = cancelled == true ? [] : [.. FindMissingSecrets(undecryptable)];
         HasEventsForAnotherUrl = isCancelled
             && (int)current!["undelivered"]! + (int)current["parked"]! > 0
             && !JsonNode.DeepEquals(Settings["callback_url"], current["callback_url"]);
@@ -55,6 +61,7 @@ internal sealed class ImportPlan
         if (_active.Count == 0)
         {
             Steps.Add(isCancelled ? ImportStep.Reactivate : ImportStep.Create);
+            StartsPaused = paused == true || cancelled == true;
         }
 
         // Pause before an update, because new settings start a delivery.
@@ -74,7 +81,15 @@ internal sealed class ImportPlan
     /// <summary>The body of the <c>PUT</c>. Secrets are always included, because they cannot be compared.</summary>
     public JsonObject Settings { get; } = [];
 
-    /// <summary>The secrets that the subscription had when it was exported, and that it will lack after the import.</summary>
+    /// <summary>The fields that <see cref="Settings"/> changes, for the report.</summary>
+    public IEnumerable<string> ChangedFields => Settings.SelectMany(setting =>
+        setting.Key == ImportSecrets.Field ? _secrets.Keys.ToList()
+        : [setting.Value is null ? $"{setting.Key} (remove)" : setting.Key]);
+
+    /// <summary>Whether the <c>PUT</c> itself must pause, because events would be delivered before the next step.</summary>
+    public bool StartsPaused { get; }
+
+    /// <summary>The secrets that the subscription had when it was exported, and that the import cannot restore.</summary>
     public IReadOnlyList<string> MissingSecrets { get; } = [];
 
     public bool HasEventsForAnotherUrl { get; }
@@ -99,6 +114,11 @@ internal sealed class ImportPlan
         {
             yield return $"{flag}: Expected true or false.";
         }
+
+        if (row.Fields[ImportSecrets.Field] is not (null or JsonObject))
+        {
+            yield return $"{ImportSecrets.Field}: Expected an object, as written by subscription export --with-secrets.";
+        }
     }
 
     private void AddIf(bool isNeeded, ImportStep step)
@@ -112,9 +132,14 @@ internal sealed class ImportPlan
     private JsonObject ChangedSettings()
     {
         var settings = _row.DeepClone().AsObject();
-        foreach (var name in (string[])["id", "headers_set", .. Flags])
+        foreach (var name in (string[])["id", "headers_set", ImportSecrets.Field, .. Flags])
         {
             settings.Remove(name);
+        }
+
+        if (_secrets.Count > 0)
+        {
+            settings[ImportSecrets.Field] = JsonSerializer.SerializeToNode(_secrets);
         }
 
         // OAuth cannot be stored without its secret.
@@ -146,16 +171,21 @@ internal sealed class ImportPlan
         _ => true,
     };
 
-    private IEnumerable<string> FindMissingSecrets()
+    private IEnumerable<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
     {
         var secrets = ((string[])["authorization", "secret"])
             .Where(name => (bool?)_row[$"{name}_set"] == true && _row[name] is null && (bool?)_active[$"{name}_set"] != true);
         var given = (_row["headers"] as JsonObject ?? []).Select(header => header.Key);
+        var lacksOAuth = _row["oauth"] is JsonObject && LacksOAuthSecret();
         return secrets
             .Concat(HeaderNames(_row).Except(HeaderNames(_active).Concat(given), StringComparer.OrdinalIgnoreCase)
                 .Select(name => $"headers.{name}"))
-            .Concat(_row["oauth"] is JsonObject && LacksOAuthSecret() ? ["oauth"] : [])
-            .Concat(KeepsSecretOfAnotherClient() ? ["oauth.client_secret"] : []);
+            .Concat(KeepsSecretOfAnotherClient() ? [ClientSecret] : [])
+            .Except(_secrets.Keys)
+            // The subscription may have a value for these, but it can be a former one.
+            .Union(undecryptable.Where(name => name != ImportSecrets.Previous))
+            .Except(lacksOAuth ? [ClientSecret] : [])
+            .Concat(lacksOAuth ? ["oauth"] : []);
     }
 
     /// <summary>Whether the row changes the OAuth client but not the stored secret, which is then probably wrong.</summary>
@@ -163,7 +193,8 @@ internal sealed class ImportPlan
         Settings["oauth"] is JsonObject oauth && _active["oauth"] is JsonObject stored && oauth["client_secret"] is null
         && oauth.Any(field => field.Key is "token_url" or "client_id" && !JsonNode.DeepEquals(field.Value, stored[field.Key]));
 
-    private bool LacksOAuthSecret() => _active["oauth"] is null && _row["oauth"]!["client_secret"] is null;
+    private bool LacksOAuthSecret() =>
+        _active["oauth"] is null && _row["oauth"]!["client_secret"] is null && !_secrets.ContainsKey(ClientSecret);
 
     /// <summary>Finds what the node would reject because of the subscription's state.</summary>
     private string? FindError(bool hasDiscard)
@@ -174,7 +205,8 @@ internal sealed class ImportPlan
         }
 
         if (Settings["oauth"] is JsonObject oauth && _active["oauth"] is null
-            && Array.Find(["token_url", "client_id", "client_secret"], name => oauth[name] is null) is { } missing)
+            && Array.Find(["token_url", "client_id", "client_secret"], name => oauth[name] is null) is { } missing
+            && !_secrets.ContainsKey($"oauth.{missing}"))
         {
             return $"oauth.{missing}: The field is missing. OAuth requires token_url, client_id and client_secret.";
         }

@@ -15,6 +15,8 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
 
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(2);
 
+    private bool _isOlderNode;
+
     /// <summary>Checks every row without changing anything.</summary>
     /// <exception cref="ApiException">The file has errors, or the node is unavailable.</exception>
     public async Task<IReadOnlyList<ImportPlan>> PlanAsync(ImportFile file)
@@ -80,12 +82,25 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
             throw new ApiException($"Nothing was imported. Cannot read {ImportPlan.IdOf(row)} (line {row.Line}): {e.Message}");
         }
 
-        var plan = new ImportPlan(row, current, discard is not null);
+        var plan = new ImportPlan(row, current, discard is not null, undecryptable: []);
+        if (await CheckAsync(plan) is { Count: > 0 } undecryptable)
+        {
+            plan = new ImportPlan(row, current, discard is not null, undecryptable);
+            await CheckAsync(plan);
+        }
+
+        return plan;
+    }
+
+    /// <summary>Sets the plan's warning or error from the node's dry run, and returns the undecryptable secrets.</summary>
+    private async Task<IReadOnlyList<string>> CheckAsync(ImportPlan plan)
+    {
         try
         {
-            if (plan.Settings.Count > 0)
+            if (plan.Settings.Count > 0 && await DryRunAsync(plan) is { } result)
             {
-                await throttle.SendAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
+                plan.Warning = result.GetProperty("warning").GetString();
+                return [.. result.GetProperty("undecryptable_secrets").EnumerateArray().Select(name => name.GetString()!)];
             }
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.Invalid or ApiProblem.TooLarge } problem)
@@ -93,20 +108,49 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
             plan.Error = problem.Text;
         }
 
-        return plan;
+        return [];
+    }
+
+    /// <summary>Returns null if the node could only validate the settings.</summary>
+    private async Task<JsonElement?> DryRunAsync(ImportPlan plan)
+    {
+        var path = ApiPath.ForSubscription(plan.Id);
+        try
+        {
+            return await throttle.SendAsync(() => api.PostAsync($"{path}/dry-run", plan.Settings));
+        }
+        // compat: 0.7
+        catch (ApiException e) when (e.Problem is { Kind: ApiProblem.NoSuchRoute })
+        {
+            if (!Interlocked.Exchange(ref _isOlderNode, true))
+            {
+                progress.WriteLine(
+                    "The node is older than 0.8.0, so a dry run shows no warnings, and a subscription that is created or "
+                    + "reactivated can deliver events before it is paused.");
+            }
+
+            await throttle.SendAsync(() => api.PostAsync($"{path}/validate", plan.Settings));
+            return null;
+        }
     }
 
     private Task<JsonElement> RunAsync(ImportPlan plan, ImportStep step)
     {
         var path = ApiPath.ForSubscription(plan.Id);
+        var body = plan.Settings.DeepClone();
+        if (plan.StartsPaused && !_isOlderNode)
+        {
+            body["pause"] = true;
+        }
+
         return step switch
         {
             ImportStep.Pause => api.PostAsync($"{path}/pause"),
             ImportStep.Resume => api.PostAsync($"{path}/resume"),
             ImportStep.Cancel => api.DeleteAsync(path),
             ImportStep.Reactivate when plan.HasEventsForAnotherUrl =>
-                api.PutAsync($"{path}?discard={(discard == true ? "true" : "false")}", plan.Settings),
-            _ => api.PutAsync(path, plan.Settings),
+                api.PutAsync($"{path}?discard={(discard == true ? "true" : "false")}", body),
+            _ => api.PutAsync(path, body),
         };
     }
 

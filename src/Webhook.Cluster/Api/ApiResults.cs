@@ -38,6 +38,10 @@ internal static class ApiResults
 
     public static IResult From(Result<SigningSecretCreated> result) => Ok(result);
 
+    public static IResult From(Result<SettingsDryRun> result) => Ok(result);
+
+    public static IResult From(Result<ExportPage> result) => Ok(result);
+
     public static IResult From(Result<Preview> result) => Ok(result);
 
     public static IResult From(Result<LearnerEvents> result) => Ok(result);

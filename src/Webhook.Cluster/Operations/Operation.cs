@@ -21,6 +21,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation ChangeSettings = new("change of settings", Policies.ChangeOwn);
     public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
     public static readonly Operation RotateSecret = new("new signing secret", Policies.ChangeOwn);
+    public static readonly Operation ExportSecrets = new("export with secrets", Policies.Operate);
     public static readonly Operation Cancel = new("cancel", Policies.Operate);
     public static readonly Operation Pause = new("pause", Policies.Operate);
     public static readonly Operation RetryNow = new("resume", Policies.Troubleshoot);

@@ -13,7 +13,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's settings and delivery.</summary>
 internal sealed class SubscriptionOperations(
     OperationRunner runner, SubscriptionClient client, SettingsWriter settings, ContactVerification verification,
-    UnresolvedRejections rejections, DeliveryOptions delivery)
+    SubscriptionExporter exporter, UnresolvedRejections rejections, DeliveryOptions delivery)
 {
     private static readonly CommandRejected OperatorRequired = new(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
@@ -39,14 +39,18 @@ internal sealed class SubscriptionOperations(
         Caller caller, OperationTarget target, SettingsChange change, bool? discard = null, bool onlyNew = false,
         CancellationToken cancellation = default)
     {
-        var (id, isForOperators) = (target.Id, change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven);
+        var id = target.Id;
+        var isForOperators =
+            change.MaxInFlight.IsGiven || change.SigningSecret.IsGiven || change.EncryptedSecrets is not null || change.Pause;
         var operation = onlyNew
             ? Operation.Create
             : (isForOperators ? Operation.ChangeOperatorSettings : Operation.ChangeSettings) with { Detail = change.Given };
         string? discarded = null;
         return runner.RunAsync(
             caller, operation, target, SaveAsync,
-            saved => saved.Created ? Operation.Create with { ListDiscarded = () => discarded } : operation);
+            saved => saved.Created
+                ? Operation.Create with { Detail = change.Pause ? "paused" : null, ListDiscarded = () => discarded }
+                : operation);
 
         async Task<Result<SettingsSaved>> SaveAsync()
         {
@@ -70,6 +74,16 @@ internal sealed class SubscriptionOperations(
     public Task<Result<SigningSecretCreated>> RotateSecretAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>
         runner.RunAsync(caller, Operation.RotateSecret, target, () => settings.CreateSecretAsync(target.Id, cancellation));
+
+    /// <summary>Each page is audited, because a caller can start at any page.</summary>
+    public Task<Result<ExportPage>> ExportWithSecretsAsync(Caller caller, string after, CancellationToken cancellation) =>
+        runner.RunAsync<ExportPage>(
+            caller, Operation.ExportSecrets, OperationTarget.None,
+            async () => await exporter.PageAsync(after, withSecrets: true, cancellation),
+            page => Operation.ExportSecrets with
+            {
+                Detail = $"subscriptions: {page.Subscriptions.Count}{(after.Length > 0 ? $", after {after}" : "")}",
+            });
 
     public Task<Result<SubscriptionView>> CancelAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>

@@ -9,20 +9,56 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Creates subscriptions and updates their settings, with a warning if the settings are unlikely to work.</summary>
-public sealed class SettingsWriter(SubscriptionClient client, SecretVault secrets, EgressPolicy guard, TimeProvider clock)
+public sealed class SettingsWriter(
+    SubscriptionClient client, SecretVault secrets, EgressPolicy guard, DeliveryPolicy policy, TimeProvider clock)
 {
     private const int SecretBytes = 32;
 
-    /// <summary>Returns what <see cref="StoreAsync"/> would reject for any subscription, or null.</summary>
-    public static CommandRejected? Validate(SettingsChange change, DeliveryPolicy policy)
+    /// <summary>Returns what <see cref="StoreAsync"/> would reject in any state of the subscription, or null.</summary>
+    public CommandRejected? Validate(string id, SettingsChange change) =>
+        Prepare(id, change) is var prepared && prepared.IsRejected ? prepared.Rejection : Check(prepared.Value);
+
+    /// <summary>
+    /// Like <see cref="Validate"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists undecryptable
+    /// secrets instead of rejecting them.
+    /// </summary>
+    public async Task<Result<SettingsDryRun>> DryRunAsync(string id, SettingsChange given, CancellationToken cancellation)
     {
-        change = SettingsRules.Trim(change);
-        return SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckTransformation(change.Transformation.Value);
+        var imported = secrets.ImportAll(id, given);
+        if (imported.IsRejected)
+        {
+            return imported.Rejection;
+        }
+
+        var change = SettingsRules.Trim(imported.Value.Change);
+        if (Check(change) is { } rejection)
+        {
+            return rejection;
+        }
+
+        var reply = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (reply.Rejection is { Reason: not CommandError.NotFound } unavailable)
+        {
+            return unavailable;
+        }
+
+        var current = reply.Value is { Phase: not Phase.Cancelled } active ? active : null;
+        var tokenUrl = change.OAuth.IsGiven ? change.OAuth.Value?.TokenUrl.Or(current?.OAuth?.TokenUrl)
+            : change.Authorization.Value is null ? current?.OAuth?.TokenUrl
+            : null;
+        var (warning, kind) = GetWarning(change, change.CallbackUrl.Or(current?.CallbackUrl), tokenUrl);
+        return new SettingsDryRun(warning, imported.Value.Undecryptable) { ErrorKind = kind };
     }
 
     public async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
-        var change = SettingsRules.Trim(command.Change);
+        var prepared = Prepare(command.SubscriptionId, command.Change);
+        if (prepared.IsRejected)
+        {
+            return prepared.Rejection;
+        }
+
+        var change = prepared.Value;
         var (encrypted, rejection) = secrets.Encrypt(change);
         rejection ??= CheckTransformation(change.Transformation.Value);
         var reply = rejection ?? await client.AskAsync(command with { Change = encrypted }, cancellation);
@@ -31,23 +67,8 @@ public sealed class SettingsWriter(SubscriptionClient client, SecretVault secret
             return reply;
         }
 
-        string?[] warnings =
-        [
-            guard.CheckUrl(new Uri(stored.View.CallbackUrl), out var kind),
-            stored.View.OAuth is { } oauth && guard.CheckUrl(new Uri(oauth.TokenUrl), out _) is { } reason
-                ? $"The OAuth token URL cannot be used. {reason}"
-                : null,
-            SettingsWarnings.For(change, clock.GetUtcNow()),
-            GetTransformationWarning(change.Transformation.Value),
-        ];
-        return stored with
-        {
-            View = stored.View with
-            {
-                Warning = string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null,
-                ErrorKind = kind,
-            },
-        };
+        var (warning, kind) = GetWarning(change, stored.View.CallbackUrl, stored.View.OAuth?.TokenUrl);
+        return stored with { View = stored.View with { Warning = warning, ErrorKind = kind } };
     }
 
     /// <summary>Generates or rotates the signing secret. The previous secret keeps signing for a grace period.</summary>
@@ -64,6 +85,37 @@ public sealed class SettingsWriter(SubscriptionClient client, SecretVault secret
         var change = SettingsChange.None with { SigningSecret = new Secret(secret) };
         return (await StoreAsync(new PutSubscription(id, change, Discard: null), cancellation))
             .Map(stored => new SigningSecretCreated(secret, stored.View.PreviousSecretUntil));
+    }
+
+    /// <summary>Decrypts an export's secrets, and trims all values.</summary>
+    private Result<SettingsChange> Prepare(string id, SettingsChange change)
+    {
+        var imported = secrets.ImportAll(id, change);
+        return imported.Value?.Undecryptable is [_, ..] fields
+            ? new CommandRejected(
+                CommandError.Invalid, ExportedSecrets.Field,
+                $"Cannot decrypt {string.Join(", ", fields)}. The encryption key is missing, or the value is damaged or belongs "
+                    + "to another subscription or field. Enter the secret again.")
+            : imported.Map(value => SettingsRules.Trim(value.Change));
+    }
+
+    private CommandRejected? Check(SettingsChange change) =>
+        SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckTransformation(change.Transformation.Value);
+
+    /// <summary>Takes the URLs that apply after the change, because a blocked URL is reported even if it is unchanged.</summary>
+    private (string? Warning, ErrorKind Kind) GetWarning(SettingsChange change, string? callbackUrl, string? tokenUrl)
+    {
+        var kind = ErrorKind.Other;
+        string?[] warnings =
+        [
+            callbackUrl is null ? null : guard.CheckUrl(new Uri(callbackUrl), out kind),
+            !string.IsNullOrEmpty(tokenUrl) && guard.CheckUrl(new Uri(tokenUrl), out _) is { } reason
+                ? $"The OAuth token URL cannot be used. {reason}"
+                : null,
+            SettingsWarnings.For(change, clock.GetUtcNow()),
+            GetTransformationWarning(change.Transformation.Value),
+        ];
+        return (string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null, kind);
     }
 
     /// <summary>
@@ -116,6 +168,15 @@ public sealed class SettingsWriter(SubscriptionClient client, SecretVault secret
                     : $"The transformation fails on the sample event. {error}")
             : null;
     }
+}
+
+/// <summary>What saving valid settings would report.</summary>
+/// <param name="Warning">Why the settings are unlikely to work; null if they look correct.</param>
+/// <param name="UndecryptableSecrets">The entries of <c>encrypted_secrets</c> that a <c>PUT</c> would reject.</param>
+public sealed record SettingsDryRun(string? Warning, IReadOnlyList<string> UndecryptableSecrets)
+{
+    /// <summary>The category of the problem in <see cref="Warning"/>.</summary>
+    public ErrorKind ErrorKind { get; init; }
 }
 
 /// <summary>A newly generated signing secret.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -6,12 +7,12 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Reads the settings of all subscriptions. It finds them in the journal, because the list can lag behind.</summary>
-public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClient client)
+public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClient client, SecretVault vault, TimeProvider clock)
 {
     private const int PageSize = 100;
 
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<ExportPage> PageAsync(string after, CancellationToken cancellation)
+    public async Task<ExportPage> PageAsync(string after, bool withSecrets, CancellationToken cancellation)
     {
         var ids = new List<string>();
         while (ids.Count < PageSize && await journal.NextSubscriptionAsync(ids.LastOrDefault(after), cancellation) is { } id)
@@ -19,11 +20,28 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
             ids.Add(id);
         }
 
-        var replies = await Task.WhenAll(ids.Select(id => client.AskAsync(new GetSubscription(id), cancellation)));
+        var replies = await Task.WhenAll(ids.Select(id => ReadAsync(id, withSecrets, cancellation)));
         return new ExportPage(
-            [.. replies.Select(reply => reply.Value).OfType<SubscriptionView>().Select(ExportedSubscription.From)],
+            [.. replies.Select(reply => reply.Value).OfType<ExportedSubscription>()],
             [.. ids.Where((_, i) => replies[i].Rejection is { Reason: not CommandError.NotFound })],
             ids.Count == PageSize ? ids[^1] : null);
+    }
+
+    private async Task<Result<ExportedSubscription>> ReadAsync(string id, bool withSecrets, CancellationToken cancellation)
+    {
+        // compat: 0.7
+        // Older nodes cannot reply to GetSettings.
+        if (!withSecrets)
+        {
+            return (await client.AskAsync(new GetSubscription(id), cancellation)).Map(ExportedSubscription.From);
+        }
+
+        return (await client.AskAsync(new GetSettings(id), cancellation)).Map(stored =>
+            ExportedSubscription.From(id, stored.Settings, stored.Phase) with
+            {
+                // Reactivating a subscription never restores its secrets.
+                EncryptedSecrets = stored.Phase == Phase.Cancelled ? [] : vault.ExportAll(id, stored.Settings, clock.GetUtcNow()),
+            });
     }
 }
 
@@ -34,7 +52,7 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
 public sealed record ExportPage(
     IReadOnlyList<ExportedSubscription> Subscriptions, IReadOnlyList<string> Unanswered, string? Next);
 
-/// <summary>A subscription's settings and state, without its secrets. A setting that is not set is null.</summary>
+/// <summary>A subscription's settings and state. A setting that is not set is null.</summary>
 public sealed record ExportedSubscription(
     string Id,
     string CallbackUrl,
@@ -48,10 +66,24 @@ public sealed record ExportedSubscription(
     bool SecretSet,
     IReadOnlyList<string> HeadersSet)
 {
+    /// <summary>
+    /// Only in an export with secrets: each secret by field name, encrypted for this subscription and field. A value is null if
+    /// the stored secret cannot be decrypted.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Dictionary<string, string?>? EncryptedSecrets { get; init; }
+
     internal static ExportedSubscription From(SubscriptionView view) => new(
-        view.Id, view.CallbackUrl, view.MaxInFlight, view.Transformation, view.ContactEmail,
-        view.OAuth is { } oauth ? new ExportedOAuth(oauth.TokenUrl, oauth.ClientId, oauth.Scope, oauth.Audience, true) : null,
+        view.Id, view.CallbackUrl, view.MaxInFlight, view.Transformation, view.ContactEmail, Export(view.OAuth),
         view.Phase == Phase.Paused, view.Phase == Phase.Cancelled, view.AuthorizationSet, view.SecretSet, view.HeadersSet ?? []);
+
+    internal static ExportedSubscription From(string id, SubscriptionSettings settings, Phase phase) => new(
+        id, settings.CallbackUrl, settings.MaxInFlight, settings.Transformation, settings.ContactEmail,
+        Export(settings.OAuth?.View), phase == Phase.Paused, phase == Phase.Cancelled, settings.Authorization is not null,
+        settings.SigningSecret is not null, [.. settings.Headers?.Names ?? []]);
+
+    private static ExportedOAuth? Export(OAuthView? oauth) =>
+        oauth is null ? null : new ExportedOAuth(oauth.TokenUrl, oauth.ClientId, oauth.Scope, oauth.Audience, true);
 }
 
 /// <summary>An OAuth client without its secret.</summary>

@@ -8,6 +8,9 @@ public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionM
 public sealed record GetSubscription(string SubscriptionId)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
 
+/// <summary>Reads the settings including their encrypted secrets, which <see cref="SubscriptionView"/> leaves out.</summary>
+public sealed record GetSettings(string SubscriptionId) : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<StoredSettings>;
+
 /// <summary>Lists queued or parked events after the position <paramref name="After"/>.</summary>
 public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<EventList>

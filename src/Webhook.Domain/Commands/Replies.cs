@@ -14,6 +14,9 @@ public sealed record SubscriptionStored(bool Created, SubscriptionView View) : I
     public string? Discarded { get; init; }
 }
 
+/// <summary>The reply to <see cref="GetSettings"/>.</summary>
+public sealed record StoredSettings(SubscriptionSettings Settings, Phase Phase) : ISubscriptionReply;
+
 /// <summary>The result of a replay.</summary>
 /// <param name="Queued">The number of events that were queued again.</param>
 /// <param name="NotFound">The requested event ids that could not be replayed.</param>

@@ -36,6 +36,21 @@ public sealed record SettingsChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<OAuthChange> OAuth { get; init; }
 
+    /// <summary>Whether to pause in the same write, so that nothing is delivered in between. False never ends a pause.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Pause { get; init; }
+
+    /// <summary>
+    /// The secret that keeps signing for a while if <see cref="SigningSecret"/> is new; null for the secret that it replaces.
+    /// Restores a rotation that was in progress during an export.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Secret? PreviousSecret { get; init; }
+
+    /// <summary>An export's secrets by field name. The node moves them to their fields before the rules see the change.</summary>
+    [JsonIgnore]
+    public IReadOnlyDictionary<string, string?>? EncryptedSecrets { get; init; }
+
     /// <summary>The API names of the fields in this change, separated by commas.</summary>
     [JsonIgnore]
     public string Given => string.Join(", ", new[]
@@ -48,6 +63,8 @@ public sealed record SettingsChange(
         Transformation.IsGiven ? "transformation" : null,
         ContactEmail.IsGiven ? "contact_email" : null,
         OAuth.IsGiven ? "oauth" : null,
+        EncryptedSecrets is null ? null : "encrypted_secrets",
+        Pause ? "pause" : null,
     }.OfType<string>());
 
     /// <summary>
@@ -58,6 +75,7 @@ public sealed record SettingsChange(
     {
         Authorization = Authorization.Select(given => select(given, current?.Authorization)),
         SigningSecret = SigningSecret.Select(given => select(given, current?.SigningSecret)),
+        PreviousSecret = PreviousSecret is null ? null : select(PreviousSecret, current?.PreviousSecret),
         Headers = Headers.Select(all => all.Select((name, given) => select(given, current?.Headers?[name]))),
         OAuth = OAuth.Select(client => client with
         {

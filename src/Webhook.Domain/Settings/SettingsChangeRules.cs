@@ -11,6 +11,16 @@ internal static class SettingsChangeRules
 
     public static Decision Decide(DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
     {
+        var decision = DecideSettings(policy, state, command, now);
+        // Reactivating ends a pause, so the pause comes last. A decision's records are written atomically.
+        return command.Change.Pause && decision.Reply is CommandReply.View && state is not { IsActive: true, IsPaused: true }
+            ? decision with { Events = [.. decision.Events, new SubscriptionPaused(now)] }
+            : decision;
+    }
+
+    private static Decision DecideSettings(
+        DeliveryPolicy policy, SubscriptionState state, PutSubscription command, DateTimeOffset now)
+    {
         // Any journal record proves that the id has existed, even if a failover lost the creation record.
         if (command is AcceptInvitation && state.Sequence > 0)
         {
@@ -98,7 +108,7 @@ internal static class SettingsChangeRules
             ContactEmail = NotBlank(change.ContactEmail.Or(old.ContactEmail)),
             OAuth = NotBlank(change.Authorization.Value) is null ? OAuthAfter(old.OAuth, change.OAuth) : null,
         };
-        var replaced = secret is null ? null : old.SigningSecret;
+        var replaced = secret is null ? null : change.PreviousSecret ?? old.SigningSecret;
         return secret == old.SigningSecret
             ? settings
             : settings with

@@ -86,6 +86,41 @@ public class PauseTests
     }
 
     [Fact]
+    public void A_subscription_that_is_reactivated_as_paused_sends_nothing_until_it_is_resumed()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Pause();
+        subscription.Accept("a");
+        subscription.Cancel();
+        subscription.HoldsRecords = true;
+        subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { CallbackUrl = TestSubscription.Url, Pause = true }, null));
+        subscription.Confirm(1);
+        Assert.Empty(subscription.Posts);
+
+        subscription.HoldsRecords = false;
+        subscription.Confirm();
+        subscription.Restart();
+        subscription.Minutes(60);
+        Assert.Equal((Phase.Paused, 0), (subscription.Phase, subscription.Posts.Count));
+        subscription.Resume();
+        Assert.Equal(["a"], subscription.OpenIds);
+    }
+
+    [Fact]
+    public void A_settings_change_pauses_only_if_it_is_valid_and_only_once()
+    {
+        var subscription = TestSubscription.Active();
+        var put = new PutSubscription(TestSubscription.Id, SettingsChange.None with { Pause = true }, null);
+        subscription.Do(put with { Change = put.Change with { MaxInFlight = 0 } });
+        Assert.Equal(Phase.Idle, subscription.Phase);
+
+        var records = subscription.Changes.Count;
+        subscription.Do(put);
+        subscription.Do(put);
+        Assert.Equal((Phase.Paused, records + 1), (subscription.Phase, subscription.Changes.Count));
+    }
+
+    [Fact]
     public void Pause_and_resume_are_idempotent()
     {
         var subscription = TestSubscription.Active();

@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Webhook.Delivery;
+using Webhook.Domain;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
@@ -19,6 +21,9 @@ public sealed class RestorePageTests : IDisposable
     private const string Created = "customer-7";
     private const string Erased = "attempt-4711";
 
+    private const string FormerSecret = "whsec_AfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+    private const string CurrentSecret = "whsec_BfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
+
     private readonly OperatorShell _shell = new();
 
     public void Dispose() => _shell.Dispose();
@@ -26,7 +31,7 @@ public sealed class RestorePageTests : IDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Every_lesson_arrives_and_none_reaches_a_former_URL_or_customer(bool isVolumeLost)
+    public async Task Every_lesson_arrives_and_none_reaches_a_former_URL_or_customer_or_has_former_secrets(bool isVolumeLost)
     {
         await using var server = isVolumeLost ? null : await PostgresServer.StartNewAsync();
         var database = server is null ? NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db")) : await _shell.PreparePostgresAsync(server);
@@ -40,14 +45,14 @@ public sealed class RestorePageTests : IDisposable
         await using var service = await BusyService.StartAsync(node.ContactPoint);
         await node.CreateSubscriptionAsync(Unchanged, endpoint.UrlOf(Unchanged), authorization: "Bearer their-token");
         await node.CreateSubscriptionAsync(Cancelled, endpoint.UrlOf("former-customer"));
-        await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf("former-url"));
+        await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf("former-url"), authorization: "Bearer former-token", secret: FormerSecret);
         service.StartLessons(Unchanged, Cancelled, Moved);
         await UntilOutboxIsCurrentAsync();
         var since = DateTimeOffset.UtcNow.AddMinutes(-10);
         await _shell.RunAsync(Block("upgrading.md", isVolumeLost ? "mkdir" : "pg_dump"));
 
-        await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf(Moved));
-        await node.CreateSubscriptionAsync(Created, endpoint.UrlOf(Created));
+        await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf(Moved), authorization: "Bearer current-token", secret: CurrentSecret);
+        await node.CreateSubscriptionAsync(Created, endpoint.UrlOf(Created), authorization: "Bearer current-token", secret: CurrentSecret);
         await _shell.RunAsync($"webhook subscription cancel {Cancelled}");
         service.StartLessons(Created);
         await service.CompleteAsync(
@@ -82,7 +87,9 @@ public sealed class RestorePageTests : IDisposable
         }
         else
         {
-            Assert.Contains(Created, await StepAsync("webhook subscription import"), StringComparison.Ordinal);
+            var report = await StepAsync("webhook subscription import");
+            Assert.Contains(Created, report, StringComparison.Ordinal);
+            Assert.DoesNotContain("secrets again", report, StringComparison.Ordinal);
         }
 
         await service.Database.ExecuteAsync(Block("restore.md", "INSERT").Replace(
@@ -105,6 +112,13 @@ public sealed class RestorePageTests : IDisposable
         await Eventually.TrueAsync(() => Missing().Count == 0, () => $"every lesson arrives; missing: {string.Join(", ", Missing())}\n{node.Output}", seconds: 60);
         Assert.DoesNotContain(endpoint.All.Skip(before), post => post.Subscription is "former-url" or "former-customer" || post.WebhookId == Erased);
         Assert.All(endpoint.All.Where(post => post.Subscription == Unchanged), post => Assert.Equal("Bearer their-token", post.Headers["Authorization"]));
+        // After a lost volume, the export is empty and has no secrets to restore.
+        Assert.All(endpoint.All.Where(post => !isVolumeLost && post.Subscription is Moved or Created), post =>
+        {
+            var timestamp = long.Parse(post.Headers["webhook-timestamp"], CultureInfo.InvariantCulture);
+            Assert.Contains(WebhookSignature.Sign([new Secret(CurrentSecret)], post.WebhookId, timestamp, post.Body), post.Headers["webhook-signature"].Split(' '));
+            Assert.Equal("Bearer current-token", post.Headers["Authorization"]);
+        });
 
         List<string> Missing() =>
         [

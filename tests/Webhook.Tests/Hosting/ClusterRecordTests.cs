@@ -114,6 +114,17 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void A_pause_a_restored_rotation_and_the_settings_query_have_manifests_that_version_070_does_not_read()
+    {
+        var (secret, previous) = (new Secret("CfDJ8-new") { IsEncrypted = true }, new Secret("CfDJ8-old") { IsEncrypted = true });
+        var settings = new SubscriptionSettings("https://example.com", null, 1, secret, previous, At) { Headers = HeaderCollection.None.With("X-Api-Key", secret) };
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, SettingsChange.None with { SigningSecret = secret, PreviousSecret = previous }, null));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new CreateSubscription(Id, SettingsChange.None with { CallbackUrl = "https://example.com", Pause = true }, null));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new GetSettings(Id));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new StoredSettings(settings, Phase.Paused));
+    }
+
+    [Fact]
     public void Newer_optional_fields_are_serialized_when_set()
     {
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");

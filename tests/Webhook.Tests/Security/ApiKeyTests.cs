@@ -154,7 +154,7 @@ public sealed class ApiKeyTests
 
         var tags = paths.EnumerateObject().SelectMany(path => path.Value.EnumerateObject().SelectMany(call => call.Value.GetProperty("tags").EnumerateArray().Select(tag => (Tag: tag.GetString(), path.Name))));
         Assert.Equal(["/v1/mail/test"], tags.Where(call => call.Tag == "Mail").Select(call => call.Name));
-        Assert.All(tags.Where(call => call.Tag == "Subscriptions"), call => Assert.Matches("^/v1/(subscriptions|export$)", call.Name));
+        Assert.All(tags.Where(call => call.Tag == "Subscriptions"), call => Assert.Matches("^/v1/(subscriptions|export(/secrets)?$)", call.Name));
     }
 
     private static async Task<HttpStatusCode> PutAsync(ApiNode node, string? key)

@@ -27,6 +27,8 @@ public static class SubscriptionMessages
         Creation("cn3").OnlyIf<CreateSubscription>(put => put.Change.OAuth.IsGiven),
         Put("cp5").OnlyIf<PutSubscription>(SetsAudience),
         Creation("cn4").OnlyIf<CreateSubscription>(SetsAudience),
+        Put("cp6").OnlyIf<PutSubscription>(HasFieldsAddedIn080),
+        Creation("cn5").OnlyIf<CreateSubscription>(HasFieldsAddedIn080),
         RecordFormat.Of("cc1", SubscriptionMessagesJson.Default.CancelSubscription),
         RecordFormat.Of("ch1", SubscriptionMessagesJson.Default.PauseSubscription),
         RecordFormat.Of("cr1", SubscriptionMessagesJson.Default.ResumeSubscription),
@@ -59,6 +61,8 @@ public static class SubscriptionMessages
             "ci1", SubscriptionMessagesJson.Default.PutDto, PutDto.From,
             static shape => new AcceptInvitation(shape.SubscriptionId, shape.Change)),
         RecordFormat.Of("qs1", SubscriptionMessagesJson.Default.GetSubscription),
+        RecordFormat.Of("qt1", SubscriptionMessagesJson.Default.GetSettings),
+        RecordFormat.Of("au1", SubscriptionMessagesJson.Default.StoredSettings),
         RecordFormat.Of("qh1", SubscriptionMessagesJson.Default.GetHeldEvents),
         // compat: 0.3
         // 0.3.0 would ignore the learner filter and return all events, which would then be erased.
@@ -112,6 +116,10 @@ public static class SubscriptionMessages
     // compat: 0.5
     /// <summary>Whether the change sets an OAuth audience, which 0.5.0 would ignore while reporting success.</summary>
     private static bool SetsAudience(PutSubscription put) => !string.IsNullOrWhiteSpace(put.Change.OAuth.Value?.Audience.Value);
+
+    // compat: 0.7
+    /// <summary>Whether the change includes fields that 0.7.0 would ignore while reporting success.</summary>
+    private static bool HasFieldsAddedIn080(PutSubscription put) => put.Change is { Pause: true } or { PreviousSecret: not null };
 
     private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutDto>(
         manifest, SubscriptionMessagesJson.Default.PutDto, PutDto.From, static shape => shape.ToCommand());

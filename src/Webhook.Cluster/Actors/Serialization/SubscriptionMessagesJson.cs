@@ -58,6 +58,8 @@ internal sealed record PutDto(SettingsChange Change, bool Discard, string Subscr
 [JsonSerializable(typeof(CheckEndpoint))]
 [JsonSerializable(typeof(EndpointChecked))]
 [JsonSerializable(typeof(GetSubscription))]
+[JsonSerializable(typeof(GetSettings))]
+[JsonSerializable(typeof(StoredSettings))]
 [JsonSerializable(typeof(GetHeldEvents))]
 [JsonSerializable(typeof(GetEvent))]
 [JsonSerializable(typeof(GetGenerationStart))]

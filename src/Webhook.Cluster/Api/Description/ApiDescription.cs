@@ -62,6 +62,7 @@ internal static class ApiDescription
     {
         ["PutSubscription"] = """{ "callback_url": "https://example.com/webhooks", "authorization": "Bearer their-token" }""",
         ["ValidateSettings"] = """{ "callback_url": "https://example.com/webhooks" }""",
+        ["DryRunSettings"] = """{ "callback_url": "https://example.com/webhooks", "authorization": "Bearer <token>" }""",
         ["PreviewTransformation"] = """{ "transformation": "{learner: user.id, score: score_percent || `0`}" }""",
         ["CreateLink"] = """{ "valid_for": "7.00:00:00" }""",
         ["VerifyContact"] = """{ "email": "webhooks@example.com" }""",
@@ -241,7 +242,7 @@ internal static class ApiDescription
     private static string GetTag(string path) => path.Split('/') switch
     {
         [_, _, "erasures" or "learners", ..] or [_, _, "subscriptions", _, "events" or "replay" or "drop", ..] => "Events",
-        [_, _, "export"] => "Subscriptions",
+        [_, _, "export", ..] => "Subscriptions",
         [_, _, var resource, ..] => Tags.Keys.Single(tag => tag.Equals(resource, StringComparison.OrdinalIgnoreCase)),
         _ => throw new ArgumentException($"{path} has no tag.", nameof(path)),
     };

@@ -1,21 +1,37 @@
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary><c>GET /v1/export</c>: the settings of all subscriptions.</summary>
+/// <summary><c>/v1/export</c>: the settings of all subscriptions.</summary>
 internal static class ExportEndpoint
 {
-    public static void Map(IEndpointRouteBuilder routes) =>
+    public static void Map(IEndpointRouteBuilder routes)
+    {
         routes.MapGet("", ExportAsync)
             .WithName("ExportSubscriptions").WithSummary("Export subscriptions")
             .WithDescription("Returns a page of subscriptions with their settings, but without secrets.")
             .Produces<ExportPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+        // A POST is never cached, and appears in the node's log, which outlasts a restore of the audit log.
+        routes.MapPost("/secrets", ExportWithSecretsAsync)
+            .WithName("ExportSubscriptionsWithSecrets").Requires(Operation.ExportSecrets)
+            .WithSummary("Export subscriptions with secrets")
+            .WithDescription(
+                "Returns a page of subscriptions with their settings and `encrypted_secrets`, which a `PUT` accepts for the same "
+                    + "subscription. Only a cluster with the same encryption keys can decrypt them. Each request is audited.")
+            .Produces<ExportPage>().ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+    }
 
     private static async Task<IResult> ExportAsync(
         SubscriptionExporter exporter, CancellationToken cancellation, string? after = null) =>
-        after is not null && Ids.CheckAnySubscriptionId(after) is { } error
-            ? Problem.Invalid("after", error)
-            : Results.Ok(await exporter.PageAsync(after ?? "", cancellation));
+        CheckCursor(after) ?? Results.Ok(await exporter.PageAsync(after ?? "", withSecrets: false, cancellation));
+
+    private static async Task<IResult> ExportWithSecretsAsync(
+        Caller caller, SubscriptionOperations operations, CancellationToken cancellation, string? after = null) =>
+        CheckCursor(after) ?? ApiResults.From(await operations.ExportWithSecretsAsync(caller, after ?? "", cancellation));
+
+    private static IResult? CheckCursor(string? after) =>
+        after is not null && Ids.CheckAnySubscriptionId(after) is { } error ? Problem.Invalid("after", error) : null;
 }

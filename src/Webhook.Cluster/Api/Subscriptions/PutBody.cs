@@ -25,6 +25,10 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// OAuth 2.0 client credentials. Each request then carries an access token instead of a fixed <c>Authorization</c> value. Setting
 /// either <c>oauth</c> or <c>authorization</c> removes the other.
 /// </param>
+/// <param name="EncryptedSecrets">The subscription's <c>encrypted_secrets</c> from an export with secrets, to restore.</param>
+/// <param name="Pause">
+/// Set to true to pause the subscription in the same step, so that nothing is delivered in between. False does not end a pause.
+/// </param>
 internal sealed record PutBody(
     string? CallbackUrl = null,
     string? Authorization = null,
@@ -33,7 +37,9 @@ internal sealed record PutBody(
     IReadOnlyDictionary<string, string?>? Headers = null,
     string? Transformation = null,
     string? ContactEmail = null,
-    [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null)
+    [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null,
+    IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
+    bool? Pause = null)
 {
     private const string ExpectedString = "Expected a valid Unicode string, or null.";
 
@@ -48,6 +54,8 @@ internal sealed record PutBody(
         ["transformation"] = (change, value) => change with { Transformation = ReadText(value) },
         ["contact_email"] = (change, value) => change with { ContactEmail = ReadText(value) },
         ["oauth"] = (change, value) => change with { OAuth = ReadOAuth(value) },
+        ["encrypted_secrets"] = (change, value) => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
+        ["pause"] = (change, value) => change with { Pause = ReadFlag(value) },
     };
 
     /// <summary>The allowed field names.</summary>
@@ -102,6 +110,24 @@ internal sealed record PutBody(
         return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) ? number
             : ReadText(value, error) is null ? null
             : throw new FormatException(error);
+    }
+
+    private static bool ReadFlag(JsonElement value) => value.ValueKind switch
+    {
+        JsonValueKind.True => true,
+        JsonValueKind.False or JsonValueKind.Null => false,
+        _ => throw new FormatException("Expected true or false."),
+    };
+
+    private static Dictionary<string, string?>? ReadEncryptedSecrets(JsonElement value)
+    {
+        const string error = "Expected an object of strings, as in an export with secrets.";
+        return value.ValueKind switch
+        {
+            JsonValueKind.Object => value.EnumerateObject().ToDictionary(f => f.Name, f => ReadText(f.Value, error)),
+            JsonValueKind.Null => null,
+            _ => throw new FormatException(error),
+        };
     }
 
     private static HeaderCollection? ReadHeaders(JsonElement value)

@@ -3,7 +3,6 @@ using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Domain;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
@@ -28,6 +27,14 @@ internal static class SettingsEndpoints
             .WithDescription("Checks the values in the body of a `PUT`. Nothing is saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces(StatusCodes.Status204NoContent)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
+        routes.MapPost("/{id}/dry-run", DryRunAsync)
+            .WithName("DryRunSettings").Requires(Operation.Preview)
+            .WithSummary("Validate settings and get their warnings")
+            .WithDescription(
+                "Checks the values in the body of a `PUT`, and returns the `warning` that the `PUT` would return. Nothing is "
+                    + "saved, and the subscription need not exist.")
+            .Accepts<PutBody>("application/json").Produces<SettingsDryRun>()
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapPost("/{id}/preview", PreviewAsync)
             .WithName("PreviewTransformation").Requires(Operation.Preview)
             .WithSummary("Preview a payload transformation")
@@ -41,11 +48,16 @@ internal static class SettingsEndpoints
         string id, Caller caller, SubscriptionOperations operations, CancellationToken cancellation) =>
         ApiResults.From(await operations.RotateSecretAsync(caller, id, cancellation));
 
-    private static async Task<IResult> ValidateAsync(string id, HttpContext context, DeliveryPolicy policy)
+    private static async Task<IResult> ValidateAsync(string id, HttpContext context, SettingsWriter settings)
     {
         var (change, problem) = await PutBody.ReadAsync(id, context);
-        return problem
-            ?? (SettingsWriter.Validate(change, policy) is { } rejection ? Problem.From(rejection) : Results.NoContent());
+        return problem ?? (settings.Validate(id, change) is { } rejection ? Problem.From(rejection) : Results.NoContent());
+    }
+
+    private static async Task<IResult> DryRunAsync(string id, HttpContext context, SettingsWriter settings)
+    {
+        var (change, problem) = await PutBody.ReadAsync(id, context);
+        return problem ?? ApiResults.From(await settings.DryRunAsync(id, change, context.RequestAborted));
     }
 
     private static async Task<IResult> PreviewAsync(string id, HttpContext context, Caller caller, EventOperations events)

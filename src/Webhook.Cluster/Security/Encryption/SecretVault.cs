@@ -17,6 +17,9 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     /// <summary>The Data Protection purpose. Must never change, because decryption depends on it.</summary>
     private const string Purpose = "Webhook.Subscriptions.Secret";
 
+    /// <summary>Follows <see cref="Purpose"/> for the secrets in exports. Must never change either.</summary>
+    private const string ExportPurpose = "Webhook.Subscriptions.Export";
+
     /// <summary>
     /// The minimum time between key ring reloads. Without it, every delivery with an undecryptable secret would cause a reload.
     /// </summary>
@@ -35,24 +38,25 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
     /// <exception cref="CryptographicException">
     /// The encryption key is unavailable, or the ciphertext was tampered with.
     /// </exception>
-    public Secret Decrypt(Secret secret)
-    {
-        if (!secret.IsEncrypted)
-        {
-            return secret;
-        }
+    public Secret Decrypt(Secret secret) => secret.IsEncrypted ? Unprotect(secret.Value, static stored => stored) : secret;
 
-        var protector = Protector();
-        try
-        {
-            return new Secret(protector.Unprotect(secret.Value));
-        }
-        catch (CryptographicException) when (Reload(protector) is not null)
-        {
-            // Since the key ring was loaded, another node may have created the key, or an operator may have restored it.
-            return new Secret(Protector().Unprotect(secret.Value));
-        }
+    /// <summary>
+    /// Encrypts a secret for an export. The ciphertext is valid only for this subscription and field, so editing an export cannot
+    /// give one customer's secret to another, or send a signing secret as a header.
+    /// </summary>
+    /// <exception cref="CryptographicException">The secret cannot be decrypted, or the key ring cannot be read.</exception>
+    public string Export(Secret secret, string subscription, string field)
+    {
+        var plaintext = Decrypt(secret).Value;
+        return ForExport(Protector(), subscription, field).Protect(plaintext);
     }
+
+    /// <summary>Decrypts the result of <see cref="Export"/>.</summary>
+    /// <exception cref="CryptographicException">
+    /// The encryption key is unavailable, or the text is damaged or belongs to another subscription or field.
+    /// </exception>
+    public Secret Import(string exported, string subscription, string field) =>
+        Unprotect(exported, stored => ForExport(stored, subscription, field));
 
     /// <summary>
     /// Re-encrypts <paramref name="secret"/> with the newest key, which changes its ciphertext. Returns the secret unchanged if
@@ -86,6 +90,23 @@ public sealed class SecretVault(Func<IDataProtectionProvider> load, TimeProvider
         catch (CryptographicException)
         {
             return false;
+        }
+    }
+
+    private static IDataProtector ForExport(IDataProtector stored, string subscription, string field) =>
+        stored.CreateProtector(ExportPurpose, subscription, field);
+
+    private Secret Unprotect(string ciphertext, Func<IDataProtector, IDataProtector> select)
+    {
+        var protector = Protector();
+        try
+        {
+            return new Secret(select(protector).Unprotect(ciphertext));
+        }
+        catch (CryptographicException) when (Reload(protector) is not null)
+        {
+            // Since the key ring was loaded, another node may have created the key, or an operator may have restored it.
+            return new Secret(select(Protector()).Unprotect(ciphertext));
         }
     }
 

@@ -20,6 +20,9 @@ public static class GeneratedClientUse
         Assert.Equal((callbackUrl, true, 2, "X-Api-Key"), (changed.Callback_url, changed.Authorization_set, changed.Max_in_flight, Assert.Single(changed.Headers_set)));
         await client.ValidateSettingsAsync(Id, new PutBody { Callback_url = callbackUrl });
         Assert.Equal(callbackUrl, Assert.Single((await client.ExportSubscriptionsAsync(null)).Subscriptions, s => s.Id == Id).Callback_url);
+        var secrets = Assert.Single((await client.ExportSubscriptionsWithSecretsAsync(null)).Subscriptions, s => s.Id == Id).Encrypted_secrets;
+        Assert.Contains("authorization", secrets.Keys);
+        Assert.Empty((await client.DryRunSettingsAsync(Id, new PutBody { Encrypted_secrets = secrets })).Undecryptable_secrets);
         Assert.Contains("Sampleson", $"{(await client.PreviewTransformationAsync(Id, new PreviewBody { Transformation = "{name: user.name}" })).Result}");
 
         Assert.Equal("accepted", (await client.HandOverEventAsync(Id, "event-1", Lesson("A Sample Lesson"))).Receipt);

@@ -1,6 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
@@ -40,7 +42,7 @@ internal sealed class DevelopmentCertificates : IDisposable
     /// <exception cref="CryptographicException">The password does not match the existing CA.</exception>
     public static DevelopmentCertificates Open(string folder, string? password = null, int keyBits = 3072)
     {
-        Directory.CreateDirectory(folder);
+        DurableFiles.CreateFolder(folder);
         var key = PathOf(folder, Name);
         if (File.Exists(key))
         {
@@ -55,8 +57,9 @@ internal sealed class DevelopmentCertificates : IDisposable
         var now = DateTimeOffset.UtcNow;
         var authority = new DevelopmentCertificates(
             folder, password, keyBits, request.CreateSelfSigned(now.AddHours(-1), now.AddYears(2)));
-        WritePrivateFile(key, authority._certificate.Export(X509ContentType.Pkcs12, password));
-        File.WriteAllText(authority.CertificatePath, authority._certificate.ExportCertificatePem());
+        // The key comes last, because its file marks the CA as complete.
+        DurableFiles.Write(authority.CertificatePath, Encoding.ASCII.GetBytes(authority._certificate.ExportCertificatePem()));
+        DurableFiles.Write(key, authority._certificate.Export(X509ContentType.Pkcs12, password), ownerOnly: true);
         return authority;
     }
 
@@ -92,7 +95,7 @@ internal sealed class DevelopmentCertificates : IDisposable
             RandomNumberGenerator.GetBytes(SerialBytes));
         using var withKey = issued.CopyWithPrivateKey(rsa);
         var path = PathOf(_folder, name);
-        WritePrivateFile(path, withKey.Export(X509ContentType.Pkcs12, _password));
+        DurableFiles.Write(path, withKey.Export(X509ContentType.Pkcs12, _password), ownerOnly: true);
         return path;
     }
 
@@ -100,18 +103,4 @@ internal sealed class DevelopmentCertificates : IDisposable
 
     private static CertificateRequest CreateRequest(string subject, RSA key) =>
         new(subject, key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
-
-    /// <summary>Writes a private key to a file that only its owner can read.</summary>
-    private static void WritePrivateFile(string path, byte[] content)
-    {
-        File.Delete(path);
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-        {
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
-        using var file = new FileStream(path, options);
-        file.Write(content);
-    }
 }

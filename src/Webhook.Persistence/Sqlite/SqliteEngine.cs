@@ -71,7 +71,7 @@ internal sealed class SqliteEngine() : DatabaseEngine(DatabaseProvider.Sqlite, "
     {
         if (Path.GetDirectoryName(GetFilePath(connectionString)) is { } directory)
         {
-            Directory.CreateDirectory(directory);
+            DurableFiles.CreateFolder(directory);
         }
 
         var settings = new SqliteConnectionStringBuilder(connectionString) { DefaultTimeout = LockTimeout, Pooling = true };

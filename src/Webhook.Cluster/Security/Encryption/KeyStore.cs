@@ -1,6 +1,7 @@
+using System.Text;
 using System.Xml.Linq;
 using Microsoft.AspNetCore.DataProtection.Repositories;
-using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Security.Encryption;
 
@@ -19,14 +20,12 @@ internal sealed class KeyFolder(string path) : IKeyStore
     /// <summary>A file that this user may not read is returned as empty, and so counts as an unreadable key.</summary>
     public IReadOnlyList<string> ReadAll() => [.. Create().EnumerateFiles("*.xml").Select(Read)];
 
+    /// <summary>Syncs the file. Data Protection's repository does not, so a power failure could destroy the key.</summary>
     public void Add(string name, XElement key) =>
-        new FileSystemXmlRepository(Create(), NullLoggerFactory.Instance).StoreElement(key, name);
+        DurableFiles.Write(Path.Combine(Create().FullName, $"{name}.xml"), Encoding.UTF8.GetBytes($"{key}"), ownerOnly: true);
 
     /// <summary>Creates the folder, for its owner only, unless it exists.</summary>
-    public DirectoryInfo Create() =>
-        OperatingSystem.IsWindows()
-            ? Directory.CreateDirectory(path)
-            : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+    public DirectoryInfo Create() => DurableFiles.CreateFolder(path, ownerOnly: true);
 
     private static string Read(FileInfo file)
     {

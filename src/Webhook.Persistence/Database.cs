@@ -5,6 +5,8 @@ using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
@@ -39,11 +41,11 @@ public sealed class Database
             _sqliteFile = sqliteFile;
             _writeThrottle = new WriteThrottle();
             _sqliteWrites = new SqliteWriteQueue(this, WriterIdleTimeout);
-            _sqliteWipe = new SqliteWipe(_sqliteWrites);
+            _sqliteWipe = new SqliteWipe(_sqliteWrites, () => Log);
         }
         else if (engine is PostgreSqlEngine)
         {
-            _timelines = new TimelineGuard(connectionString);
+            _timelines = new TimelineGuard(connectionString, () => Log);
             Options = options.UseInterceptor(_timelines);
             _postgreSql = new PostgreSqlStatements(
                 OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString));
@@ -57,6 +59,9 @@ public sealed class Database
 
     /// <summary>The linq2db connection options.</summary>
     public DataOptions Options { get; }
+
+    /// <summary>Gets a warning when a safeguard turns itself off. Settable because the host creates its loggers later.</summary>
+    public ILogger Log { get; set; } = NullLogger.Instance;
 
     /// <summary>The queue for all SQLite writes of the journal and the snapshot store.</summary>
     internal SqliteWriteQueue SqliteWrites => _sqliteWrites ?? throw new InvalidOperationException($"{Provider} is not SQLite.");
@@ -103,8 +108,11 @@ public sealed class Database
     /// <summary>Records that <paramref name="table"/> exists and has been migrated.</summary>
     internal void MarkCreated(TableDefinition table) => _tables[table.Name] = true;
 
-    /// <summary>Creates a connection for one unit of work. The first statement opens it.</summary>
-    public DataConnection Connect() => new(Options);
+    /// <summary>
+    /// Creates a connection for one unit of work. The first statement opens it. Write only in a transaction: on PostgreSQL, a
+    /// statement outside of one is not necessarily durable.
+    /// </summary>
+    public DataConnection Connect() => Engine.Connect(Options);
 
     /// <summary>
     /// Opens a pooled Npgsql connection, bypassing linq2db. Use it immediately and for one statement, because the guard runs
@@ -199,7 +207,10 @@ public sealed class Database
             ? DatabaseRetry.RunAsync(_ => TransactAsync(work, cancellationToken), timeout, cancellationToken)
             : _writeThrottle.RunAsync(() => TransactAsync(work, cancellationToken));
 
-    /// <summary>Runs one idempotent statement in autocommit mode, retrying on transient errors.</summary>
+    /// <summary>
+    /// Runs one idempotent statement in autocommit mode, retrying on transient errors. Meant for MySQL; a write on
+    /// PostgreSQL needs a transaction to be durable.
+    /// </summary>
     /// <exception cref="DbException">The database returned an error or is unavailable.</exception>
     public Task ExecuteAsync(string statement, DataParameter[] values, CancellationToken cancellationToken = default) =>
         DatabaseRetry.RunAsync(

@@ -124,6 +124,8 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Creates the interceptor for all connections of one <see cref="Database"/>.</summary>
     internal abstract IInterceptor CreateInterceptor();
 
+    internal virtual DataConnection Connect(DataOptions options) => new(options);
+
     internal abstract DbConnection CreateUnpooledConnection(string connectionString);
 
     /// <summary>The total time for a statement, including retries.</summary>

@@ -60,6 +60,8 @@ public static class DatabaseFault
             OlderTimelineException =>
                 "the server is on an older timeline than this node has already used, as a former primary is after a failover; "
                     + "fence that server, or restart the nodes after a deliberate restore",
+            UnconfirmedCommitException =>
+                "the synchronous standby did not confirm a commit; start the standby, or correct synchronous_standby_names",
             SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),

@@ -159,6 +159,7 @@ public static partial class Node
         var node = builder.Build();
         LogSettings(node.Logger, builder.Configuration, warnings);
         file?.Log(node.Logger);
+        database.Log = node.Services.GetRequiredService<ILogger<Database>>();
         node.UseWebhookPipeline();
         node.MapWebhookApi();
         node.MapWebhookDashboard();

@@ -24,12 +24,6 @@ internal sealed class JournalTable(Database database)
         """;
 
     /// <summary>
-    /// Disables sequential scans for the current transaction. While the table is small, the planner would choose a sequential
-    /// scan per record and keep that plan as the table grows.
-    /// </summary>
-    private const string DisableSeqScan = "SELECT set_config('enable_seqscan', 'off', true)";
-
-    /// <summary>
     /// Counts the records that the same writer has already inserted. This is an <c>UPDATE</c> because the records may exist
     /// only on the primary, and a write's commit waits for the standby.
     /// </summary>
@@ -210,6 +204,5 @@ internal sealed class JournalTable(Database database)
     private static string Text(NpgsqlDataReader reader, int column) => reader.IsDBNull(column) ? "" : reader.GetString(column);
 
     /// <summary>Runs a write statement and returns the number of affected rows.</summary>
-    private Task<int> ExecuteAsync(Func<NpgsqlBatchCommand> statement) =>
-        database.PostgreSql.ExecuteAsync(() => [new NpgsqlBatchCommand(DisableSeqScan), statement()]);
+    private Task<int> ExecuteAsync(Func<NpgsqlBatchCommand> statement) => database.PostgreSql.ExecuteAsync(() => [statement()]);
 }

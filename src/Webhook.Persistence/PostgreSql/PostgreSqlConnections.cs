@@ -5,9 +5,9 @@ using Npgsql;
 namespace Webhook.Persistence.PostgreSql;
 
 /// <summary>
-/// Configures PostgreSQL connections. As an interceptor, it sets a timeout on idle transactions: a frozen node's transaction
-/// would block the subscription's next owner and then commit when the node resumes. The timeout is set with each statement and
-/// is local to the transaction, so it also works behind a pooler.
+/// Configures PostgreSQL connections. As an interceptor, it makes every transaction durable, and sets a timeout on idle
+/// transactions: a frozen node's transaction would block the subscription's next owner and then commit when the node resumes.
+/// The settings are sent with each statement and are local to the transaction, so they also work behind a pooler.
 /// </summary>
 internal sealed class PostgreSqlConnections : CommandInterceptor
 {
@@ -30,6 +30,9 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
 
     /// <summary>The timeout must be below the split-brain resolver's <c>stable-after</c>.</summary>
     private const string SetIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = '5s';\n";
+
+    /// <summary>Follows the statement, because callers read only the first result.</summary>
+    private const string SetDurableCommit = $"\n;{PrimaryHint}SELECT {DurableCommit.Settings}";
 
     /// <summary>The total time for a statement including retries, taken from the connection string's command timeout.</summary>
     public static TimeSpan GetTimeout(string connectionString) =>
@@ -82,8 +85,9 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
 
     public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command)
     {
-        var limit = eventData.DataConnection.Transaction is null ? "" : SetIdleTimeout;
-        command.CommandText = $"{limit}{PrimaryHint}{command.CommandText}";
+        command.CommandText = eventData.DataConnection.Transaction is null
+            ? $"{PrimaryHint}{command.CommandText}"
+            : $"{SetIdleTimeout}{PrimaryHint}{command.CommandText}{SetDurableCommit}";
         TextSanitizer.Sanitize(command.Connection, command.Parameters);
         return command;
     }

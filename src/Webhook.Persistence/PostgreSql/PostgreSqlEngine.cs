@@ -92,6 +92,8 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     internal override IInterceptor CreateInterceptor() => new PostgreSqlConnections();
 
+    internal override DataConnection Connect(DataOptions options) => new DurableConnection(options);
+
     internal override DbConnection CreateUnpooledConnection(string connectionString) =>
         new NpgsqlConnection($"{PostgreSqlConnections.ApplyDefaults(connectionString)};Pooling=false");
 

@@ -14,9 +14,10 @@ public sealed class PostgreSqlStatements(
     Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots)
 {
     /// <summary>
-    /// Enables synchronous commit for the current transaction only, because a pooler shares the session with other clients.
+    /// Precedes every write. It also disables sequential scans for the transaction: while a table is small, the planner would
+    /// choose a sequential scan per record and keep that plan as the table grows.
     /// </summary>
-    private const string EnableSynchronousCommit = "SELECT set_config('synchronous_commit', 'on', true)";
+    private const string WriteSettings = $"SELECT {DurableCommit.Settings}, set_config('enable_seqscan', 'off', true)";
 
     private readonly SessionCheck _session = new();
 
@@ -26,11 +27,17 @@ public sealed class PostgreSqlStatements(
     /// <returns>The number of affected rows.</returns>
     /// <exception cref="PostgresException">The server returned an error.</exception>
     /// <exception cref="NpgsqlException">The server did not respond.</exception>
+    /// <exception cref="UnconfirmedCommitException">The synchronous standby did not respond.</exception>
     public Task<int> ExecuteAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken = default) =>
         RunAsync(
-            // A read always precedes the first write, so the session settings are known by now.
-            () => _session.IsAsyncCommit ? [new NpgsqlBatchCommand(EnableSynchronousCommit), .. statements()] : statements(),
-            batch => batch.ExecuteNonQueryAsync(cancellationToken),
+            () => [new NpgsqlBatchCommand(WriteSettings), .. statements()],
+            async batch =>
+            {
+                using var commit = new DurableCommit(batch.Connection);
+                var rows = await batch.ExecuteNonQueryAsync(cancellationToken);
+                commit.ThrowIfUnconfirmed();
+                return rows;
+            },
             cancellationToken);
 
     /// <summary>
@@ -86,8 +93,6 @@ public sealed class PostgreSqlStatements(
             batch.BatchCommands.Add(statement);
         }
 
-        var isUnconfirmed = false;
-        connection.Notice += OnNotice;
         try
         {
             if (!await _session.IsPooledAsync(connection, cancellationToken))
@@ -96,8 +101,7 @@ public sealed class PostgreSqlStatements(
                 await batch.PrepareAsync(cancellationToken);
             }
 
-            var result = await run(batch);
-            return isUnconfirmed ? throw new TimeoutException("Timed out waiting for a synchronous standby to commit.") : result;
+            return await run(batch);
         }
         catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction)
         {
@@ -105,13 +109,6 @@ public sealed class PostgreSqlStatements(
             NpgsqlConnection.ClearPool(connection);
             throw;
         }
-        finally
-        {
-            connection.Notice -= OnNotice;
-        }
-
-        // When Npgsql times out and cancels a commit that is waiting for a standby, the server only sends a warning.
-        void OnNotice(object sender, NpgsqlNoticeEventArgs e) => isUnconfirmed |= e.Notice.InvariantSeverity == "WARNING";
     }
 
     /// <summary>Acquires a slot and a connection. If the server is out of connections, waits for one of this node's.</summary>
@@ -147,14 +144,13 @@ public sealed class PostgreSqlStatements(
 
     /// <summary>
     /// Detects a connection pooler. Behind a pooler, each transaction may run in a different session, where a prepared
-    /// statement is missing or belongs to another client. Also detects <c>synchronous_commit=off</c>.
+    /// statement is missing or belongs to another client.
     /// </summary>
     private sealed class SessionCheck
     {
         private static readonly object Seen = new();
 
-        private const string Query =
-            $"{PostgreSqlConnections.PrimaryHint}SELECT pg_backend_pid(), current_setting('synchronous_commit') = 'off'";
+        private const string Query = $"{PostgreSqlConnections.PrimaryHint}SELECT pg_backend_pid()";
 
         private readonly ConditionalWeakTable<object, object> _direct = new();
 
@@ -162,9 +158,6 @@ public sealed class PostgreSqlStatements(
         /// Whether a pooler was detected. Never reset, because another pooled connection could look direct by coincidence.
         /// </summary>
         private volatile bool _isPooled;
-
-        /// <summary>Whether sessions default to <c>synchronous_commit=off</c>.</summary>
-        public bool IsAsyncCommit { get; private set; }
 
         /// <summary>
         /// Whether <paramref name="connection"/> may be behind a pooler. Queries the server once per physical connection.
@@ -178,7 +171,6 @@ public sealed class PostgreSqlStatements(
                 await using var command = new NpgsqlCommand(Query, connection);
                 await using var reader = await command.ExecuteReaderAsync(cancellationToken);
                 await reader.ReadAsync(cancellationToken);
-                IsAsyncCommit = reader.GetBoolean(1);
                 // PostgreSQL sends its real process id at session startup; a pooler sends a made-up id.
                 if (reader.GetInt32(0) == connection.ProcessID)
                 {

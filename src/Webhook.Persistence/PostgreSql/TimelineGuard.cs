@@ -3,6 +3,7 @@ using System.Data.Common;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using LinqToDB.Interceptors;
+using Microsoft.Extensions.Logging;
 using Npgsql;
 
 namespace Webhook.Persistence.PostgreSql;
@@ -11,7 +12,7 @@ namespace Webhook.Persistence.PostgreSql;
 /// Keeps a node off a former primary. A promotion starts a new timeline, but the old server still calls itself a primary when it
 /// restarts. Every connection is therefore checked against the newest timeline that this node has seen.
 /// </summary>
-internal sealed class TimelineGuard(string connectionString) : ConnectionInterceptor
+internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) : ConnectionInterceptor
 {
     /// <summary>
     /// A WAL file's name starts with the timeline. The control file has it only after the first checkpoint since the promotion.
@@ -28,7 +29,7 @@ internal sealed class TimelineGuard(string connectionString) : ConnectionInterce
     private readonly int _hostCount = new NpgsqlConnectionStringBuilder(connectionString).Host?.Split(',').Length ?? 1;
 
     /// <summary>Set if the server lacks or denies the functions, as some hosted services do.</summary>
-    private volatile bool _isUnsupported;
+    private bool _isUnsupported;
 
     /// <summary>The connection string, with former primaries at the end of its hosts.</summary>
     public string ConnectionString { get; private set; } = connectionString;
@@ -73,7 +74,8 @@ internal sealed class TimelineGuard(string connectionString) : ConnectionInterce
     private async ValueTask<bool> IsOlderAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
         // Npgsql keeps one such object per physical connection, so it serves as the connection's identity.
-        if (!_byPhysicalConnection.TryGetValue(connection.PostgresParameters, out var timeline) && !_isUnsupported)
+        if (!_byPhysicalConnection.TryGetValue(connection.PostgresParameters, out var timeline)
+            && !Volatile.Read(ref _isUnsupported))
         {
             timeline = await QueryAsync(connection, cancellationToken);
         }
@@ -111,7 +113,15 @@ internal sealed class TimelineGuard(string connectionString) : ConnectionInterce
             or PostgresErrorCodes.FeatureNotSupported
             or PostgresErrorCodes.ObjectNotInPrerequisiteState)
         {
-            _isUnsupported = true;
+            if (!Interlocked.Exchange(ref _isUnsupported, true))
+            {
+                log().LogWarning(
+                    "The timeline check is off, because the server rejected its query (SQLSTATE {SqlState}). After a failover, "
+                        + "this node could write to a former primary, so always fence that server. To turn the check on, let the "
+                        + "database user execute pg_control_system, pg_current_wal_lsn and pg_walfile_name, and restart the node",
+                    e.SqlState);
+            }
+
             return null;
         }
     }

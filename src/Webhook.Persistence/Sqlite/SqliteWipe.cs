@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Microsoft.Extensions.Logging;
 
 namespace Webhook.Persistence.Sqlite;
 
@@ -6,7 +7,10 @@ namespace Webhook.Persistence.Sqlite;
 /// Overwrites the remains of deleted rows in the database file and the WAL. A wipe blocks all other writes, so each is followed
 /// by a pause. Requests made during the pause share the next wipe.
 /// </summary>
-internal sealed class SqliteWipe(SqliteWriteQueue writes)
+/// <param name="writes">The file's write queue.</param>
+/// <param name="log">Gets a warning when the file has grown too large.</param>
+/// <param name="maxMebibytes">The largest file to vacuum. The default takes about a second.</param>
+internal sealed class SqliteWipe(SqliteWriteQueue writes, Func<ILogger> log, long maxMebibytes = 256)
 {
     /// <summary>The pause lasts this many times as long as the preceding wipe.</summary>
     private const int PauseFactor = 10;
@@ -19,6 +23,7 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes)
     private readonly Lock _gate = new();
     private Task _latest = Task.CompletedTask;
     private bool _isWaiting;
+    private bool _isTooLarge;
     private TimeSpan _lastDuration;
     private long _lastEndedAt;
 
@@ -53,7 +58,7 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes)
         var startedAt = Stopwatch.GetTimestamp();
         try
         {
-            await writes.RunAsync(static writer => writer.Vacuum(), CancellationToken.None);
+            await writes.RunAsync(Vacuum, CancellationToken.None);
         }
         finally
         {
@@ -61,6 +66,19 @@ internal sealed class SqliteWipe(SqliteWriteQueue writes)
         }
 
         await TruncateWalAsync();
+    }
+
+    private void Vacuum(SqliteWriter writer)
+    {
+        var wasTooLarge = _isTooLarge;
+        _isTooLarge = !writer.TryVacuum(maxMebibytes * 1024 * 1024);
+        if (_isTooLarge && !wasTooLarge)
+        {
+            log().LogWarning(
+                "The SQLite file is larger than {Limit} MiB, so the node no longer rewrites it after a deletion, and deleted "
+                    + "payloads can remain in the file. To purge them, stop the node and run VACUUM",
+                maxMebibytes);
+        }
     }
 
     private async Task TruncateWalAsync()

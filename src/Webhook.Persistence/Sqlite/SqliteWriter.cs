@@ -30,9 +30,6 @@ internal sealed class SqliteWriter : IDisposable
     /// <summary>A 32 MiB page cache keeps the index in memory; each actor has its own index pages.</summary>
     private const string Settings = "PRAGMA cache_size=-32768";
 
-    /// <summary>The largest file to vacuum, in bytes. This size takes about a second.</summary>
-    private const long MaxVacuumSize = 256 * 1024 * 1024;
-
     /// <summary>
     /// The timeout for truncating the WAL, in milliseconds. Kept short because journal writes are blocked meanwhile.
     /// </summary>
@@ -98,16 +95,17 @@ internal sealed class SqliteWriter : IDisposable
     public void DeleteUpTo(string persistenceId, long sequenceNumber) =>
         Bind(_deleteSnapshots, null, persistenceId, sequenceNumber).ExecuteNonQuery();
 
-    /// <summary>
-    /// Vacuums the file, because moving rows between pages leaves copies that survive deletion. Skips large files, which would
-    /// take too long.
-    /// </summary>
-    public void Vacuum()
+    /// <summary>Vacuums the file, because moving rows between pages leaves copies that survive deletion.</summary>
+    /// <returns>False if the file was skipped because it is larger than <paramref name="maxBytes"/>.</returns>
+    public bool TryVacuum(long maxBytes)
     {
-        if (Get("PRAGMA page_count") * Get("PRAGMA page_size") <= MaxVacuumSize)
+        if (Get("PRAGMA page_count") * Get("PRAGMA page_size") > maxBytes)
         {
-            Set("VACUUM");
+            return false;
         }
+
+        Set("VACUUM");
+        return true;
     }
 
     /// <summary>Checkpoints and truncates the WAL, which would otherwise keep deleted rows until they are overwritten.</summary>

@@ -1,7 +1,9 @@
+using System.Xml.Linq;
 using LinqToDB.Data;
 using Npgsql;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Harness.Nodes;
@@ -54,23 +56,54 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
         Assert.Contains("read-only", DatabaseFault.Describe(refusal), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Commits_are_synchronous_even_if_the_database_default_is_off()
+    [Theory]
+    [InlineData("off", "on")]
+    [InlineData("local", "on")]
+    [InlineData("remote_write", "on")]
+    [InlineData("remote_apply", "remote_apply")]
+    public async Task Every_write_commits_synchronously_even_if_the_setting_changes_in_an_open_session(string setting, string expected)
     {
-        await SetAsync("synchronous_commit = off");
-        var database = Open("Application Name=late");
-        Assert.Equal("off", await AskAsync(database, "SELECT current_setting('synchronous_commit')"));
-        await DatabaseSchema.CreateAsync(database, []);
-        await using (var administrator = database.Connect())
+        var database = Open("Maximum Pool Size=1");
+        await DatabaseSchema.CreateAsync(database, [DatabaseKeyRepository.Table, MemberTable.Definition, LinkRevocations.Definition]);
+        await new JournalTable(database).InsertAsync([new SerializedRecord("a", 1, 1, [1], "m", 1, "writer")]);
+        string[] tables = ["journal", DatabaseKeyRepository.Name, MemberTable.Definition.Name, LinkRevocations.Definition.Name];
+        await ExecuteAsync("CREATE TABLE commits (name text, setting text)");
+        await ExecuteAsync(
+            "CREATE FUNCTION note() RETURNS trigger AS $$ BEGIN INSERT INTO commits VALUES (TG_TABLE_NAME, current_setting('synchronous_commit')); RETURN NEW; END $$ LANGUAGE plpgsql");
+        foreach (var table in tables)
         {
-            // Each record keeps the setting under which it was committed.
-            await administrator.ExecuteAsync("CREATE FUNCTION note() RETURNS trigger AS $$ BEGIN NEW.manifest = current_setting('synchronous_commit'); RETURN NEW; END $$ LANGUAGE plpgsql");
-            await administrator.ExecuteAsync("CREATE TRIGGER note BEFORE INSERT ON journal FOR EACH ROW EXECUTE FUNCTION note()");
+            // A deferred trigger runs as part of the commit.
+            await ExecuteAsync($"CREATE CONSTRAINT TRIGGER note AFTER INSERT ON {table} INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()");
         }
 
-        await new JournalTable(database).InsertAsync([new SerializedRecord("a", 1, 1, [1], "m", 1, "writer")]);
-        Assert.Equal("on", await AskAsync(database, "SELECT manifest FROM journal"));
+        // Also for new sessions, because other tests clear all pools.
+        await ExecuteAsync($"ALTER DATABASE {Name} SET synchronous_commit = {setting}");
+        await ExecuteAsync($"SET synchronous_commit = {setting}");
+        await new JournalTable(database).InsertAsync([new SerializedRecord("a", 2, 1, [1], "m", 1, "writer")]);
+        new DatabaseKeyRepository(database, _ => null).Add("key-1", new XElement("key"));
+        Assert.True(await new MemberTable(database).ClaimAsync("node", "process", [], bootstraps: true, CancellationToken.None));
+        using var links = new LinkRevocations(database, TimeProvider.System);
+        await links.RevokeAsync("a", CancellationToken.None);
+
+        var commits = await database.ReadAsync(connection => connection.QueryToListAsync<string>("SELECT name || ' ' || setting FROM commits"));
+        Assert.Equal(tables.Select(table => $"{table} {expected}"), commits);
+        Assert.Equal(setting, await AskAsync(database, "SHOW synchronous_commit"));
+
+        Task ExecuteAsync(string statement) => database.ExecuteAsync(statement, []);
     }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData(";")]
+    [InlineData(" -- a comment")]
+    public async Task Settings_of_a_transaction_do_not_change_the_results_of_its_statements(string ending) =>
+        await Open().WriteAsync(async connection =>
+        {
+            await connection.ExecuteAsync($"CREATE TABLE numbers (n int){ending}");
+            Assert.Equal(2, await connection.ExecuteAsync($"INSERT INTO numbers VALUES (1), (2){ending}"));
+            Assert.Equal([1, 2], await connection.QueryToListAsync<int>($"SELECT n FROM numbers ORDER BY n{ending}"));
+            Assert.Null(await connection.ExecuteAsync<string>($"SELECT n::text FROM numbers WHERE n = 3{ending}"));
+        });
 
     [Fact]
     public async Task Non_UTF8_database_stores_all_rows_with_host_names_in_Punycode()

@@ -1,5 +1,7 @@
+using System.Xml.Linq;
 using LinqToDB.Data;
 using Npgsql;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
@@ -64,6 +66,36 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task No_write_succeeds_without_the_synchronous_standby_whatever_the_server_defaults_to()
+    {
+        var keys = new DatabaseKeyRepository(Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=1")), _ => null);
+        keys.ReadAll();
+        await SetAsync("synchronous_standby_names", "nobody");
+        // A busy server takes a moment to apply that setting.
+        var last = 0;
+        var probe = Task.CompletedTask;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                probe = probe.IsCompleted ? _table.InsertAsync([Row("probe", ++last)]) : probe;
+                return await EndAsync("wait_event = 'SyncRep'", "pg_cancel_backend") == 1;
+            },
+            "the commit waits");
+        await AssertUnconfirmedAsync(probe);
+
+        await SetAsync("synchronous_commit", "local");
+        await SetAsync("client_min_messages", "error");
+        var hurried = Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=1"));
+        await Task.WhenAll(
+            AssertUnconfirmedAsync(new JournalTable(hurried).InsertAsync([Row("a", 1)])),
+            AssertUnconfirmedAsync(hurried.WriteAsync(connection => connection.ExecuteAsync("DELETE FROM journal WHERE persistence_id = 'probe'"))),
+            AssertUnconfirmedAsync(Task.Run(() => keys.Add("key-1", new XElement("key")))));
+
+        static async Task AssertUnconfirmedAsync(Task write) => Assert.Contains(
+            "standby", DatabaseFault.Describe(await Assert.ThrowsAsync<UnconfirmedCommitException>(() => write)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Retried_write_fails_if_another_writer_got_there_first()
     {
         await using var administration = await OpenAsync();
@@ -117,6 +149,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         await using var same = pooled.Connect();
         Assert.Equal(0, await same.ExecuteAsync<long>("SELECT count(*) FROM pg_prepared_statements"));
         Assert.Equal("0", await same.ExecuteAsync<string>("SHOW idle_in_transaction_session_timeout"));
+        Assert.Equal("notice", await same.ExecuteAsync<string>("SHOW client_min_messages"));
         Assert.Equal([1L, 2, 3, 4], await NumbersAsync("a"));
     }
 
@@ -145,10 +178,10 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     }
 
     /// <summary>Terminates the node sessions that match <paramref name="condition"/> and returns their count.</summary>
-    private async Task<long> EndAsync(string condition)
+    private async Task<long> EndAsync(string condition, string function = "pg_terminate_backend")
     {
         await using var connection = await OpenAsync();
-        return (long)(await ExecuteAsync(connection, $"SELECT count(pg_terminate_backend(pid)) FROM pg_stat_activity WHERE application_name = 'webhook' AND {condition}"))!;
+        return (long)(await ExecuteAsync(connection, $"SELECT count({function}(pid)) FROM pg_stat_activity WHERE application_name = 'webhook' AND {condition}"))!;
     }
 
     private async Task SetAsync(string setting, string value)

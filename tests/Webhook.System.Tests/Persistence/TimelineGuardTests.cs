@@ -79,11 +79,15 @@ public sealed class TimelineGuardTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_role_that_may_not_read_the_timeline_can_still_use_the_database()
+    public async Task A_role_that_may_not_read_the_timeline_can_still_use_the_database_and_is_warned_once()
     {
         await Open(_first.ConnectionString).ExecuteAsync(
             "CREATE ROLE limited LOGIN PASSWORD 'limited'; GRANT SELECT ON journal TO limited; REVOKE EXECUTE ON FUNCTION pg_control_system FROM PUBLIC", []);
-        Assert.Empty(await ReadAsync(Open(new NpgsqlConnectionStringBuilder(_first.ConnectionString) { Username = "limited", Password = "limited" }.ToString())));
+        using var log = new LogLines();
+        var database = Open(new NpgsqlConnectionStringBuilder(_first.ConnectionString) { Username = "limited", Password = "limited" }.ToString());
+        database.Log = log;
+        Assert.All(await Task.WhenAll(ReadAsync(database), ReadAsync(database), ReadAsync(database)), Assert.Empty);
+        Assert.Contains("pg_control_system", Assert.Single(log), StringComparison.Ordinal);
     }
 
     private static void AssertFenced(Exception failure) => Assert.Contains("fence", DatabaseFault.Describe(failure), StringComparison.Ordinal);

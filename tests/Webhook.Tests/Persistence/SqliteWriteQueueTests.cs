@@ -32,6 +32,18 @@ public sealed class SqliteWriteQueueTests : IDisposable
 
     public void Dispose() => _folder.Dispose();
 
+    [Theory]
+    [InlineData(1, 0)]
+    [InlineData(0, 1)]
+    public async Task Wipe_warns_once_if_the_file_is_too_large_to_rewrite(long maxMebibytes, int warnings)
+    {
+        using var log = new LogLines();
+        var wipe = new SqliteWipe(_writes, () => log, maxMebibytes);
+        await wipe.RunAsync();
+        await wipe.RunAsync();
+        Assert.Equal(warnings, log.Count(line => line.Contains("VACUUM", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task Records_are_written_before_snapshots_and_each_queue_keeps_its_order()
     {

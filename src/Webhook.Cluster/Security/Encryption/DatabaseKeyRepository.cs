@@ -63,7 +63,9 @@ internal sealed class DatabaseKeyRepository(Database database, Func<IReadOnlyLis
     {
         using var connection = Connect();
         var record = KeyRecord.Create(name, key);
+        using var transaction = connection.BeginTransaction();
         connection.Insert(record);
+        transaction.Commit();
         _known[name] = record;
     }
 

@@ -9,10 +9,17 @@ public static class Ids
     /// </summary>
     public const string Operations = "_operations";
 
+    /// <summary>The name of an actor in each of Akka's shards. As a subscription id, it stops a shard on older nodes.</summary>
+    internal const string ShardStore = "RememberEntitiesStore";
+
     /// <summary>Validates a customer's subscription id. Returns an error message, or null if the id is valid.</summary>
-    public static string? CheckSubscriptionId(string? id) => id == Operations
-        ? "This id is reserved for operator notifications and accepts no lesson events. Use a customer's subscription id."
-        : Check(id, "._-", allowLeading: false);
+    public static string? CheckSubscriptionId(string? id) => id switch
+    {
+        Operations =>
+            "This id is reserved for operator notifications and accepts no lesson events. Use a customer's subscription id.",
+        ShardStore => "This id is reserved by Akka.NET. Choose another subscription id.",
+        _ => Check(id, "._-", allowLeading: false),
+    };
 
     /// <summary>Like <see cref="CheckSubscriptionId"/>, but also allows <see cref="Operations"/>.</summary>
     internal static string? CheckAnySubscriptionId(string? id) => id == Operations ? null : CheckSubscriptionId(id);

@@ -19,7 +19,8 @@ public sealed class SubscriptionMessageExtractor : IMessageExtractor
         .. Enumerable.Range(0, Shards).Select(i => i.ToString(CultureInfo.InvariantCulture)),
     ];
 
-    public string? EntityId(object message) => (message as ISubscriptionMessage)?.SubscriptionId;
+    public string? EntityId(object message) =>
+        message is ISubscriptionMessage { SubscriptionId: { } id } ? EntityIds.FromSubscriptionId(id) : null;
 
     public object? EntityMessage(object message) => message;
 
@@ -30,5 +31,5 @@ public sealed class SubscriptionMessageExtractor : IMessageExtractor
     /// <see cref="int.MinValue"/>. Shards persist their entities, so the mapping must not change.
     /// </summary>
     public string ShardId(string entityId, object? messageHint = null) =>
-        ShardIds[Math.Abs(MurmurHash.StringHash(entityId) % Shards)];
+        ShardIds[Math.Abs(MurmurHash.StringHash(EntityIds.ToSubscriptionId(entityId)) % Shards)];
 }

@@ -16,7 +16,7 @@ internal static class SubscriptionSharding
             (system, _, _) =>
             {
                 var services = createServices(system);
-                return id => SubscriptionActor.Props(id, services);
+                return entityId => SubscriptionActor.Props(EntityIds.ToSubscriptionId(entityId), services);
             },
             new SubscriptionMessageExtractor(),
             ShardOptions());

@@ -49,7 +49,7 @@ internal sealed class DatabaseRepair(
 
         foreach (var store in damaged)
         {
-            await ReplaceSnapshotAsync(store, ShardingRecords.WriteSnapshot(members[store.StoreId]), cancellation);
+            await ReplaceSnapshotAsync(store, ShardingRecords.WriteNames(members[store.StoreId]), cancellation);
         }
 
         return damaged.ConvertAll(store => ShardingRecords.Describe(store.StoreId));

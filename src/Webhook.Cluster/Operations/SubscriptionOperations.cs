@@ -5,7 +5,6 @@ using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Operations;
@@ -55,9 +54,7 @@ internal sealed class SubscriptionOperations(
         async Task<Result<SettingsSaved>> SaveAsync()
         {
             var command = onlyNew ? new CreateSubscription(id, change, discard) : new PutSubscription(id, change, discard);
-            var stored = Ids.CheckAnySubscriptionId(id) is { } error
-                ? new CommandRejected(CommandError.Invalid, "id", error)
-                : await settings.StoreAsync(command, cancellation);
+            var stored = await settings.StoreAsync(command, cancellation);
             discarded = stored.Value?.Discarded;
             var email = !stored.IsRejected && change.ContactEmail.IsGiven
                 ? await OnContactSetAsync(caller, stored.Value.View, cancellation)

@@ -52,7 +52,7 @@ public sealed class SettingsWriter(
 
     public async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
-        var prepared = Prepare(command.SubscriptionId, command.Change);
+        var prepared = SettingsRules.CheckId(command.SubscriptionId) ?? Prepare(command.SubscriptionId, command.Change);
         if (prepared.IsRejected)
         {
             return prepared.Rejection;

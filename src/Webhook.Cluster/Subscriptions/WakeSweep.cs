@@ -81,13 +81,14 @@ internal sealed partial class WakeSweep(
     private async Task<bool> TryWakeAsync(string id, CancellationToken cancellationToken)
     {
         var shards = await region.GetAsync(cancellationToken);
-        var location = await shards.Ask<EntityLocation>(new GetEntityLocation(id, Timeout), 2 * Timeout, cancellationToken);
+        var entity = EntityIds.FromSubscriptionId(id);
+        var location = await shards.Ask<EntityLocation>(new GetEntityLocation(entity, Timeout), 2 * Timeout, cancellationToken);
         if (location.EntityRef.HasValue || !await directory.ExistsAsync(id, cancellationToken))
         {
             return false;
         }
 
-        await shards.Ask<object>(new ShardRegion.StartEntity(id), Timeout, cancellationToken);
+        await shards.Ask<object>(new ShardRegion.StartEntity(entity), Timeout, cancellationToken);
         return true;
     }
 

@@ -27,7 +27,10 @@ internal static class SettingsChangeRules
             return Decision.Rejected(CommandError.Exists, null, "An invitation cannot be used for an id that has ever existed.");
         }
 
-        if (SettingsRules.Check(command.Change, policy.AllowHttp, isNew: !state.IsActive) is { } error)
+        // compat: 0.7
+        // An older node forwards a request with a reserved id.
+        if ((SettingsRules.CheckId(command.SubscriptionId)
+            ?? SettingsRules.Check(command.Change, policy.AllowHttp, isNew: !state.IsActive)) is { } error)
         {
             return new Decision([], new CommandReply.Direct(error));
         }

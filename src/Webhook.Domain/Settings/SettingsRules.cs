@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text;
 using System.Text.RegularExpressions;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -51,6 +52,10 @@ public static partial class SettingsRules
     /// <summary>Matches a URL that follows other text, such as an HTTP method or another URL.</summary>
     [GeneratedRegex(@"\s\W*https?://", RegexOptions.IgnoreCase)]
     private static partial Regex TextBeforeUrl { get; }
+
+    /// <summary>Returns why no subscription can have this id, or null.</summary>
+    public static CommandRejected? CheckId(string id) =>
+        Ids.CheckAnySubscriptionId(id) is { } error ? Invalid("id", error) : null;
 
     /// <summary>
     /// Trims the spaces, line breaks and invisible characters that pasting or reading from a file adds to values.

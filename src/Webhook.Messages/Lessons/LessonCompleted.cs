@@ -3,6 +3,7 @@ namespace Webhook.Messages;
 /// <summary>The event that a learner completed a lesson, addressed to one subscription.</summary>
 /// <param name="SubscriptionId">
 /// The customer's subscription id: 1–128 characters of <c>A–Z a–z 0–9 . _ -</c>, starting with a letter or digit.
+/// <c>RememberEntitiesStore</c> is reserved.
 /// </param>
 /// <param name="EventId">
 /// The idempotency key, chosen by the sender: 1–128 characters of <c>A–Z a–z 0–9 _ : -</c>. Resending an event with the same id

@@ -19,6 +19,9 @@ internal static class ShardingRecords
     private const string ShardPrefix = $"/sharding/{SubscriptionMessageExtractor.TypeName}Shard/";
     private const string CoordinatorSnapshot = "SS";
     private const string ShardSnapshot = "CA";
+    private const string EntitiesStarted = "CE";
+    private const string EntitiesStopped = "CF";
+    private const string StartEntity = "EA";
     private const int StringSerializerId = 17;
 
     /// <summary>The Protocol Buffers tag of a string in field 1.</summary>
@@ -46,13 +49,27 @@ internal static class ShardingRecords
 
     /// <summary>Whether the store can replay this record.</summary>
     public static bool IsRecord(string storeId, int serializerId, string manifest, byte[] content) =>
-        storeId != CoordinatorId ? manifest is "CE" or "CF" && CanRead(serializerId, manifest, content)
+        storeId != CoordinatorId ? manifest is EntitiesStarted or EntitiesStopped && CanRead(serializerId, manifest, content)
         : serializerId == StringSerializerId
             ? manifest is "S" or "System.String, System.Private.CoreLib" && Shards.Contains(Encoding.UTF8.GetString(content))
         : manifest == "SM" && CanRead(serializerId, manifest, content);
 
-    /// <summary>Serializes a snapshot that lists shards or subscriptions. Akka's own snapshot types are internal.</summary>
-    public static byte[] WriteSnapshot(IEnumerable<string> names)
+    /// <summary>Whether a snapshot, record or message consists of subscription ids, for <see cref="ReadNames"/>.</summary>
+    public static bool ListsEntities(string manifest) =>
+        manifest is ShardSnapshot or EntitiesStarted or EntitiesStopped or StartEntity;
+
+    /// <exception cref="IOException">The content is not a list of names.</exception>
+    public static IEnumerable<string> ReadNames(byte[] content)
+    {
+        using var reader = new BinaryReader(new MemoryStream(content));
+        while (reader.BaseStream.Position < content.Length)
+        {
+            yield return reader.ReadByte() == NameTag ? reader.ReadString() : throw new IOException("The list is corrupt.");
+        }
+    }
+
+    /// <summary>Serializes a list of shards or subscriptions, such as a snapshot. Akka's own types are internal.</summary>
+    public static byte[] WriteNames(IEnumerable<string> names)
     {
         using var bytes = new MemoryStream();
         using var writer = new BinaryWriter(bytes);

@@ -79,6 +79,9 @@ public sealed class PayloadProperties
     [InlineData(null, false, false)]
     [InlineData("é", false, false)]
     [InlineData("a b", false, false)]
+    [InlineData("RememberEntitiesStore", false, true)]
+    [InlineData("rememberentitiesstore", true, true)]
+    [InlineData("HandOffStopper~", false, false)]
     [InlineData("a\n", false, false)]
     public void Ids_are_checked(string? id, bool subscription, bool eventId) =>
         Assert.Equal((subscription, eventId), (Ids.CheckSubscriptionId(id) is null, Ids.CheckEventId(id) is null));

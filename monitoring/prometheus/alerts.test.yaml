@@ -132,7 +132,7 @@ tests:
         alertname: WebhookShardingStuck
         exp_alerts:
           - exp_labels: { severity: critical, instance: c }
-            exp_annotations: { summary: 'Sharding is not replying on c: some or all subscriptions have stopped.', runbook: docs/monitoring.md#webhookshardingstuck }
+            exp_annotations: { summary: 'Sharding is stuck on c: some or all subscriptions have stopped.', runbook: docs/monitoring.md#webhookshardingstuck }
 
   - interval: 30s
     input_series:

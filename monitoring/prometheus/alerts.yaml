@@ -106,7 +106,7 @@ groups:
         expr: min by (instance) (webhook_health{check="sharding"}) == 0
         labels: { severity: critical }
         annotations:
-          summary: "Sharding is not replying on {{ $labels.instance }}: some or all subscriptions have stopped."
+          summary: "Sharding is stuck on {{ $labels.instance }}: some or all subscriptions have stopped."
           runbook: docs/monitoring.md#webhookshardingstuck
 
       - alert: WebhookNodeUnreachable

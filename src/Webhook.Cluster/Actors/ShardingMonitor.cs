@@ -5,12 +5,13 @@ using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Clustering;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
-/// Checks that the shard coordinator and this node's shards reply. The node is only degraded if they don't, because its other
-/// shards may still work, and a restart would not repair their records.
+/// Checks that the shard coordinator and this node's shards reply, and that no shard keeps restarting. Otherwise the node is only
+/// degraded, because its other shards may still work, and a restart would not repair their records.
 /// </summary>
 internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider clock) : BackgroundService, IHealthCheck
 {
@@ -22,17 +23,20 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
     /// <summary>Longer than the three seconds for which a region waits for its shards.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(4);
 
-    private volatile IReadOnlyList<string> _stuck = [];
+    private volatile IReadOnlyList<string> _silent = [];
+    private volatile IReadOnlyList<string> _restarting = [];
 
     public Task<HealthCheckResult> CheckHealthAsync(HealthCheckContext context, CancellationToken cancellationToken = default) =>
         Task.FromResult(
-            _stuck is { Count: > 0 } stuck
+            _silent is { Count: > 0 } silent
                 ? HealthCheckResult.Degraded(
-                    $"Sharding is stuck: no reply for over a minute from {string.Join(", ", stuck.Take(MaxNamed))}"
-                        + (stuck.Count > MaxNamed ? $" and {stuck.Count - MaxNamed} more" : "")
-                        + ". If the database is available, run \"database verify\" to look for corrupt sharding records, and "
-                        + "\"database repair\" to rebuild them.")
-                : HealthCheckResult.Healthy());
+                    $"Sharding is stuck: no reply for over a minute from {Join(silent)}. If the database is available, run "
+                        + "\"database verify\" to look for corrupt sharding records, and \"database repair\" to rebuild them.")
+            : _restarting is { Count: > 0 } restarting
+                ? HealthCheckResult.Degraded(
+                    $"Sharding is stuck: over a minute of repeated restarts of {Join(restarting)}. The node's log has the "
+                        + "cause, such as failing database writes.")
+            : HealthCheckResult.Healthy());
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -40,6 +44,7 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
         var cluster = Akka.Cluster.Cluster.Get(system);
         var region = await services.GetRequiredService<IRequiredActor<SubscriptionActor>>().GetAsync(stoppingToken);
         var silence = new ShardingSilence(clock);
+        var restarts = new ShardRestarts(clock);
         using var timer = new PeriodicTimer(Interval, clock);
         while (await timer.WaitForNextTickAsync(stoppingToken) && !cluster.IsTerminated)
         {
@@ -56,11 +61,24 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
                 silent.Add(Coordinator);
             }
 
-            _stuck = silence.Observe(silent, shards?.Stats.Keys.Select(NameOf) ?? []);
+            var replied = shards?.Stats.Keys.ToList() ?? [];
+            _silent = silence.Observe(silent, replied.Select(NameOf));
+            _restarting = restarts.Observe(await Task.WhenAll(replied.Select(GetIncarnationAsync)));
         }
+
+        // A shard keeps its reference when it restarts, but creates a new store.
+        async Task<(string, object?)> GetIncarnationAsync(string shard) => (
+            NameOf(shard),
+            (await IdentifyAsync(system.ActorSelection(region.Path / shard / Ids.ShardStore), stoppingToken))?.Subject);
     }
 
     private static string NameOf(string shard) => $"shard {shard}";
+
+    private static string Join(IReadOnlyList<string> parts) =>
+        string.Join(", ", parts.Take(MaxNamed)) + (parts.Count > MaxNamed ? $" and {parts.Count - MaxNamed} more" : "");
+
+    private static Task<ActorIdentity?> IdentifyAsync(ActorSelection actor, CancellationToken cancellation) =>
+        TryAsync(actor.Ask<ActorIdentity>(new Identify(null), Timeout, cancellation));
 
     private static async Task<T?> TryAsync<T>(Task<T> query)
         where T : class
@@ -83,10 +101,7 @@ internal sealed class ShardingMonitor(IServiceProvider services, TimeProvider cl
     private static async Task<bool> IsCoordinatorStoreDownAsync(ActorSystem system, CancellationToken cancellation)
     {
         const string supervisor = $"{ShardingRecords.CoordinatorId}/RememberEntitiesStore";
-        return await IdentifyAsync(supervisor) is { Subject: not null }
-            && await IdentifyAsync($"{supervisor}/coordinator") is { Subject: null };
-
-        Task<ActorIdentity?> IdentifyAsync(string path) =>
-            TryAsync(system.ActorSelection(path).Ask<ActorIdentity>(new Identify(null), Timeout, cancellation));
+        return await IdentifyAsync(system.ActorSelection(supervisor), cancellation) is { Subject: not null }
+            && await IdentifyAsync(system.ActorSelection($"{supervisor}/coordinator"), cancellation) is { Subject: null };
     }
 }

@@ -1,3 +1,7 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 
@@ -7,8 +11,23 @@ public sealed class ShardingMonitorTests
 {
     /// <summary>The cases run concurrently, because each takes over a minute.</summary>
     [Fact]
-    public Task An_idle_node_with_a_corrupt_sharding_record_is_degraded_until_the_record_is_rebuilt() => Task.WhenAll(
-        DegradesAsync("/system/sharding/%", "shard coordinator"), DegradesAsync("/sharding/%", "from shard"));
+    public Task A_node_is_degraded_while_a_sharding_record_is_corrupt_or_a_shard_keeps_restarting() => Task.WhenAll(
+        DegradesAsync("/system/sharding/%", "shard coordinator"), DegradesAsync("/sharding/%", "from shard"), DegradesOnRestartsAsync());
+
+    private static async Task DegradesOnRestartsAsync()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("restarting", "https://example.com/hook");
+        await node.CreateSubscriptionAsync("stable", "https://example.com/hook");
+        var shard = new SubscriptionMessageExtractor().ShardId("restarting");
+        var target = node.Services.GetRequiredService<ActorSystem>()
+            .ActorSelection(node.Services.GetRequiredService<ActorRegistry>().Get<SubscriptionActor>().Path / shard / "RememberEntitiesStore");
+
+        // The shard throws when its store stops, and replies again immediately after its restart.
+        await using var crashes = new Timer(_ => target.Tell(PoisonPill.Instance), null, TimeSpan.Zero, TimeSpan.FromSeconds(2));
+        Assert.Contains($"of shard {shard}.", await node.UntilHealthAsync("restarts"), StringComparison.Ordinal);
+    }
 
     private static async Task DegradesAsync(string stores, string name)
     {

@@ -1,7 +1,9 @@
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>Tracks how long the shard coordinator and each shard have failed to reply.</summary>
-internal sealed class ShardingSilence(TimeProvider clock)
+/// <param name="clock">Measures the time between rounds.</param>
+/// <param name="memory">Replaces <see cref="Memory"/>.</param>
+internal sealed class ShardingSilence(TimeProvider clock, TimeSpan? memory = null)
 {
     /// <summary>Longer than a node failover or a hand-off.</summary>
     public static readonly TimeSpan Limit = TimeSpan.FromMinutes(1);
@@ -20,7 +22,8 @@ internal sealed class ShardingSilence(TimeProvider clock)
     public IReadOnlyList<string> Observe(IEnumerable<string> silent, IEnumerable<string> recovered)
     {
         var now = clock.GetTimestamp();
-        var expired = _misses.Where(part => clock.GetElapsedTime(part.Value.Last, now) > Memory).Select(part => part.Key);
+        var expired = _misses.Where(part => clock.GetElapsedTime(part.Value.Last, now) > (memory ?? Memory))
+            .Select(part => part.Key);
         foreach (var part in expired.Concat(recovered).ToList())
         {
             _misses.Remove(part);

@@ -26,7 +26,11 @@ public sealed class ClusterCommandTests
         Assert.Contains(await OkAsync(second, "cluster", "leader"), new[] { first.Address, second.Address });
 
         await first.CreateAsync("shown-1", "https://example.com/hook");
-        var stats = (await OkAsync(first, "cluster-sharding", "region-stats", "-r", await OkAsync(first, "cluster-sharding", "regions"))).Split('\n');
+        var region = await OkAsync(first, "cluster-sharding", "regions");
+        string[] stats = [];
+        await Eventually.TrueAsync(
+            async () => (stats = (await OkAsync(first, "cluster-sharding", "region-stats", "-r", region)).Split('\n')).Length > 2,
+            "the second node's region has registered");
         Assert.Contains(stats, l => l.StartsWith($"{first.Address} | shards: ", StringComparison.Ordinal));
         Assert.Contains(stats, l => l.StartsWith($"{second.Address} | shards: ", StringComparison.Ordinal));
         Assert.StartsWith("Count: 2 regions, ", stats[^1], StringComparison.Ordinal);

@@ -10,7 +10,7 @@ namespace Webhook.Tests;
 [AttributeUsage(AttributeTargets.Class)]
 public sealed class HasSystemTestsAttribute : Attribute;
 
-/// <summary>Marks a test that needs more than the SDK, in a class with <see cref="HasSystemTestsAttribute"/>.</summary>
+/// <summary>Marks a test that needs more than the SDK or takes long, in a class with <see cref="HasSystemTestsAttribute"/>.</summary>
 [AttributeUsage(AttributeTargets.Method)]
 public sealed class SystemTestAttribute : Attribute;
 

@@ -33,7 +33,8 @@ internal sealed class LongestFirst(
     private static readonly string[] Longest =
     [
         nameof(Browsers), nameof(Clustering.DatabaseFailoverTests), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Actors.ShardingMonitorTests),
-        nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Outbox.ClusterDataLossTests),
+        nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Subscriptions.History.StatementPropertyTests),
+        nameof(Outbox.ClusterDataLossTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Telemetry.NodeLogTests),
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),

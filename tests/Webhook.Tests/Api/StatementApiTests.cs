@@ -18,6 +18,7 @@ using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class StatementApiTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly string _id = $"statement-{Guid.NewGuid():N}";
@@ -76,6 +77,7 @@ public sealed class StatementApiTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(1_200_000, HttpStatusCode.OK)]
     [InlineData(60_000_000, HttpStatusCode.UnprocessableEntity)]
     public async Task A_busy_month_is_downloaded_or_rejected_with_a_reason(long events, HttpStatusCode expected)

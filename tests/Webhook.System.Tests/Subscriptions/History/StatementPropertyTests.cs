@@ -7,7 +7,6 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Subscriptions.History;
 
 /// <summary>Delivery statements and <c>database verify</c> on random histories, compared with a model that never deletes anything.</summary>
-[HasSystemTests]
 public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     [Theory]

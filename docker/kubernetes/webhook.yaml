@@ -58,7 +58,7 @@ metadata:
   name: webhook
   labels: { app: webhook }
 spec:
-  # Keeps a quorum of two out of three nodes.
+  # Keeps two nodes running, so that the cluster survives a crash during maintenance.
   maxUnavailable: 1
   # Otherwise an unready pod would block its machine from being drained.
   unhealthyPodEvictionPolicy: AlwaysAllow

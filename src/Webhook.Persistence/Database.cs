@@ -23,6 +23,7 @@ public sealed class Database
     private readonly TimeSpan _timeout;
     private readonly WriteThrottle? _writeThrottle;
     private readonly Action _guard;
+    private readonly Lazy<Database> _reserved;
     private readonly SqliteWriteQueue? _sqliteWrites;
     private readonly SqliteConnections? _sqliteFile;
     private readonly PostgreSqlStatements? _postgreSql;
@@ -36,6 +37,13 @@ public sealed class Database
         Options = options;
         _guard = guard;
         _timeout = engine.GetTimeout(connectionString);
+        WriteGate = new WriteGate(TimeProvider.System, _timeout);
+        _reserved = new(() =>
+        {
+            var reserved = new Database(engine, options.UseConnectionString(engine.Reserve(connectionString)), sqliteFile, guard);
+            reserved._timelines?.ShareTimelinesOf(_timelines!);
+            return reserved;
+        });
         if (sqliteFile is not null)
         {
             _sqliteFile = sqliteFile;
@@ -56,6 +64,15 @@ public sealed class Database
 
     /// <summary>One of <see cref="DatabaseProvider.All"/>.</summary>
     public string Provider => Engine.Provider;
+
+    /// <summary>Every journal and snapshot write passes this gate first.</summary>
+    public WriteGate WriteGate { get; }
+
+    /// <summary>This database through a connection of its own, so that heartbeats never queue behind other work.</summary>
+    public Database Reserved => _reserved.Value;
+
+    /// <summary>The total time for a statement, including retries.</summary>
+    public TimeSpan Timeout => _timeout;
 
     /// <summary>The linq2db connection options.</summary>
     public DataOptions Options { get; }

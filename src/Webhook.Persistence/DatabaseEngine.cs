@@ -128,6 +128,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
 
     internal abstract DbConnection CreateUnpooledConnection(string connectionString);
 
+    /// <summary>Returns a connection string that gets a separate pool with one connection.</summary>
+    internal virtual string Reserve(string connectionString) => connectionString;
+
     /// <summary>The total time for a statement, including retries.</summary>
     internal virtual TimeSpan GetTimeout(string connectionString) => TimeSpan.FromSeconds(PostgreSqlConnections.CommandTimeout);
 

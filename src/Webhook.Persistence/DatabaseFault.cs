@@ -62,6 +62,7 @@ public static class DatabaseFault
                     + "fence that server, or restart the nodes after a deliberate restore",
             UnconfirmedCommitException =>
                 "the synchronous standby did not confirm a commit; start the standby, or correct synchronous_standby_names",
+            WriteGateException held => held.Reason,
             SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),

@@ -12,7 +12,7 @@ public sealed class ClusterOptions
     /// <summary>How nodes find each other.</summary>
     public Discovery Discovery { get; set; } = Discovery.SeedNodes;
 
-    /// <summary>How long a node must be unreachable before the other members take over its subscriptions.</summary>
+    /// <summary>How long a node must be silent before the other members take over its subscriptions.</summary>
     public TimeSpan StableAfter { get; set; } = PeerFailure.MinStableAfter;
 
     /// <summary>This node's Akka cluster roles.</summary>

@@ -44,7 +44,7 @@ public static class NetworkSetup
 
         return builder
             .AddHocon(Hocon, HoconAddMode.Prepend)
-            .AddHocon(PeerFailure.Timeouts(options.StableAfter), HoconAddMode.Prepend)
+            .AddHocon(PeerFailure.Timeouts(options.StableAfter + PeerFailure.ResolverDelay), HoconAddMode.Prepend)
             .ConfigureLoggers(loggers =>
             {
                 loggers.AddLoggerFactory();

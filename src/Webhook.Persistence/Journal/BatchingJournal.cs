@@ -44,7 +44,11 @@ public abstract class BatchingJournal : SqlWriteJournal
         _gaplessPrefix = config.GetString("gapless-prefix", null);
         var log = Context.GetLogger();
         _batcher = new WriteBatcher(
-            records => InsertAsync(records, GetRequiredRecords(records)),
+            async records =>
+            {
+                await Database.WriteGate.PassAsync();
+                await InsertAsync(records, GetRequiredRecords(records));
+            },
             IsRecordErrorOrGap,
             e => log.Error(e, "Failed to report a journal write's outcome to its actor"),
             config.GetInt("parallelism"),

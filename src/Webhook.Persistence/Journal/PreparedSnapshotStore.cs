@@ -43,6 +43,7 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
         using var memory = await Saves.TakeAsync(cancellationToken);
         var serialized = SerializedSnapshot.Serialize(metadata, snapshot, Serialization);
         using var connection = await Writes.TakeAsync(cancellationToken);
+        await Database.WriteGate.PassAsync(cancellationToken);
         await StoreAsync(metadata.PersistenceId, serialized, cancellationToken);
     }
 
@@ -57,6 +58,7 @@ public abstract class PreparedSnapshotStore : SqlSnapshotStore
         string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
     {
         using var connection = await Writes.TakeAsync(cancellationToken);
+        await Database.WriteGate.PassAsync(cancellationToken);
         await (criteria.MaxTimeStamp == DateTime.MaxValue
             && criteria.MinSequenceNr == 0
             && (criteria.MinTimestamp ?? DateTime.MinValue) == DateTime.MinValue

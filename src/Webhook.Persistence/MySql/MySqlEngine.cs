@@ -98,6 +98,13 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     internal override DbConnection CreateUnpooledConnection(string connectionString) =>
         new MySqlConnection($"{MySqlConnections.ApplyDefaults(connectionString)};Pooling=false");
 
+    internal override string Reserve(string connectionString)
+    {
+        var settings = new MySqlConnectionStringBuilder(connectionString) { MinimumPoolSize = 0, MaximumPoolSize = 1 };
+        settings.ApplicationName += "-heartbeat";
+        return settings.ConnectionString;
+    }
+
     internal override TimeSpan GetTimeout(string connectionString) => MySqlConnections.GetTimeout(connectionString);
 
     internal override void ClearPool(string connectionString) => MySqlConnections.ClearPool(connectionString);

@@ -12,7 +12,7 @@ namespace Webhook.Persistence.PostgreSql;
 internal sealed class PostgreSqlConnections : CommandInterceptor
 {
     /// <summary>
-    /// Connections per node. Four nodes use 80 of PostgreSQL's default 100, leaving 20 for administrators and backups.
+    /// Pooled connections per node. With their heartbeats, four nodes use 84 of PostgreSQL's default 100.
     /// </summary>
     public const int PoolSize = 20;
 
@@ -28,7 +28,7 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
     /// <summary>Prefixes every statement, so that Pgpool-II routes it to the primary instead of a lagging standby.</summary>
     public const string PrimaryHint = "/*NO LOAD BALANCE*/ ";
 
-    /// <summary>The timeout must be below the split-brain resolver's <c>stable-after</c>.</summary>
+    /// <summary>The timeout must be below <see cref="WriteGate.Lease"/>, after which a node can be evicted.</summary>
     private const string SetIdleTimeout = "SET LOCAL idle_in_transaction_session_timeout = '5s';\n";
 
     /// <summary>Follows the statement, because callers read only the first result.</summary>

@@ -97,6 +97,13 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
     internal override DbConnection CreateUnpooledConnection(string connectionString) =>
         new NpgsqlConnection($"{PostgreSqlConnections.ApplyDefaults(connectionString)};Pooling=false");
 
+    internal override string Reserve(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString) { MinPoolSize = 0, MaxPoolSize = 1 };
+        settings.ApplicationName += "-heartbeat";
+        return settings.ConnectionString;
+    }
+
     internal override TimeSpan GetTimeout(string connectionString) => PostgreSqlConnections.GetTimeout(connectionString);
 
     internal override void ClearPool(string connectionString) => PostgreSqlConnections.ClearPool(connectionString);

@@ -23,7 +23,7 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
         FROM pg_control_system()
         """;
 
-    private readonly ConcurrentDictionary<long, long> _newestBySystem = new();
+    private ConcurrentDictionary<long, long> _newestBySystem = new();
     private readonly ConditionalWeakTable<object, Timeline> _byPhysicalConnection = new();
     private readonly Lock _lock = new();
     private readonly int _hostCount = new NpgsqlConnectionStringBuilder(connectionString).Host?.Split(',').Length ?? 1;
@@ -33,6 +33,9 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
 
     /// <summary>The connection string, with former primaries at the end of its hosts.</summary>
     public string ConnectionString { get; private set; } = connectionString;
+
+    /// <summary>Makes both guards reject a timeline that either knows to be old. Call this before the first check.</summary>
+    public void ShareTimelinesOf(TimelineGuard other) => _newestBySystem = other._newestBySystem;
 
     /// <summary>Moves an open connection to another of the listed hosts if its server is on an older timeline.</summary>
     /// <exception cref="OlderTimelineException">No other server is available.</exception>

@@ -32,6 +32,27 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task One_of_three_nodes_takes_over_alone_and_nothing_is_lost()
+    {
+        await using var cluster = await ThreeNodes.TakeAsync(trio);
+        var ids = await cluster.SubscribeAsync(Subscriptions);
+        await using var load = Load.Start(cluster, ids);
+        await load.MoreAsync(50, cluster);
+        var survivor = cluster.Nodes.Last(n => n != trio.Oldest);
+        foreach (var victim in cluster.Nodes.Where(n => n != survivor))
+        {
+            victim.Kill();
+        }
+
+        var watch = System.Diagnostics.Stopwatch.StartNew();
+        await trio.UntilMembersAsync(survivor, 1);
+        output.WriteLine($"removed after {watch.Elapsed.TotalSeconds:0.0} s");
+        await load.SettleAsync(cluster);
+        output.WriteLine($"all events arrived after {watch.Elapsed.TotalSeconds:0.0} s");
+        Assert.True(survivor.IsRunning, cluster.Output);
+    }
+
+    [Fact]
     public async Task Rolling_restart_under_load_causes_no_loss_duplicates_or_sender_errors()
     {
         await using var cluster = await ThreeNodes.TakeAsync(trio);

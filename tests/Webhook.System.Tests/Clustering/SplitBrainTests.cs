@@ -8,7 +8,7 @@ using Webhook.Cluster.Clustering;
 namespace Webhook.Tests.Clustering;
 
 /// <summary>
-/// Network partitions among five members, with half the production timeouts. The scenarios mostly wait, so they run
+/// Network partitions among five members, with a third of the production timeouts. The scenarios mostly wait, so they run
 /// concurrently, each in its own cluster.
 /// </summary>
 public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture<SplitBrainTests.Cases>

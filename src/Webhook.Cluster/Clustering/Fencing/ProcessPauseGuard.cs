@@ -23,7 +23,7 @@ public sealed class ProcessPauseGuard : IDisposable
     private int _terminated;
 
     /// <summary>Starts the monitoring thread.</summary>
-    /// <param name="limit">The longest pause that is safe: the smallest possible <c>stable-after</c>.</param>
+    /// <param name="limit">The longest pause that is safe: the smallest possible <c>Cluster:StableAfter</c>.</param>
     /// <param name="time">A clock whose timestamps keep advancing while the process is paused.</param>
     /// <param name="terminate">Terminates the process. Receives the length of the pause.</param>
     public ProcessPauseGuard(TimeSpan limit, TimeProvider time, Action<TimeSpan> terminate)

@@ -7,7 +7,7 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>
 /// Joins the cluster that shares this node's database, or bootstraps one. Then writes heartbeats until the actor system
-/// terminates, and shuts the node down if another cluster takes over the database.
+/// terminates.
 /// </summary>
 /// <remarks>
 /// This replaces Akka's seed node process, which has two problems. Its first seed node bootstraps a cluster whenever it reaches
@@ -20,6 +20,7 @@ internal sealed partial class ClusterJoinService(
     RemotingOptions remoting,
     IServiceProvider services,
     MemberTable members,
+    Database database,
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
     JoinStatus status,
     DatabaseLosses losses,
@@ -29,7 +30,6 @@ internal sealed partial class ClusterJoinService(
 ) : BackgroundService
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(5);
 
@@ -50,6 +50,7 @@ internal sealed partial class ClusterJoinService(
     {
         var cluster = Akka.Cluster.Cluster.Get(services.GetRequiredService<ActorSystem>());
         var process = ProcessIdentity.ListeningOn(remoting.HostName, cluster.SelfAddress.Port ?? 0, Delivers(cluster.SelfRoles));
+        TrackPeers(cluster.System);
         var written = await JoinAsync(cluster, process, stoppingToken);
         if (cluster.SelfMember.Status != MemberStatus.Removed)
         {
@@ -185,111 +186,6 @@ internal sealed partial class ClusterJoinService(
         return clock.GetTimestamp();
     }
 
-    private async Task RunHeartbeatsAsync(Akka.Cluster.Cluster cluster, string process, bool written, CancellationToken stopping)
-    {
-        var self = $"{cluster.SelfAddress}";
-        var nonMembers = new PresenceTimer<string>(clock);
-        var silent = new SilentMembers(clock);
-        var heartbeats = new OwnHeartbeats(process);
-        while (!cluster.System.WhenTerminated.IsCompleted && !stopping.IsCancellationRequested)
-        {
-            DownDeliveringMembers(cluster);
-            var rows = await ReadAsync(stopping);
-            var peers = cluster.State.Members.Select(m => $"{m.Address}").Where(a => a != self).ToHashSet(StringComparer.Ordinal);
-            if (rows is not null && !cluster.IsTerminated)
-            {
-                string[] others = [.. rows.Where(r => r.Recent && r.Process != process).Select(r => r.Address)];
-                if (written
-                    && rows.All(r => r.Process != process)
-                    && rows.Any(r => r.Recent && heartbeats.IsFromSuccessor(r, peers)))
-                {
-                    // A node that bootstraps a cluster deletes the rows of members that it considers dead, so this node was
-                    // replaced.
-                    LogReplaced(string.Join(", ", others));
-                    cluster.Down(cluster.SelfAddress);
-                    return;
-                }
-
-                ResolveSplitBrain(cluster, nonMembers, [self, .. peers], others);
-            }
-
-            // Write only after a successful read. Otherwise this node could restore its deleted row without noticing that it was
-            // replaced.
-            var hasWritten = rows is not null && await HeartbeatAsync(self, process, heartbeats, peers, stopping);
-            written |= hasWritten;
-            if (epoch.IsOutdated)
-            {
-                await TryAsync(epoch.ReplaceAsync, stopping);
-            }
-
-            var reachable = cluster.State.Members.Except(cluster.State.Unreachable).Select(m => $"{m.Address}");
-            foreach (var member in silent.Observe(reachable, hasWritten ? rows : null))
-            {
-                LogSilentMember(member);
-            }
-
-            await PauseAsync(HeartbeatInterval, cluster.System, stopping);
-        }
-    }
-
-    private async Task<bool> HeartbeatAsync(
-        string self, string process, OwnHeartbeats heartbeats, HashSet<string> peers, CancellationToken stopping)
-    {
-        if (await TryAsync<long?>(async token => await members.HeartbeatAsync(self, process, Check, token), stopping)
-            is not { } seenAt)
-        {
-            return false;
-        }
-
-        heartbeats.Confirmed(seenAt);
-        return true;
-
-        void Check(long now, IReadOnlyList<MemberHeartbeat> rows)
-        {
-            if (heartbeats.Writing(now, rows, peers) is { } loss)
-            {
-                losses.Report(loss);
-            }
-        }
-    }
-
-    // compat: 0.5
-    /// <summary>Removes older nodes from a cluster with delivery off. They always deliver, and join without asking.</summary>
-    private void DownDeliveringMembers(Akka.Cluster.Cluster cluster)
-    {
-        if (cluster.IsTerminated || Delivers(cluster.SelfRoles))
-        {
-            return;
-        }
-
-        foreach (var member in cluster.State.Members.Where(m => Delivers(m.Roles) && m.Status != MemberStatus.Down))
-        {
-            LogDeliveringMember($"{member.Address}");
-            cluster.Down(member.Address);
-        }
-    }
-
-    private void ResolveSplitBrain(
-        Akka.Cluster.Cluster cluster, PresenceTimer<string> nonMembers, HashSet<string> own, string[] others)
-    {
-        // A crashed member's heartbeat stays recent for a while after its removal. Only a non-member whose heartbeat stays recent
-        // beyond that window belongs to another cluster.
-        nonMembers.Observe(others.Where(o => !own.Contains(o)));
-        string[] theirs = [.. others.Where(o => nonMembers.Elapsed(o) > SeedNodePolicy.MemberWindow)];
-        if (theirs.Length == 0)
-        {
-            return;
-        }
-
-        var mustStop = SeedNodePolicy.MustShutDown([$"{cluster.SelfAddress}", .. others.Where(own.Contains)], theirs);
-        LogSecondCluster(string.Join(", ", theirs), mustStop ? "this node is shutting down" : "the other cluster must stop");
-        if (mustStop)
-        {
-            // Down this node as the split-brain resolver would. The process exits with Akka's exit code and can be restarted.
-            cluster.Down(cluster.SelfAddress);
-        }
-    }
-
     /// <summary>
     /// Tests write access by writing to the health check's table, <c>webhook_probe</c>. The member table is not used for this,
     /// because members would mistake the row for a second cluster.
@@ -324,10 +220,13 @@ internal sealed partial class ClusterJoinService(
         stopping);
 
     /// <summary>Returns the default value if the database call fails or times out. The next loop iteration retries it.</summary>
-    private async Task<T?> TryAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken stopping)
+    private Task<T?> TryAsync<T>(Func<CancellationToken, Task<T>> work, CancellationToken stopping) =>
+        TryAsync(work, DatabaseTimeout, stopping);
+
+    private async Task<T?> TryAsync<T>(Func<CancellationToken, Task<T>> work, TimeSpan limit, CancellationToken stopping)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        timeout.CancelAfter(DatabaseTimeout);
+        timeout.CancelAfter(limit);
         try
         {
             var result = await work(timeout.Token).WaitAsync(timeout.Token);
@@ -366,32 +265,10 @@ internal sealed partial class ClusterJoinService(
     private partial void LogStaleMembers(string members);
 
     [LoggerMessage(
-        LogLevel.Error,
-        "Member {Member} is reachable but is not writing heartbeats to this database. It cannot reach the database, or it is "
-            + "using a different one. Check its Webhook:Persistence:ConnectionString, and stop it if the setting is wrong."
-    )]
-    private partial void LogSilentMember(string member);
-
-    [LoggerMessage(
         LogLevel.Warning,
         "Another node is using the same database: {Members}. Waiting up to {Seconds} s for it to stop before taking over."
     )]
     private partial void LogWaiting(string members, double seconds);
-
-    [LoggerMessage(
-        LogLevel.Error,
-        "Another node replaced this node while it could not reach the database: {Members}. Shutting down."
-    )]
-    private partial void LogReplaced(string members);
-
-    [LoggerMessage(
-        LogLevel.Error,
-        "Split brain: a second cluster is using the same database: {Members}. The clusters cannot reach each other; {Outcome}."
-    )]
-    private partial void LogSecondCluster(string members, string outcome);
-
-    [LoggerMessage(LogLevel.Error, "Member {Member} delivers events, but delivery is off in this cluster. Marking it as down.")]
-    private partial void LogDeliveringMember(string member);
 
     [LoggerMessage(LogLevel.Warning, "Failed to read or write the member table: {Fault}. Will retry.")]
     private partial void LogFault(string fault);

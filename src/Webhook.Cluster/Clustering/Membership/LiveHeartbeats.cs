@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Clustering;
 /// </remarks>
 internal sealed class LiveHeartbeats(TimeProvider clock)
 {
-    /// <summary>How long a new heartbeat proves that its node shares this database: three heartbeat intervals.</summary>
+    /// <summary>How long a new heartbeat proves that its node shares this database: at least three intervals.</summary>
     public static readonly TimeSpan Validity = TimeSpan.FromSeconds(6);
 
     private Dictionary<string, (MemberHeartbeat Row, long? AdvancedAt)> _previous = [];

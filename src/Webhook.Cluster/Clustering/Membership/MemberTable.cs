@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Globalization;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -11,18 +12,27 @@ namespace Webhook.Cluster.Clustering;
 /// <summary>
 /// The table <c>webhook_members</c>, in which each member writes a heartbeat. It lets a node distinguish an unreachable cluster
 /// from no cluster. Timestamps come from the database, so the nodes' clocks do not have to agree.
+/// A row also holds the <see cref="Mark"/>s of the processes at its address.
 /// </summary>
 public sealed class MemberTable(Database database)
 {
     public static readonly TableDefinition Definition = new(
-        Name, _ => $"address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL, process {ProcessType}", AddProcessAsync);
+        Name,
+        _ => $"address varchar(300) NOT NULL PRIMARY KEY, seen_at bigint NOT NULL, process {TextType}, marked_uids {TextType}",
+        AddColumnsAsync);
 
     private const string Name = "webhook_members";
 
-    private const string ProcessType = "varchar(500) NULL";
+    private const string TextType = "varchar(500) NULL";
+
+    /// <summary>How many marks a row keeps. A frozen process can outlive several restarts at its address.</summary>
+    private const int MaxMarks = 16;
 
     /// <summary>The SQLSTATE of a transaction that conflicted with a concurrent one.</summary>
     private const string SerializationFailure = "40001";
+
+    /// <summary>PostgreSQL's SQLSTATE for a deadlock, which MySQL reports as a serialization failure.</summary>
+    private const string Deadlock = "40P01";
 
     /// <summary>Rows without a heartbeat for this long are deleted.</summary>
     private static readonly TimeSpan Retention = TimeSpan.FromHours(1);
@@ -34,8 +44,8 @@ public sealed class MemberTable(Database database)
     /// <param name="address">The node's address.</param>
     /// <param name="process">The node's <see cref="ProcessIdentity"/>.</param>
     /// <param name="beforeCommit">
-    /// Gets the heartbeat's time and the rows that the transaction found. A separate query could read them from a replica, or
-    /// from the primary just before it fails.
+    /// Gets the heartbeat's time and the rows that the transaction found, and can throw to roll it back. A separate query could
+    /// read the rows from a replica, or from the primary just before it fails. The node's marks cannot change before the commit.
     /// </param>
     /// <param name="cancellationToken">Cancels the write.</param>
     /// <exception cref="DbException">The database is unavailable.</exception>
@@ -45,28 +55,83 @@ public sealed class MemberTable(Database database)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         var now = 0L;
-        await database.WriteAsync(async connection =>
+        await database.Reserved.WriteAsync(async connection =>
         {
             now = await NowAsync(connection, cancellationToken);
             var rows = await RowsAsync(connection, cancellationToken);
-            foreach (var expired in rows.Where(r => HasExpired(r.SeenAt, now)))
+            foreach (var expired in rows.Where(r => r.Address != address && HasExpired(r.SeenAt, now)))
             {
-                await connection.GetTable<MemberRow>().Where(r => r.Address == expired.Address && r.SeenAt == expired.SeenAt)
-                    .DeleteAsync(cancellationToken);
+                await RowOf(connection, expired.Address).Where(r => r.SeenAt == expired.SeenAt).DeleteAsync(cancellationToken);
             }
 
-            await connection
-                .InsertOrReplaceAsync(
-                    new MemberRow
-                    {
-                        Address = address,
-                        SeenAt = now,
-                        Process = process,
-                    },
-                    token: cancellationToken);
-            beforeCommit?.Invoke(now, rows.ConvertAll(r => new MemberHeartbeat(r.Address, r.Process, r.SeenAt, Recent: false)));
+            // SQLite's and MySQL's clocks count whole seconds, but other nodes must see every heartbeat as a change.
+            var own = rows.Find(r => r.Address == address);
+            now = own?.SeenAt - now is >= 0 and < 1000 ? own!.SeenAt + 1 : now;
+            await connection.GetTable<MemberRow>().InsertOrUpdateAsync(
+                () => new MemberRow { Address = address, SeenAt = now, Process = process },
+                _ => new MemberRow { SeenAt = now, Process = process },
+                cancellationToken);
+
+            // A mark may have committed since the first query. Now the row is locked.
+            var locked = await RowOf(connection, address).SingleAsync(cancellationToken);
+            own?.MarkedUids = locked.MarkedUids;
+            if (own is null && locked.MarkedUids is not null)
+            {
+                rows.Add(new MemberRow { Address = address, SeenAt = now, MarkedUids = locked.MarkedUids });
+            }
+
+            beforeCommit?.Invoke(now, rows.ConvertAll(r => r.ToHeartbeat(now, SeedNodePolicy.MemberWindow)));
         }, cancellationToken);
         return now;
+    }
+
+    /// <summary>
+    /// Writes <paramref name="mark"/> if <see cref="EvictionRules.MayMark"/> allows it, and returns whether the member is marked.
+    /// The transaction is serializable, so of two nodes that mark each other, at most one succeeds.
+    /// </summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    internal async Task<bool> MarkAsync(Mark mark, MemberId self, Func<bool> isSelfDown, CancellationToken cancellationToken)
+    {
+        await using var connection = database.Reserved.Connect();
+        try
+        {
+            await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.Serializable, cancellationToken);
+            // Lock the member's row first. If a frozen member holds it, this transaction waits without blocking other nodes.
+            var target = RowOf(connection, mark.Member.Address);
+            await target.Set(r => r.MarkedUids, r => r.MarkedUids).UpdateAsync(cancellationToken);
+            var row = await target.SingleOrDefaultAsync(cancellationToken);
+            var own = await RowOf(connection, self.Address).SingleOrDefaultAsync(cancellationToken);
+            var now = await NowAsync(connection, cancellationToken);
+            MemberHeartbeat[] rows = [.. new[] { own, row }.OfType<MemberRow>().Select(r => r.ToHeartbeat(now, TimeSpan.Zero))];
+            if (!EvictionRules.MayMark(mark.Check(self, isSelfDown(), rows)))
+            {
+                return false;
+            }
+
+            var marks = string.Join(
+                ' ',
+                (row?.MarkedUids?.Split(' ') ?? []).Union([mark.Member.Uid.ToString(CultureInfo.InvariantCulture)])
+                    .TakeLast(MaxMarks));
+            if (row is null)
+            {
+                // The row only carries the mark, so its heartbeat must not look recent.
+                var seenAt = now - (long)(2 * SeedNodePolicy.MemberWindow.TotalMilliseconds);
+                await connection.InsertAsync(
+                    new MemberRow { Address = mark.Member.Address, SeenAt = seenAt, MarkedUids = marks },
+                    token: cancellationToken);
+            }
+            else
+            {
+                await target.Set(r => r.MarkedUids, marks).UpdateAsync(cancellationToken);
+            }
+
+            await transaction.CommitAsync(cancellationToken);
+            return true;
+        }
+        catch (DbException e) when (e.SqlState is SerializationFailure or Deadlock)
+        {
+            return false;
+        }
     }
 
     /// <summary>Deletes the row of <paramref name="process"/>.</summary>
@@ -140,18 +205,22 @@ public sealed class MemberTable(Database database)
             {
                 var now = await NowAsync(connection, cancellationToken);
                 var rows = await RowsAsync(connection, cancellationToken);
-                return rows.ConvertAll(r => new MemberHeartbeat(
-                    r.Address, r.Process, r.SeenAt, Math.Abs(now - r.SeenAt) <= window.TotalMilliseconds));
+                return rows.ConvertAll(r => r.ToHeartbeat(now, window));
             },
             cancellationToken);
     }
 
-    // compat: 0.3
-    /// <summary>
-    /// Adds the <c>process</c> column, which version 0.3 lacks. Nodes of that version keep writing their rows without it.
-    /// </summary>
-    private static Task AddProcessAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken) =>
-        TableDefinition.AddColumnAsync(connection, Name, "process", ProcessType, cancellationToken);
+    /// <summary>Adds the columns that older versions lack. Older nodes keep writing their rows without them.</summary>
+    private static async Task AddColumnsAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken)
+    {
+        // compat: 0.3
+        await TableDefinition.AddColumnAsync(connection, Name, "process", TextType, cancellationToken);
+        // compat: 0.7
+        await TableDefinition.AddColumnAsync(connection, Name, "marked_uids", TextType, cancellationToken);
+    }
+
+    private static IQueryable<MemberRow> RowOf(DataConnection connection, string address) =>
+        connection.GetTable<MemberRow>().Where(r => r.Address == address);
 
     /// <summary>
     /// Deletes by primary key: InnoDB locks every row that a DELETE scans, and would wait for other nodes' heartbeats.
@@ -188,6 +257,12 @@ public sealed class MemberTable(Database database)
 
         [Column("process"), Nullable]
         public string? Process { get; set; }
+
+        [Column("marked_uids"), Nullable]
+        public string? MarkedUids { get; set; }
+
+        public MemberHeartbeat ToHeartbeat(long now, TimeSpan window) =>
+            new(Address, Process, SeenAt, Math.Abs(now - SeenAt) <= window.TotalMilliseconds, MarkedUids);
     }
 }
 
@@ -196,4 +271,8 @@ public sealed class MemberTable(Database database)
 /// <param name="Process">The member's <see cref="ProcessIdentity"/>; null for a node of version 0.3, which writes none.</param>
 /// <param name="SeenAt">The time of the last heartbeat, in Unix milliseconds by the database's clock.</param>
 /// <param name="Recent">Whether the heartbeat is recent enough that the member must be presumed alive.</param>
-public sealed record MemberHeartbeat(string Address, string? Process, long SeenAt, bool Recent);
+/// <param name="MarkedUids">The Akka UIDs of the marked processes at this address, separated by spaces.</param>
+public sealed record MemberHeartbeat(string Address, string? Process, long SeenAt, bool Recent, string? MarkedUids = null)
+{
+    public bool HasMark(long uid) => MarkedUids?.Split(' ').Contains(uid.ToString(CultureInfo.InvariantCulture)) == true;
+}

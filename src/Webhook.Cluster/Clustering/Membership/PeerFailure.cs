@@ -1,18 +1,22 @@
 using Akka.Configuration;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Handles node failures. Once a node has been unreachable for <see cref="ClusterOptions.StableAfter"/>, the split-brain
-/// resolver downs it, and its subscriptions restart on the remaining nodes. A downed node that is still running exits.
+/// The timeouts for node failures. A dead member is evicted after <see cref="ClusterOptions.StableAfter"/> (see
+/// <see cref="EvictionRules"/>). In every other case the split-brain resolver decides, a little later.
 /// </summary>
 public static class PeerFailure
 {
     /// <summary>
-    /// The default and minimum <c>stable-after</c>. Fencing relies on the minimum, since nodes can differ while the setting is
-    /// being changed.
+    /// The default and minimum <see cref="ClusterOptions.StableAfter"/>. Fencing relies on the minimum, since nodes can differ
+    /// while the setting is being changed.
     /// </summary>
-    public static readonly TimeSpan MinStableAfter = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan MinStableAfter = WriteGate.Lease;
+
+    /// <summary>Gives an eviction time to finish before the resolver would down the surviving minority.</summary>
+    public static readonly TimeSpan ResolverDelay = TimeSpan.FromSeconds(5);
 
     /// <summary>The split-brain resolver's timeouts.</summary>
     /// <remarks>

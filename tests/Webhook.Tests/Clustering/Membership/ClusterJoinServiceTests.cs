@@ -104,7 +104,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
         var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock, _logging.CreateLogger<ClusterJoinService>());
+        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, _database, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock, _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 

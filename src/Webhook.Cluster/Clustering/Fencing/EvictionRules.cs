@@ -1,0 +1,67 @@
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>
+/// Pure rules for removing a member without a majority. A member is dead if the other nodes cannot reach it and its heartbeat has
+/// stopped. In every other case, the split-brain resolver decides.
+/// </summary>
+internal static class EvictionRules
+{
+    /// <summary>Akka reports a member as unreachable at least this long after it has failed.</summary>
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(4);
+
+    /// <summary>Whether this node should evict the member.</summary>
+    public static bool IsDead(Silence silence, TimeSpan stableAfter) =>
+        // By now, the member's write gate has closed.
+        silence.HeartbeatUnchangedFor >= stableAfter
+        // Otherwise the database may be why the member is silent.
+        && silence.OwnHeartbeatsCommittedFor >= stableAfter
+        // A member that has lost only its database connection recovers by itself.
+        && silence.UnreachableFor >= stableAfter - DetectionTime
+        // Older nodes have no write gate, and ignore marks.
+        && !silence.HasOlderMember;
+
+    /// <summary>Whether this node may write a mark. Checked in the mark's serializable transaction.</summary>
+    public static bool MayMark(MarkCheck check) =>
+        // Every mark leaves at least its writer in the cluster, so two nodes never remove each other.
+        !check.IsSelfMarked
+        && !check.IsSelfDown
+        // A new heartbeat has reopened the member's write gate.
+        && !check.HasSuspectRenewed;
+}
+
+/// <summary>What a node has observed about another member, on its own monotonic clock.</summary>
+internal readonly record struct Silence(
+    TimeSpan HeartbeatUnchangedFor, TimeSpan OwnHeartbeatsCommittedFor, TimeSpan UnreachableFor, bool HasOlderMember);
+
+/// <summary>What a node finds when it is about to write a mark.</summary>
+internal readonly record struct MarkCheck(bool IsSelfMarked, bool IsSelfDown, bool HasSuspectRenewed);
+
+/// <summary>One incarnation of a member. A restart at the same address has another Akka UID.</summary>
+internal readonly record struct MemberId(string Address, long Uid)
+{
+    public static MemberId From(Akka.Cluster.UniqueAddress member) => new($"{member.Address}", member.Uid);
+
+    public MemberHeartbeat? FindRow(IEnumerable<MemberHeartbeat> rows)
+    {
+        var address = Address;
+        return rows.FirstOrDefault(row => row.Address == address);
+    }
+
+    public bool IsMarkedIn(IEnumerable<MemberHeartbeat> rows) => FindRow(rows)?.HasMark(Uid) == true;
+}
+
+/// <summary>Tells a process that it is no longer a member, and keeps it from renewing its heartbeat.</summary>
+/// <param name="Member">The process to mark.</param>
+/// <param name="IsEviction">False if the resolver or an operator has already downed the member.</param>
+/// <param name="SeenAt">For an eviction, the heartbeat that has stayed unchanged; null if the member has no row.</param>
+internal sealed record Mark(MemberId Member, bool IsEviction, long? SeenAt = null)
+{
+    /// <param name="self">The node that writes the mark.</param>
+    /// <param name="isSelfDown">Whether Akka has downed that node.</param>
+    /// <param name="rows">The rows that the transaction found.</param>
+    public MarkCheck Check(MemberId self, bool isSelfDown, IReadOnlyList<MemberHeartbeat> rows) => new(
+        // A bootstrap deletes the rows of the previous cluster, with their marks.
+        IsSelfMarked: self.FindRow(rows) is null || self.IsMarkedIn(rows),
+        isSelfDown,
+        HasSuspectRenewed: IsEviction && Member.FindRow(rows)?.SeenAt != SeenAt);
+}

@@ -1,0 +1,131 @@
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Collects what <see cref="EvictionRules"/> needs to know about the other members. Thread-safe.</summary>
+internal sealed class PeerTracker(TimeProvider clock)
+{
+    /// <summary>After a longer gap between this node's heartbeats, the database may have been down for everyone.</summary>
+    private static readonly TimeSpan MaxOwnGap = TimeSpan.FromSeconds(5);
+
+    private readonly Lock _lock = new();
+    private readonly Dictionary<MemberId, Peer> _peers = [];
+    private (long First, long Last)? _ownHeartbeats;
+
+    /// <summary>
+    /// Whether another node could take over. That includes a downed member until it is marked: it may have evicted this node,
+    /// while this node could reach neither it nor the database.
+    /// </summary>
+    public bool HasPeers
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _peers.Count > 0;
+            }
+        }
+    }
+
+    /// <param name="member">Another member. Adding it again changes nothing.</param>
+    /// <param name="isOlder">Whether the member's version ignores marks.</param>
+    public void Add(MemberId member, bool isOlder)
+    {
+        lock (_lock)
+        {
+            _peers.TryAdd(member, new Peer(isOlder));
+        }
+    }
+
+    public void SetReachable(MemberId member, bool isReachable) =>
+        Update(member, peer => peer.UnreachableSince = isReachable ? null : peer.UnreachableSince ?? clock.GetTimestamp());
+
+    public void SetDown(MemberId member) => Update(member, peer => peer.IsDown = true);
+
+    public void SetRemoved(MemberId member) => Update(member, peer => peer.IsRemoved = true);
+
+    public void SetMarked(MemberId member) => Update(member, peer => peer.IsMarked = true);
+
+    /// <summary>Call this after each of this node's heartbeats has committed, with the rows that its transaction found.</summary>
+    public void Observe(IReadOnlyList<MemberHeartbeat> rows)
+    {
+        lock (_lock)
+        {
+            var now = clock.GetTimestamp();
+            _ownHeartbeats = (GetCommittingSince(now) ?? now, now);
+            foreach (var (member, peer) in _peers.ToList())
+            {
+                var seenAt = member.FindRow(rows)?.SeenAt;
+                if (peer.UnchangedSince is null || peer.SeenAt != seenAt)
+                {
+                    (peer.SeenAt, peer.UnchangedSince) = (seenAt, now);
+                }
+
+                if (member.IsMarkedIn(rows))
+                {
+                    SetMarked(member);
+                }
+            }
+        }
+    }
+
+    /// <summary>The marks that are due: for members that were downed, and for those that <paramref name="isDead"/>.</summary>
+    public IReadOnlyList<Mark> FindMarks(Func<Silence, bool> isDead)
+    {
+        lock (_lock)
+        {
+            var now = clock.GetTimestamp();
+            var hasOlderMember = _peers.Values.Any(peer => peer is { IsOlder: true, IsRemoved: false });
+            return
+            [
+                .. _peers.Where(p => !p.Value.IsMarked && (p.Value.IsDown || isDead(SilenceOf(p.Value))))
+                    .Select(p => new Mark(p.Key, IsEviction: !p.Value.IsDown, p.Value.SeenAt)),
+            ];
+
+            Silence SilenceOf(Peer peer) => new(
+                Elapsed(peer.UnchangedSince), Elapsed(GetCommittingSince(now)), Elapsed(peer.UnreachableSince), hasOlderMember);
+
+            TimeSpan Elapsed(long? since) => clock.GetElapsedTime(since ?? now, now);
+        }
+    }
+
+    /// <summary>Members that are marked but not down. The node that wrote a mark may have failed before it downed them.</summary>
+    public IReadOnlyList<MemberId> FindMembersToDown()
+    {
+        lock (_lock)
+        {
+            return [.. _peers.Where(p => p.Value is { IsMarked: true, IsDown: false }).Select(p => p.Key)];
+        }
+    }
+
+    private long? GetCommittingSince(long now) =>
+        _ownHeartbeats is var (first, last) && clock.GetElapsedTime(last, now) <= MaxOwnGap ? first : null;
+
+    private void Update(MemberId member, Action<Peer> change)
+    {
+        lock (_lock)
+        {
+            if (_peers.TryGetValue(member, out var peer))
+            {
+                change(peer);
+                if (peer.IsRemoved && (peer.IsMarked || !peer.IsDown))
+                {
+                    _peers.Remove(member);
+                }
+            }
+        }
+    }
+
+    private sealed record Peer(bool IsOlder)
+    {
+        public long? SeenAt { get; set; }
+
+        public long? UnchangedSince { get; set; }
+
+        public long? UnreachableSince { get; set; }
+
+        public bool IsDown { get; set; }
+
+        public bool IsMarked { get; set; }
+
+        public bool IsRemoved { get; set; }
+    }
+}

@@ -1,0 +1,164 @@
+using System.Net;
+using Akka.Actor;
+using Microsoft.Extensions.DependencyInjection;
+using Npgsql;
+using Webhook.Cluster.Clustering;
+using Webhook.Harness.Databases;
+using Webhook.Harness.Nodes;
+using Webhook.Persistence;
+using Webhook.Tests.Messages;
+
+namespace Webhook.Tests.Clustering;
+
+/// <summary>The lost node is the oldest. Unless a test says otherwise it has the lower address, so the resolver alone would keep it.</summary>
+public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
+{
+    private static readonly string[] Ids = ["customer-1", "customer-2", "customer-3", "customer-4"];
+
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task One_of_two_nodes_takes_over_alone(string provider)
+    {
+        using var folder = new TempFolder();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        var setups = Plan(2, provider == DatabaseProvider.Sqlite ? NodeDatabase.Sqlite(folder.File) : await new SharedMariaDb().NewDatabaseAsync());
+        using var victim = new NodeProcess(setups[0]);
+        await using var survivor = new LocalNode(setups[1]);
+        await victim.StartAsync();
+        await survivor.StartAsync();
+        await QueueEventsAsync(survivor, endpoint);
+
+        victim.Kill();
+        await AwaitMembersAsync(survivor, 1);
+        Assert.Contains("Evicting member", survivor.Output, StringComparison.Ordinal);
+        await DeliverAsync(survivor, endpoint);
+    }
+
+    [Fact]
+    public async Task Node_that_was_cut_off_from_everything_writes_nothing_when_it_returns_and_exits()
+    {
+        var database = await postgres.NewDatabaseAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        var server = new NpgsqlConnectionStringBuilder(database.ConnectionString);
+        // Both nodes listen on another loopback address, and announce that of a relay.
+        var setups = Plan(2, database).ConvertAll(s => s with { Settings = ["--Webhook:Remoting:HostName=127.0.0.2", "--Webhook:Remoting:PublicHostName=127.0.0.1"] });
+        using TcpRelay toDatabase = new(server.Port), toFirst = RelayTo(setups[0]), toSecond = RelayTo(setups[1]);
+        TcpRelay[] network = [toDatabase, toFirst, toSecond];
+        server.Port = toDatabase.Port;
+        await using var cut = new LocalNode(setups[0] with { Database = NodeDatabase.PostgreSql(server.ConnectionString) });
+        await using var survivor = new LocalNode(setups[1]);
+        await cut.StartAsync();
+        await survivor.StartAsync();
+        await QueueEventsAsync(survivor, endpoint);
+        var system = cut.Services.GetRequiredService<ActorSystem>();
+        var gate = cut.Services.GetRequiredService<Database>().WriteGate;
+
+        Array.ForEach(network, relay => relay.IsCut = true);
+        Array.ForEach(network, relay => relay.BreakConnections());
+        await AwaitMembersAsync(survivor, 1);
+        await DeliverAsync(survivor, endpoint);
+        // Its own resolver keeps the node, which now believes that it is alone.
+        await Eventually.TrueAsync(() => Akka.Cluster.Cluster.Get(system).State.Members.Count == 1, () => $"the resolver decides; {cut.Output}", seconds: 60);
+        Assert.False(gate.IsOpen);
+
+        Array.ForEach(network, relay => relay.IsCut = false);
+        await Eventually.TrueAsync(() => system.WhenTerminated.IsCompleted, () => $"the node exits; {cut.Output}", seconds: 60);
+        Assert.False(gate.IsOpen);
+        Assert.Contains("marked this node", cut.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("back in time", cut.Output, StringComparison.Ordinal);
+        Assert.True(await survivor.HasMembersAsync(1), survivor.Output);
+
+        static TcpRelay RelayTo(NodeSetup node) => new(node.RemotingPort, new IPEndPoint(IPAddress.Parse("127.0.0.2"), node.RemotingPort));
+    }
+
+    [Fact]
+    public async Task Node_and_the_primary_fail_together_and_the_other_node_takes_over_on_the_standby()
+    {
+        await using var primary = await PostgresServer.StartNewAsync();
+        await using var standby = await primary.StartSynchronousStandbyAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        // The survivor has the lower address here, so it also stays if the promotion is slow and the resolver decides.
+        var setups = Plan(2, primary.Database);
+        setups = setups.ConvertAll(s => s with { SeedNodes = [setups[1].ContactPoint] });
+        using var victim = new NodeProcess(setups[1]);
+        await using var survivor = new LocalNode(setups[0]);
+        await victim.StartAsync();
+        await survivor.StartAsync();
+        await QueueEventsAsync(survivor, endpoint);
+
+        victim.Kill();
+        await primary.FailOverToAsync(standby, TimeSpan.Zero);
+        await AwaitMembersAsync(survivor, 1);
+        await DeliverAsync(survivor, endpoint);
+        var rows = await survivor.Services.GetRequiredService<MemberTable>().ReadAsync(TimeSpan.Zero, CancellationToken.None);
+        Assert.EndsWith(victim.ContactPoint, Assert.Single(rows, row => row.MarkedUids is not null).Address, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Saturated_connection_pool_evicts_nobody()
+    {
+        var database = await postgres.NewDatabaseAsync();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        var setups = Plan(2, database);
+        await using var saturated = new LocalNode(setups[0] with { Database = NodeDatabase.PostgreSql($"{database.ConnectionString};Maximum Pool Size=2;Application Name=saturated") });
+        await using var other = new LocalNode(setups[1]);
+        await saturated.StartAsync();
+        await other.StartAsync();
+        await QueueEventsAsync(other, endpoint);
+
+        var pool = saturated.Services.GetRequiredService<Database>();
+        await using (LinqToDB.Data.DataConnection first = pool.Connect(), second = pool.Connect())
+        {
+            await first.OpenDbConnectionAsync(CancellationToken.None);
+            await second.OpenDbConnectionAsync(CancellationToken.None);
+            var until = await ReadHeartbeatAsync() + (PeerFailure.MinStableAfter.TotalMilliseconds * 1.2);
+            await Eventually.TrueAsync(async () => await ReadHeartbeatAsync() > until, () => $"heartbeats continue; {saturated.Output}", seconds: 60);
+        }
+
+        await AwaitMembersAsync(other, 2);
+        await DeliverAsync(other, endpoint);
+
+        async Task<long> ReadHeartbeatAsync() =>
+            (await other.Services.GetRequiredService<MemberTable>().ReadAsync(TimeSpan.Zero, CancellationToken.None))
+                .Single(row => row.Address.EndsWith(saturated.ContactPoint, StringComparison.Ordinal)).SeenAt;
+    }
+
+    /// <summary>Nodes in the order of their addresses. The first bootstraps the cluster.</summary>
+    private static List<NodeSetup> Plan(int count, NodeDatabase database)
+    {
+        var setups = Enumerable.Range(0, count).Select(_ => new NodeSetup { Database = database }).OrderBy(s => s.RemotingPort).ToList();
+        return setups.ConvertAll(s => s with { SeedNodes = [setups[0].ContactPoint] });
+    }
+
+    private static async Task QueueEventsAsync(INode node, ScriptedEndpoint endpoint)
+    {
+        await AwaitMembersAsync(node, 2);
+        foreach (var id in Ids)
+        {
+            await node.CreateSubscriptionAsync(id, endpoint.UrlOf(id));
+            await node.HandOverUntilAcceptedAsync(id, "before");
+        }
+    }
+
+    /// <summary>Checks that every subscription accepts a new event, and still has the one that was queued.</summary>
+    private static async Task DeliverAsync(INode node, ScriptedEndpoint endpoint)
+    {
+        endpoint.Answer = _ => 200;
+        await Task.WhenAll(Ids.Select(async id =>
+        {
+            await node.HandOverUntilAcceptedAsync(id, "after");
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    using var resumed = await node.Api.PostAsync(new Uri($"/v1/subscriptions/{id}/resume", UriKind.Relative), null);
+                    return endpoint.Has(id, "before") && endpoint.Has(id, "after");
+                },
+                () => $"{id} delivers; {node.Output}",
+                seconds: 60);
+        }));
+    }
+
+    private static Task AwaitMembersAsync(INode node, int count) =>
+        Eventually.TrueAsync(() => node.HasMembersAsync(count), () => $"{count} members; {node.Output}", seconds: 60);
+}

@@ -1,0 +1,239 @@
+using Webhook.Cluster.Clustering;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Clustering;
+
+/// <summary>
+/// Nodes in virtual time, with the real rules, <see cref="PeerTracker"/> and <see cref="WriteGate"/>. The member table, Akka's
+/// failure detector, its gossip and its resolver are models. A broken promise is recorded in <see cref="Violation"/>.
+/// </summary>
+internal sealed class SimulatedCluster : TimeProvider
+{
+    private const double Step = 0.25;
+
+    /// <summary>How long a downed node keeps running.</summary>
+    private const double ShutdownTime = 4;
+
+    private static readonly TimeSpan StableAfter = PeerFailure.MinStableAfter;
+
+    private readonly Dictionary<string, MemberHeartbeat> _table = [];
+    private readonly Random _random;
+    private readonly Func<Silence, Silence> _observe;
+    private readonly Func<MarkCheck, MarkCheck> _check;
+
+    /// <param name="random">Chooses the timings.</param>
+    /// <param name="size">The number of nodes.</param>
+    /// <param name="hasOlderNode">Whether the last node runs 0.7.0.</param>
+    /// <param name="observe">Changes what <see cref="EvictionRules.IsDead"/> gets, to disable a clause.</param>
+    /// <param name="check">Changes what <see cref="EvictionRules.MayMark"/> gets, to disable a clause.</param>
+    public SimulatedCluster(Random random, int size, bool hasOlderNode, Func<Silence, Silence> observe, Func<MarkCheck, MarkCheck> check)
+    {
+        (_random, _observe, _check) = (random, observe, check);
+        Nodes = [.. Enumerable.Range(0, size).Select(i => new Node(new MemberId($"node-{i}", i), this)
+        {
+            IsOlder = hasOlderNode && i == size - 1,
+            DueAt = random.NextDouble(),
+            DetectionTime = 4 + (1.5 * random.NextDouble()),
+        })];
+        foreach (var node in Nodes)
+        {
+            node.Gate.HasPeers = () => node.Tracker.HasPeers;
+            foreach (var peer in Nodes.Where(peer => peer != node))
+            {
+                node.Tracker.Add(peer.Id, peer.IsOlder);
+                node.HeardAt[peer] = 0;
+            }
+        }
+    }
+
+    public IReadOnlyList<Node> Nodes { get; }
+
+    public double Now { get; private set; }
+
+    /// <summary>The longest time that a transaction takes.</summary>
+    public double Latency { get; set; }
+
+    public string? Violation { get; private set; }
+
+    public override long TimestampFrequency => 1000;
+
+    public override long GetTimestamp() => (long)(Now * 1000);
+
+    public void Require(bool condition, string promise) => Violation ??= condition ? null : $"{promise} (at {Now} s)";
+
+    public void Run(double seconds)
+    {
+        for (var end = Now + seconds; Now < end; Now += Step)
+        {
+            foreach (var node in Nodes)
+            {
+                // The pause guard ends a process that was paused for too long.
+                node.HasExited |= Now >= node.DownAt + ShutdownTime || (Now >= node.PausedUntil && Now - node.RanAt > StableAfter.TotalSeconds);
+                if (IsActive(node))
+                {
+                    node.RanAt = Now;
+                    Gossip(node);
+                    Resolve(node);
+                    UseDatabase(node);
+                    Require(!node.WasEvicted || !(node.IsOlder || node.Gate.IsOpen), "An evicted node starts no write");
+                }
+            }
+        }
+    }
+
+    /// <summary>Downs <paramref name="member"/> in the view of <paramref name="node"/>, as <c>cluster down</c> does.</summary>
+    public void Down(Node node, Node member)
+    {
+        if (member == node)
+        {
+            node.DownAt ??= Now;
+        }
+        else if (node.Downed.Add(member))
+        {
+            node.Tracker.SetDown(member.Id);
+            node.Tracker.SetRemoved(member.Id);
+            node.StableSince = Now;
+        }
+    }
+
+    private bool IsActive(Node node) => !node.HasExited && Now >= node.PausedUntil;
+
+    private bool IsMarked(Node node) => node.Id.IsMarkedIn(_table.Values);
+
+    private void Gossip(Node node)
+    {
+        foreach (var peer in Nodes.Where(peer => peer != node && !node.Downed.Contains(peer)))
+        {
+            if (IsActive(peer) && peer.Side == node.Side)
+            {
+                node.HeardAt[peer] = Now;
+                peer.Downed.ToList().ForEach(member => Down(node, member));
+            }
+
+            var isReachable = Now - node.HeardAt[peer] < node.DetectionTime;
+            if (isReachable ? node.Unreachable.Remove(peer) : node.Unreachable.Add(peer))
+            {
+                node.Tracker.SetReachable(peer.Id, isReachable);
+                node.StableSince = Now;
+            }
+        }
+
+        node.Unreachable.ExceptWith(node.Downed);
+    }
+
+    /// <summary>Akka's keep-majority strategy.</summary>
+    private void Resolve(Node node)
+    {
+        if (node.Unreachable.Count > 0 && Now - node.StableSince >= (StableAfter + PeerFailure.ResolverDelay).TotalSeconds)
+        {
+            var members = Nodes.Except(node.Downed).ToList();
+            var surplus = members.Count - (2 * node.Unreachable.Count);
+            List<Node> losers = surplus > 0 || (surplus == 0 && !node.Unreachable.Contains(members[0])) ? [.. node.Unreachable] : [node];
+            losers.ForEach(member => Down(node, member));
+        }
+    }
+
+    /// <summary>Each transaction takes effect at its end, so other nodes' transactions can commit between a decision and its mark.</summary>
+    private void UseDatabase(Node node)
+    {
+        if (Now < node.DueAt)
+        {
+            return;
+        }
+
+        if (node.Transaction is not { } commit)
+        {
+            var beganAt = GetTimestamp();
+            node.Transaction = node.Marks.TryDequeue(out var mark) ? () => Mark(node, mark) : () => Heartbeat(node, beganAt);
+            node.DueAt = Now + (Latency * _random.NextDouble());
+        }
+        else if (node.HasDatabase)
+        {
+            node.Transaction = null;
+            commit();
+            node.DueAt = Now + (node.Marks.Count > 0 ? 0 : 0.5);
+            foreach (var member in node.Tracker.FindMembersToDown())
+            {
+                Down(node, Nodes[(int)member.Uid]);
+            }
+        }
+        else
+        {
+            // Drivers retry with a backoff, so nodes notice the end of an outage at different times.
+            node.DueAt = Now + (2 * _random.NextDouble());
+        }
+    }
+
+    private void Heartbeat(Node node, long beganAt)
+    {
+        if (IsMarked(node) && !node.IsOlder)
+        {
+            node.Gate.Close();
+            Down(node, node);
+            return;
+        }
+
+        _table[node.Id.Address] = RowOf(node.Id) with { SeenAt = GetTimestamp() };
+        if (!node.IsOlder)
+        {
+            node.Gate.Renew(beganAt);
+            node.Tracker.Observe([.. _table.Values]);
+            node.Marks = new(node.Tracker.FindMarks(silence => EvictionRules.IsDead(_observe(silence), StableAfter)));
+        }
+    }
+
+    private void Mark(Node node, Mark mark)
+    {
+        if (EvictionRules.MayMark(_check(mark.Check(node.Id, node.DownAt is not null, [.. _table.Values]))))
+        {
+            _table[mark.Member.Address] = RowOf(mark.Member) with { MarkedUids = $"{mark.Member.Uid}" };
+            node.Tracker.SetMarked(mark.Member);
+            Nodes[(int)mark.Member.Uid].WasEvicted |= mark.IsEviction;
+            Require(Nodes.Any(n => !IsMarked(n) && n.DownAt is null && !n.HasExited), "A mark leaves a node in the cluster");
+        }
+    }
+
+    private MemberHeartbeat RowOf(MemberId member) => member.FindRow(_table.Values) ?? new(member.Address, null, -1, Recent: true);
+
+    internal sealed class Node(MemberId id, TimeProvider clock)
+    {
+        public MemberId Id => id;
+
+        public bool IsOlder { get; init; }
+
+        public double DetectionTime { get; init; }
+
+        public PeerTracker Tracker { get; } = new(clock);
+
+        public WriteGate Gate { get; } = new(clock, Timeout.InfiniteTimeSpan);
+
+        /// <summary>Nodes on the same side of a partition reach each other.</summary>
+        public int Side { get; set; }
+
+        public bool HasDatabase { get; set; } = true;
+
+        public bool HasExited { get; set; }
+
+        public bool WasEvicted { get; set; }
+
+        public double PausedUntil { get; set; }
+
+        public double RanAt { get; set; }
+
+        public double? DownAt { get; set; }
+
+        public double StableSince { get; set; }
+
+        public Dictionary<Node, double> HeardAt { get; } = [];
+
+        public HashSet<Node> Unreachable { get; } = [];
+
+        public HashSet<Node> Downed { get; } = [];
+
+        public Action? Transaction { get; set; }
+
+        public double DueAt { get; set; }
+
+        public Queue<Mark> Marks { get; set; } = [];
+    }
+}

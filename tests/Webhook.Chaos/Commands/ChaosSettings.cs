@@ -43,7 +43,7 @@ internal sealed record ChaosSettings(
 
     public ScenarioLimits Limits => Scenario switch
     {
-        Scenario.KillTimes => new() { KillMedian = TimeSpan.FromSeconds(30), KillWorst = TimeSpan.FromSeconds(45) },
+        Scenario.KillTimes => new() { KillMedian = TimeSpan.FromSeconds(20), KillWorst = TimeSpan.FromSeconds(30) },
         Scenario.RollingRestart => new() { TerminateWorst = TimeSpan.FromSeconds(5), MaxDuplicates = 0 },
         Scenario.DatabaseDown => new() { DatabaseWorst = TimeSpan.FromSeconds(45) },
         Scenario.LongFreeze => new() { MinNewerSnapshots = 1 },

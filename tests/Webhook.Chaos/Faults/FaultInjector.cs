@@ -21,12 +21,12 @@ internal sealed class FaultInjector(
         var untouchedIds = await untouched.CreateAsync(fault.Kind, cancellation);
         var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
-        var affected = placement.Where(p => !FaultKinds.Node.Contains(fault.Kind) || p.Value == targets[0].Node.ContactPoint).Select(p => p.Key).ToHashSet();
+        var affected = placement.Where(p => !fault.Kind.HitsOnlyNodes() || fault.Kind == FaultKind.KillAll || targets.Exists(t => t.Node.ContactPoint == p.Value)).Select(p => p.Key).ToHashSet();
         affected.UnionWith(DirectSubscriptions.InShardsOf(affected));
         var snapshots = await journal.LatestSnapshotsAsync(cancellation);
         await untouched.QueueEventsAsync(untouchedIds, cancellation);
 
-        // Losing two nodes can cost the quorum, and the remaining nodes then exit too.
+        // If the first node is isolated or just restarting, it is not dead. The resolver then decides, and may find no quorum.
         var mayLoseQuorum = fault.Kind == FaultKind.TwoNodes;
         var bystanders = mayLoseQuorum ? fleet.Nodes.Except(targets.Select(t => t.Node)).ToList() : [];
         progress.Log($"{string.Join(" + ", steps.Select(step => Describe(step, targets)))}; {affected.Count} subscriptions", "yellow");
@@ -69,7 +69,8 @@ internal sealed class FaultInjector(
         var undelivered = await direct.WaitForDeliveryAsync(due, record.UntouchedDeadline, cancellation);
         var misreported = await _lossReports.CheckAsync(record.LostRecords is null ? null : record.StandbyGap?.From, survivors, cancellation);
         var unresent = await outboxes.WaitUntilCurrentAsync(cancellation);
-        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(undelivered).Append(unresent).OfType<string>(), .. misreported] };
+        var noSurvivor = fault.Kind == FaultKind.KillMajority && survivors.Count == 0 ? "The remaining node exited instead of taking over." : null;
+        record = record with { Violations = [.. outcomes.Select(o => o.Violation).Append(noSurvivor).Append(undelivered).Append(unresent).OfType<string>(), .. misreported] };
         foreach (var violation in record.Violations)
         {
             progress.Log(violation, "red");
@@ -86,6 +87,7 @@ internal sealed class FaultInjector(
             IEnumerable<SupervisedNode> nodes = step.Kind switch
             {
                 FaultKind.KillAll => fleet.Nodes,
+                FaultKind.KillMajority => fleet.Nodes.Where(node => node.Index != step.Pick % fleet.Nodes.Count),
                 FaultKind.KillOldest => [fleet.Oldest],
                 _ => [Pick(step, [.. fleet.Nodes.Except(targets.Select(t => t.Node))], placement)],
             };

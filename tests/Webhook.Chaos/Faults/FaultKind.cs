@@ -41,6 +41,9 @@ internal enum FaultKind
     /// <summary>SIGKILL to all nodes.</summary>
     KillAll,
 
+    /// <summary>SIGKILL to all nodes but one, which must take over alone.</summary>
+    KillMajority,
+
     /// <summary>All nodes die in an <see cref="AsyncFailover"/>, so only the outboxes still have the lost events.</summary>
     AsyncFailoverAndKillAll,
 
@@ -73,6 +76,8 @@ internal static class FaultKinds
     /// <summary>The faults that consist of two overlapping steps.</summary>
     public static readonly IReadOnlyList<FaultKind> Overlapping =
         [FaultKind.AsyncFailoverAndKillAll, FaultKind.NodeAndDatabase, FaultKind.DatabaseAndNode, FaultKind.TwoNodes];
+
+    public static bool HitsOnlyNodes(this FaultKind kind) => Node.Contains(kind) || kind is FaultKind.KillAll or FaultKind.KillMajority;
 
     public static bool IsRestore(this FaultKind kind) => kind is FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore;
 

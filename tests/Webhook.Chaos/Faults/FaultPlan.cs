@@ -85,6 +85,8 @@ internal static class FaultPlan
         FaultKind.Kill or FaultKind.KillOldest => random.Next(2) == 0 ? TimeSpan.Zero : TimeSpan.FromSeconds(40),
         FaultKind.Terminate or FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore => TimeSpan.Zero,
         FaultKind.KillAll => Between(random, 0, 10),
+        // Long enough for the split brain resolver to down the survivor, unless it has evicted the other nodes.
+        FaultKind.KillMajority => LongEnoughToBeDowned,
         FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),
     });

@@ -6,7 +6,7 @@ namespace Webhook.Chaos.Faults;
 /// <param name="Began">When the fault began.</param>
 /// <param name="Ended">When the node had exited, or the database was available again.</param>
 /// <param name="Healed">When all nodes were ready members again; null if that timed out.</param>
-/// <param name="Subscriptions">The subscriptions on the targeted node; all subscriptions unless the fault hit a single node.</param>
+/// <param name="Subscriptions">The subscriptions on the targeted nodes; all subscriptions if the fault has two steps or hit the database.</param>
 internal sealed record FaultRecord(
     FaultKind Kind, string Name, DateTimeOffset Began, DateTimeOffset Ended, DateTimeOffset? Healed, IReadOnlySet<string> Subscriptions)
 {
@@ -43,7 +43,7 @@ internal sealed record FaultRecord(
     /// Until when the fault can prevent a delivery from being recorded. Lost records, restarting shards and a lost quorum take
     /// effect after it has ended.
     /// </summary>
-    public DateTimeOffset AffectsUntil => FaultKinds.Node.Contains(Kind) || Kind == FaultKind.KillAll ? Ended
+    public DateTimeOffset AffectsUntil => Kind.HitsOnlyNodes() ? Ended
         : Healed > Ended + SettlingTime ? Healed.Value
         : Ended + SettlingTime;
 }

@@ -23,7 +23,7 @@ internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network,
         {
             return step.Kind switch
             {
-                FaultKind.Kill or FaultKind.KillOldest or FaultKind.KillAll => await KillAsync(step.Duration, cancellation),
+                FaultKind.Kill or FaultKind.KillOldest or FaultKind.KillAll or FaultKind.KillMajority => await KillAsync(step.Duration, cancellation),
                 FaultKind.Terminate => await TerminateAsync(),
                 FaultKind.Freeze => await FreezeAsync(step.Duration, cancellation),
                 FaultKind.Cut => await PartitionAsync(network!.CutAsync, network!.JoinAsync, step.Duration, cancellation),

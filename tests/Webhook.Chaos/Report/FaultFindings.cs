@@ -41,7 +41,7 @@ internal static class FaultFindings
     /// </summary>
     private static TimeSpan? TimeToResume(FaultRecord fault, List<Arrival> deliveries)
     {
-        var isFromStart = FaultKinds.Node.Contains(fault.Kind) || fault.Kind == FaultKind.KillAll;
+        var isFromStart = fault.Kind.HitsOnlyNodes();
         var (start, after) = isFromStart ? (fault.Began, fault.Began + TransitTime) : (fault.Ended, fault.Ended);
         // These endpoints never fail, so any gap is the cluster's.
         var reliable = fault.Subscriptions.Where(s => Behaviours.From(s) is Behaviour.Healthy or Behaviour.Wide or Behaviour.Slow).ToHashSet();

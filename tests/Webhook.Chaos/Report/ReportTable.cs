@@ -32,6 +32,7 @@ internal static class ReportTable
         table.AddRow("Longest wait for a receipt", Format(findings.LongestReceipt), "");
         table.AddRow("Time to resume: kill", Summarize(Verdict.TimesToResume(findings, FaultKind.Kill, FaultKind.KillOldest)), "");
         table.AddRow("Time to resume: SIGTERM", Summarize(Verdict.TimesToResume(findings, FaultKind.Terminate)), "");
+        table.AddRow("Time to resume: all but one node killed", Summarize(Verdict.TimesToResume(findings, FaultKind.KillMajority)), "");
         table.AddRow("Time to resume: all nodes killed", Summarize(Verdict.TimesToResume(findings, FaultKind.KillAll)), "");
         table.AddRow("Time to resume: database back", Summarize(Verdict.DatabaseRecoveries(findings)), "");
         table.AddRow("Retry lateness", $"worst {Format(findings.WorstLateness)} in {findings.Retries} retries", "");

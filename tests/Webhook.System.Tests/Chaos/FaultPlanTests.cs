@@ -33,6 +33,10 @@ public sealed class FaultPlanTests
             fault => Assert.InRange(fault.Duration, TimeSpan.FromSeconds(35), TimeSpan.FromSeconds(45)));
 
     [Fact]
+    public void A_killed_majority_stays_down_until_the_resolver_would_have_downed_the_survivor() =>
+        Assert.All(Plan(3, [FaultKind.KillMajority]).Take(10), fault => Assert.True(fault.Duration > TimeSpan.FromSeconds(30)));
+
+    [Fact]
     public void A_killed_node_restarts_immediately_or_only_after_the_others_have_taken_over() =>
         Assert.Equal(
             [TimeSpan.Zero, TimeSpan.FromSeconds(40)],

@@ -12,24 +12,17 @@ namespace Webhook.Cluster.Actors;
 // a shard restart, StoppedActors keeps the state and the next incarnation makes the check.
 public sealed partial class SubscriptionActor
 {
-    /// <summary>Set from the end of recovery until the actor stops. A partly recovered state is never kept.</summary>
-    private bool _isRunning;
+    /// <summary>The last record that this incarnation has recovered. Later records are its own.</summary>
+    private long _recoveredRecord;
 
-    /// <summary>Whether this incarnation started with a backoff, and no write has succeeded since.</summary>
-    private bool _hasBackoff;
+    /// <summary>The requests that arrived during a repair; null if there are none.</summary>
+    private List<(ISubscriptionMessage Request, IActorRef Sender)>? _buffered;
 
-    private AfterCheck _afterCheck;
+    private bool IsChecking =>
+        _lifecycle is Lifecycle.Checking or Lifecycle.CheckingToPassivate or Lifecycle.CheckingToEvict
+            or Lifecycle.CheckingToStop;
 
-    /// <summary>What runs after the database check.</summary>
-    private enum AfterCheck
-    {
-        /// <summary>No check is running.</summary>
-        None,
-        Continue,
-        Passivate,
-        Evict,
-        Stop,
-    }
+    private bool MustCheckBeforeLeaving => _machine.NeedsDatabaseCheck || IsChecking;
 
     /// <summary>
     /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
@@ -74,25 +67,26 @@ public sealed partial class SubscriptionActor
 
     private void OnStopped()
     {
-        if (_isRunning && _machine.HasUnrecordedAttempts)
+        // A partly recovered state is never kept.
+        var wasRunning = _lifecycle is not (Lifecycle.Recovering or Lifecycle.Repairing or Lifecycle.Stopped);
+        _lifecycle = Lifecycle.Stopped;
+        if (wasRunning && _machine.HasUnrecordedAttempts)
         {
             _services.Stopped.AddBackoff(_id, Now);
         }
 
         _machine.Stopped();
-        if (_isRunning && _machine.NeedsDatabaseCheck)
+        if (wasRunning && _machine.NeedsDatabaseCheck)
         {
             _services.Stopped.AddState(_id, _machine.Snapshot, Now);
         }
-
-        _isRunning = false;
     }
 
+    /// <summary>An incarnation's first successful write ends the backoff that earlier incarnations left.</summary>
     private void EndBackoff()
     {
-        if (_hasBackoff)
+        if (_machine.Durable.Sequence == _recoveredRecord + 1)
         {
-            _hasBackoff = false;
             _services.Stopped.RemoveBackoff(_id);
         }
     }
@@ -113,7 +107,7 @@ public sealed partial class SubscriptionActor
         if (_services.Stopped.FindLostState(_id, LastSequenceNr) is { } lastKnown)
         {
             RestoreLostRecords(lastKnown);
-            Become(Restoring());
+            _lifecycle = Lifecycle.Repairing;
             return;
         }
 
@@ -133,12 +127,12 @@ public sealed partial class SubscriptionActor
                 backoff.Until);
         }
 
-        (_isRunning, _hasBackoff) = (true, backoff is not null);
+        (_lifecycle, _recoveredRecord) = (Lifecycle.Running, LastSequenceNr);
         _machine.Recovered(backoff, Now);
         if (wasUnverified)
         {
             // A snapshot that was saved after a failover can be ahead of the journal, which then rejects every write.
-            CheckDatabase(AfterCheck.Continue);
+            CheckDatabase(Lifecycle.Checking);
         }
     }
 
@@ -146,25 +140,21 @@ public sealed partial class SubscriptionActor
     /// Buffers requests while lost records are restored, and ignores other messages. The actor stops afterwards, so stashed
     /// requests would become dead letters.
     /// </summary>
-    private UntypedReceive Restoring()
+    private void OnMessageDuringRepair(object message)
     {
-        var buffered = new List<(ISubscriptionMessage Message, IActorRef Sender)>();
-        return message =>
+        switch (message)
         {
-            switch (message)
-            {
-                case ISubscriptionMessage request:
-                    buffered.Add((request, Sender));
-                    break;
-                case DatabaseChecked result:
-                    OnRestored(result, buffered);
-                    break;
-            }
-        };
+            case ISubscriptionMessage request:
+                (_buffered ??= []).Add((request, Sender));
+                break;
+            case DatabaseChecked result:
+                OnRestored(result);
+                break;
+        }
     }
 
     /// <summary>Stops, so that the next incarnation recovers the restored records.</summary>
-    private void OnRestored(DatabaseChecked result, List<(ISubscriptionMessage Message, IActorRef Sender)> buffered)
+    private void OnRestored(DatabaseChecked result)
     {
         LogResult(result);
         if (result.Failure is null)
@@ -172,7 +162,7 @@ public sealed partial class SubscriptionActor
             RestartThroughShard();
         }
 
-        foreach (var (message, sender) in buffered)
+        foreach (var (message, sender) in _buffered ?? [])
         {
             if (result.Failure is null)
             {
@@ -188,39 +178,40 @@ public sealed partial class SubscriptionActor
     }
 
     /// <summary>Verifies that the database has the latest records, and restores those that it lacks.</summary>
-    private void CheckDatabase(AfterCheck next)
+    private void CheckDatabase(Lifecycle check)
     {
-        if (_afterCheck == AfterCheck.None)
+        if (!IsChecking)
         {
             RestoreLostRecords(_machine.Snapshot);
         }
 
-        _afterCheck = _afterCheck == AfterCheck.Stop ? AfterCheck.Stop : next;
+        _lifecycle = _lifecycle == Lifecycle.CheckingToStop ? Lifecycle.CheckingToStop : check;
     }
 
     private void OnDatabaseChecked(DatabaseChecked result)
     {
-        (var next, _afterCheck) = (_afterCheck, AfterCheck.None);
+        (var check, _lifecycle) = (_lifecycle, Lifecycle.Running);
         LogResult(result);
 
         // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
-        if (result.Failure is null && next != AfterCheck.Continue)
+        if (result.Failure is null && check != Lifecycle.Checking)
         {
             _machine.DatabaseVerified(result.State);
         }
 
-        switch (next)
+        switch (check)
         {
-            case not AfterCheck.Stop when result.RestoredRecords > 0:
+            case not Lifecycle.CheckingToStop when result.RestoredRecords > 0:
+                _lifecycle = Lifecycle.Passivating;
                 RestartThroughShard();
                 break;
-            case AfterCheck.Passivate when result.Failure is null:
+            case Lifecycle.CheckingToPassivate when result.Failure is null:
                 PassivateIfIdle();
                 break;
-            case AfterCheck.Evict when result.Failure is null:
+            case Lifecycle.CheckingToEvict when result.Failure is null:
                 _machine.EvictionRequested(Now);
                 break;
-            case AfterCheck.Stop:
+            case Lifecycle.CheckingToStop:
                 if (result.RestoredRecords > 0)
                 {
                     WakeNextIncarnation();
@@ -242,7 +233,6 @@ public sealed partial class SubscriptionActor
     /// </summary>
     private void RestartThroughShard()
     {
-        _isPassivating = true;
         Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         WakeNextIncarnation();
     }

@@ -44,8 +44,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     /// <summary>The parsed callback URL, cached across attempts.</summary>
     private Uri? _url;
 
-    /// <summary>Set between sending <see cref="Passivate"/> and receiving the shard's stop message.</summary>
-    private bool _isPassivating;
+    private Lifecycle _lifecycle = Lifecycle.Recovering;
 
     public SubscriptionActor(string id, SubscriptionServices services)
         : base(services.Memory)
@@ -69,13 +68,19 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     protected override void OnCommand(object message)
     {
+        if (_lifecycle == Lifecycle.Repairing)
+        {
+            OnMessageDuringRepair(message);
+            return;
+        }
+
         switch (message)
         {
             case Rerouted rerouted:
-                _isPassivating = false;
+                _lifecycle = _lifecycle == Lifecycle.Passivating ? Lifecycle.Running : _lifecycle;
                 OnSubscriptionMessage(rerouted.Message);
                 break;
-            case ISubscriptionMessage late when _isPassivating:
+            case ISubscriptionMessage late when _lifecycle == Lifecycle.Passivating:
                 // The shard is about to forget this entity, so new work must go to the next incarnation.
                 _services.Region.ActorRef.Tell(new Rerouted(late), Sender);
                 break;
@@ -110,9 +115,9 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 _machine.EvictionRequested(Now);
                 break;
             case DatabaseLostRecords:
-                if (_afterCheck == AfterCheck.None && !_isPassivating && _machine.Durable.Generation > 0)
+                if (_lifecycle == Lifecycle.Running && _machine.Durable.Generation > 0)
                 {
-                    CheckDatabase(AfterCheck.Continue);
+                    CheckDatabase(Lifecycle.Checking);
                 }
 
                 break;
@@ -332,11 +337,11 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
             return;
         }
 
-        if (!_isPassivating)
+        if (_lifecycle != Lifecycle.Passivating)
         {
-            if (_machine.NeedsDatabaseCheck)
+            if (MustCheckBeforeLeaving)
             {
-                CheckDatabase(AfterCheck.Passivate);
+                CheckDatabase(Lifecycle.CheckingToPassivate);
                 return;
             }
 
@@ -344,7 +349,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         }
 
         // Passivate is sent again on each receive timeout, because a shard can ignore it without replying.
-        _isPassivating = true;
+        _lifecycle = Lifecycle.Passivating;
         Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         FailPoint.Reach(FailPoint.BeforePassivationStop);
     }
@@ -357,9 +362,13 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     public void Evict(TimeSpan? recoverAfter)
     {
-        if (_machine.NeedsDatabaseCheck)
+        if (_lifecycle == Lifecycle.Passivating)
         {
-            CheckDatabase(AfterCheck.Evict);
+            PassivateIfIdle();
+        }
+        else if (MustCheckBeforeLeaving)
+        {
+            CheckDatabase(Lifecycle.CheckingToEvict);
         }
         else if (recoverAfter is { } delay)
         {
@@ -374,9 +383,9 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     public void Stop()
     {
-        if (_machine.NeedsDatabaseCheck)
+        if (MustCheckBeforeLeaving)
         {
-            CheckDatabase(AfterCheck.Stop);
+            CheckDatabase(Lifecycle.CheckingToStop);
         }
         else
         {

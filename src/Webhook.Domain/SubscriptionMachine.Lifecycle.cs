@@ -77,6 +77,9 @@ public sealed partial class SubscriptionMachine
         Drive(now);
     }
 
+    /// <summary>Discards the result of an earlier check, so that the state is kept unless the new check succeeds.</summary>
+    public void DatabaseCheckStarted() => _verifiedRecord = 0;
+
     /// <summary>Notes that the database has every record up to <paramref name="state"/>.</summary>
     public void DatabaseVerified(SubscriptionState state) => _verifiedRecord = state.Sequence;
 

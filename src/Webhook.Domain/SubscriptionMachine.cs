@@ -70,9 +70,9 @@ public sealed partial class SubscriptionMachine
     /// <summary>Attempts in flight, and other delivery state that is not persisted.</summary>
     public InFlightAttempts InFlight { get; private set; } = InFlightAttempts.None;
 
-    /// <summary>The reply to a command that cannot be processed now. The sender may retry it.</summary>
-    public static object TemporaryRejection(SubscriptionCommand command) =>
-        command is AcceptEvent e
+    /// <summary>The reply to a request that cannot be processed now. The sender may retry it.</summary>
+    public static object TemporaryRejection(ISubscriptionMessage request) =>
+        request is AcceptEvent e
             ? new Rejected(
                 e.SubscriptionId, e.EventId, RejectReason.Overloaded, null,
                 "The event cannot be stored right now. Retry shortly.")

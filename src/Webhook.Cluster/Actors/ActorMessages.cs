@@ -20,12 +20,16 @@ internal sealed record NotificationEnded(Receipt? Receipt) : INoSerializationVer
 
 internal sealed record PayloadsDeleted(Exception? Failure) : INoSerializationVerificationNeeded;
 
-/// <summary>
-/// The result of checking the database for lost records. Unless the check failed, the database now has all records up to
-/// <paramref name="State"/>.
-/// </summary>
-internal sealed record DatabaseChecked(SubscriptionState State, long RestoredRecords, Exception? Failure)
+/// <summary>The result of comparing a state with the database.</summary>
+/// <param name="Requester">The actor instance that started the check. A restart replaces it, but keeps the mailbox.</param>
+/// <param name="State">The state that was compared.</param>
+/// <param name="Decision">The decision; null if the check failed. A restore has already been carried out.</param>
+/// <param name="Failure">Why the check failed.</param>
+internal sealed record DatabaseChecked(object Requester, SubscriptionState State, RepairDecision? Decision, Exception? Failure)
     : INoSerializationVerificationNeeded;
+
+/// <summary>A timer's request to repeat a database check.</summary>
+internal sealed record RepeatCheck(Lifecycle Check) : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
 /// <summary>Tells the actors on a node that the database has gone back in time, so that they restore their records.</summary>
 internal sealed record DatabaseLostRecords

@@ -11,63 +11,73 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Cluster.Actors;
 
 /// <summary>
-/// Restores a subscription's state if the database lacks its latest records, as after a failover to a lagging standby.
+/// Compares a state in memory with the database, which may lack its latest records after a failover to a lagging standby, and
+/// restores the state if <see cref="RepairRules"/> allows it.
 /// </summary>
 public sealed class LostRecords(Database database, KeyRing keys, TimeProvider clock) : ILostRecords, IDisposable
 {
-    private readonly HighestSequenceNumbers _highest = new(database);
+    private readonly LastRecords _lastRecords = new(database);
 
     /// <summary>After a failover, all subscriptions restore at once. This leaves connections for heartbeats and writes.</summary>
     private readonly SemaphoreSlim _slots = new(4);
 
-    public async Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known)
+    public async Task<RepairDecision> RepairAsync(
+        string subscriptionId, SubscriptionSnapshot known, Lineage lineage, long? otherOwnerAt = null)
     {
-        var id = SubscriptionActor.PersistenceIdOf(subscriptionId);
-        if (await _highest.GetAsync(id) >= known.State.Sequence)
+        var (id, sequence) = (SubscriptionActor.PersistenceIdOf(subscriptionId), known.State.Sequence);
+        // Every passivation comes here, so the usual case needs only one shared query.
+        if (await _lastRecords.GetAsync(id) is { } last && last.SequenceNumber == sequence)
         {
-            return 0;
+            return Decide(new StoredJournal(new StoredRecord(sequence, last.Writer, last.Created), sequence, LastSnapshot: 0));
         }
 
         await _slots.WaitAsync();
         try
         {
+            var decision = Decide(await database.ReadAsync(connection => ReadAsync(connection, id, sequence)));
+            if (decision.Repair != Repair.Restore)
+            {
+                return decision;
+            }
+
             // The failover may also have lost the key that encrypted the secrets in this state. The call blocks its thread.
             await Task.Factory.StartNew(
                 keys.RestoreLostKeys, CancellationToken.None,
                 TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously, TaskScheduler.Default);
-            return await WriteIfMissingAsync(id, known);
+            await database.WriteAsync(async connection =>
+            {
+                // Decide again in the transaction: a proxy may have sent the earlier queries to a replica.
+                decision = Decide(await ReadAsync(connection, id, sequence));
+                if (decision.Repair == Repair.Restore)
+                {
+                    await WriteAsync(connection, id, known, decision.LastRecord);
+                }
+            });
+            return decision;
         }
         finally
         {
             _slots.Release();
         }
+
+        RepairDecision Decide(StoredJournal stored) => RepairRules.Decide(sequence, lineage, stored, otherOwnerAt);
     }
 
     public void Dispose() => _slots.Dispose();
 
-    private async Task<long> WriteIfMissingAsync(string id, SubscriptionSnapshot known)
+    private static async Task<StoredJournal> ReadAsync(DataConnection connection, string persistenceId, long sequence)
     {
-        var last = known.State.Sequence;
-        var missing = 0L;
-        await database
-            .WriteAsync(async connection =>
-            {
-                // Check again in the transaction: a proxy may have sent the first query to a replica.
-                var highest = await HighestAsync(connection, id);
-                if (highest < last)
-                {
-                    missing = last - highest;
-                    await WriteAsync(connection, id, known, highest);
-                }
-            });
-        return missing;
+        var records = connection.GetTable<JournalRecord>().Where(r => r.PersistenceId == persistenceId);
+        var snapshots = connection.GetTable<SnapshotRecord>().Where(s => s.PersistenceId == persistenceId);
+        var closest = await records.Where(r => r.SequenceNumber <= sequence)
+            .OrderByDescending(r => r.SequenceNumber)
+            .Select(r => new { r.SequenceNumber, r.Writer, r.Created })
+            .FirstOrDefaultAsync();
+        return new StoredJournal(
+            closest is null ? null : new StoredRecord(closest.SequenceNumber, closest.Writer, closest.Created),
+            await records.MaxAsync(r => (long?)r.SequenceNumber) ?? 0,
+            await snapshots.MaxAsync(s => (long?)s.SequenceNumber) ?? 0);
     }
-
-    private static async Task<long> HighestAsync(DataConnection connection, string persistenceId) =>
-        await connection.GetTable<JournalRecord>()
-            .Where(r => r.PersistenceId == persistenceId)
-            .MaxAsync(r => (long?)r.SequenceNumber)
-             ?? 0;
 
     private async Task WriteAsync(DataConnection connection, string persistenceId, SubscriptionSnapshot known, long highest)
     {

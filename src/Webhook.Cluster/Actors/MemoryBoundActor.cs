@@ -63,7 +63,7 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
                 RequestRecovery(isUrgent: false);
                 break;
             case AcceptEvent accept when !_budget.Admits(_evictedBytes):
-                RejectAsOverloaded(accept);
+                RejectTemporarily(accept, Sender);
                 break;
             case ISubscriptionMessage:
                 Stash.Stash();
@@ -84,7 +84,7 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
         base.PostStop();
     }
 
-    protected abstract void RejectAsOverloaded(AcceptEvent accept);
+    protected abstract void RejectTemporarily(ISubscriptionMessage request, IActorRef sender);
 
     /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
     protected void EvictFor(TimeSpan duration)

@@ -18,54 +18,54 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, UnverifiedState> _states = new(StringComparer.Ordinal);
+    private readonly HashSet<UnverifiedState> _superseded = [];
     private readonly Dictionary<string, (int Failures, Backoff Wait)> _backoffs = new(StringComparer.Ordinal);
 
-    /// <summary>The states that no incarnation has taken over yet.</summary>
+    /// <summary>The states that no incarnation has taken over yet, and those whose events must still be resent.</summary>
     public IReadOnlyList<UnverifiedState> States
     {
         get
         {
             lock (_lock)
             {
-                return [.. _states.Values];
+                return [.. _superseded, .. _states.Values];
             }
         }
     }
 
     /// <summary>Keeps a state until the database is known to have it. States never expire.</summary>
-    public void AddState(string id, SubscriptionSnapshot snapshot, DateTimeOffset now)
+    public void AddState(string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt)
     {
-        var state = new UnverifiedState(id, snapshot, now, new MemoryBudget.Share(memory, isRetained: true));
         lock (_lock)
         {
             _states.GetValueOrDefault(id)?.Memory.Release();
-            _states[id] = state;
-            state.Memory.Hold(snapshot.State.Held, 0);
+            _states[id] = Retain(id, snapshot, lineage, stoppedAt);
         }
     }
 
-    /// <summary>Returns the kept state if it is ahead of the journal, and discards it otherwise.</summary>
-    /// <param name="id">The subscription.</param>
-    /// <param name="recovered">The number of the last record that the next incarnation has recovered.</param>
-    public SubscriptionSnapshot? FindLostState(string id, long recovered)
+    /// <summary>The state that the previous incarnation has left for the next; null if there is none.</summary>
+    public UnverifiedState? FindState(string id)
     {
         lock (_lock)
         {
-            if (_states.TryGetValue(id, out var state) && state.Snapshot.State.Sequence <= recovered)
+            return _states.GetValueOrDefault(id);
+        }
+    }
+
+    /// <summary>
+    /// Replaces a state that cannot be restored with the events that remain to be resent. They are no longer offered to the next
+    /// incarnation, and its own state does not replace them.
+    /// </summary>
+    public void Supersede(UnverifiedState state, SubscriptionState remaining)
+    {
+        lock (_lock)
+        {
+            Remove(state);
+            if (remaining.Held.Count > 0)
             {
-                Remove(state);
-                return null;
+                _superseded.Add(
+                    Retain(state.SubscriptionId, new SubscriptionSnapshot(remaining, []), state.Lineage, state.StoppedAt));
             }
-
-            return state?.Snapshot;
-        }
-    }
-
-    public bool HasState(string id)
-    {
-        lock (_lock)
-        {
-            return _states.ContainsKey(id);
         }
     }
 
@@ -73,7 +73,7 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
     {
         lock (_lock)
         {
-            return _states.GetValueOrDefault(state.SubscriptionId) == state;
+            return _states.GetValueOrDefault(state.SubscriptionId) == state || _superseded.Contains(state);
         }
     }
 
@@ -81,9 +81,8 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
     {
         lock (_lock)
         {
-            if (Contains(state))
+            if (_superseded.Remove(state) || (Contains(state) && _states.Remove(state.SubscriptionId)))
             {
-                _states.Remove(state.SubscriptionId);
                 state.Memory.Release();
             }
         }
@@ -132,16 +131,25 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
         }
     }
 
+    private UnverifiedState Retain(string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt)
+    {
+        var state = new UnverifiedState(id, snapshot, lineage, stoppedAt, new MemoryBudget.Share(memory, isRetained: true));
+        state.Memory.Hold(snapshot.State.Held, 0);
+        return state;
+    }
+
     private bool HasExpired(Backoff wait, DateTimeOffset now) => now - wait.Until > maxBackoff;
 }
 
 /// <summary>The last durable state of a stopped actor, which the database may partly lack after a failover.</summary>
 public sealed class UnverifiedState(
-    string subscriptionId, SubscriptionSnapshot snapshot, DateTimeOffset stoppedAt, MemoryBudget.Share memory)
+    string subscriptionId, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt, MemoryBudget.Share memory)
 {
     public string SubscriptionId => subscriptionId;
 
     public SubscriptionSnapshot Snapshot => snapshot;
+
+    public Lineage Lineage => lineage;
 
     public DateTimeOffset StoppedAt => stoppedAt;
 

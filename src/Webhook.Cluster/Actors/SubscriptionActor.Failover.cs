@@ -9,9 +9,13 @@ namespace Webhook.Cluster.Actors;
 
 // Failed writes, and repair after a database failover. A standby that lagged behind lacks records that the primary had already
 // confirmed, so a state leaves memory only after a database check. If the actor is stopped without one, as by a failed write or
-// a shard restart, StoppedActors keeps the state and the next incarnation makes the check.
+// a shard restart, StoppedActors keeps the state and the next incarnation makes the check. RepairRules makes the decisions.
 public sealed partial class SubscriptionActor
 {
+    private static readonly TimeSpan CheckRetryDelay = TimeSpan.FromSeconds(5);
+
+    private Lineage _lineage = Lineage.None;
+
     /// <summary>The last record that this incarnation has recovered. Later records are its own.</summary>
     private long _recoveredRecord;
 
@@ -21,8 +25,6 @@ public sealed partial class SubscriptionActor
     private bool IsChecking =>
         _lifecycle is Lifecycle.Checking or Lifecycle.CheckingToPassivate or Lifecycle.CheckingToEvict
             or Lifecycle.CheckingToStop;
-
-    private bool MustCheckBeforeLeaving => _machine.NeedsDatabaseCheck || IsChecking;
 
     /// <summary>
     /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
@@ -46,12 +48,25 @@ public sealed partial class SubscriptionActor
         base.OnRecoveryFailure(reason, message);
     }
 
-    /// <summary>
-    /// Drops the journal's reply to a write from before a restart. The reply carries no instance id, so Akka would take it for
-    /// the end of the current write and start a second one concurrently.
-    /// </summary>
-    protected override bool AroundReceive(Receive receive, object message) =>
-        (IsRecovering && message is (WriteMessagesSuccessful or WriteMessagesFailed)) || base.AroundReceive(receive, message);
+    /// <summary>Intercepts the journal's replies, which are the only messages that name a record's writer.</summary>
+    protected override bool AroundReceive(Receive receive, object message)
+    {
+        switch (message)
+        {
+            case WriteMessageSuccess { Persistent: var written }:
+                _lineage = _lineage.WithRecord(written.SequenceNr, written.WriterGuid);
+                break;
+            case ReplayedMessage { Persistent: var replayed }:
+                _lineage = _lineage.WithRecord(replayed.SequenceNr, replayed.WriterGuid);
+                break;
+            case WriteMessagesSuccessful or WriteMessagesFailed when IsRecovering:
+                // Drop the reply to a write from before a restart. It carries no instance id, so Akka would take it for the end
+                // of the current write and start a second one concurrently.
+                return true;
+        }
+
+        return base.AroundReceive(receive, message);
+    }
 
     protected override void PreRestart(Exception reason, object message)
     {
@@ -78,8 +93,10 @@ public sealed partial class SubscriptionActor
         _machine.Stopped();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
-            _services.Stopped.AddState(_id, _machine.Snapshot, Now);
+            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now);
         }
+
+        ReleaseBuffered(RejectTemporarily);
     }
 
     /// <summary>An incarnation's first successful write ends the backoff that earlier incarnations left.</summary>
@@ -103,14 +120,20 @@ public sealed partial class SubscriptionActor
             return;
         }
 
-        var wasUnverified = _services.Stopped.HasState(_id);
-        if (_services.Stopped.FindLostState(_id, LastSequenceNr) is { } lastKnown)
+        _lineage = _lineage.ExistingAt(Now.UtcTicks);
+        if (_services.Stopped.FindState(_id) is { } kept)
         {
-            RestoreLostRecords(lastKnown);
             _lifecycle = Lifecycle.Repairing;
-            return;
+            StartRepair(kept.Snapshot, kept.Lineage);
         }
+        else
+        {
+            StartRunning();
+        }
+    }
 
+    private void StartRunning()
+    {
         if (_machine.MissingRecords > 0)
         {
             Log.Error(
@@ -129,129 +152,213 @@ public sealed partial class SubscriptionActor
 
         (_lifecycle, _recoveredRecord) = (Lifecycle.Running, LastSequenceNr);
         _machine.Recovered(backoff, Now);
-        if (wasUnverified)
-        {
-            // A snapshot that was saved after a failover can be ahead of the journal, which then rejects every write.
-            CheckDatabase(Lifecycle.Checking);
-        }
     }
 
-    /// <summary>
-    /// Buffers requests while lost records are restored, and ignores other messages. The actor stops afterwards, so stashed
-    /// requests would become dead letters.
-    /// </summary>
     private void OnMessageDuringRepair(object message)
     {
-        switch (message)
+        switch (message is Rerouted rerouted ? rerouted.Message : message)
         {
-            case ISubscriptionMessage request:
+            // The actor may stop after the repair, so stashed requests would become dead letters.
+            case ISubscriptionMessage request when _services.Admission.Wait(0):
                 (_buffered ??= []).Add((request, Sender));
                 break;
-            case DatabaseChecked result:
-                OnRestored(result);
+            case ISubscriptionMessage request:
+                RejectTemporarily(request, Sender);
+                break;
+            case DatabaseChecked result when result.Requester == this:
+                OnKeptStateChecked(result);
+                break;
+            default:
+                Stash.Stash();
                 break;
         }
     }
 
-    /// <summary>Stops, so that the next incarnation recovers the restored records.</summary>
-    private void OnRestored(DatabaseChecked result)
+    /// <summary>Ends a repair: the database has been compared with the state that the previous incarnation left.</summary>
+    private void OnKeptStateChecked(DatabaseChecked result)
     {
-        LogResult(result);
-        if (result.Failure is null)
+        if (result.Decision is not { } decision)
         {
+            // The state stays in StoppedActors, so the shard or FailoverRepair starts another incarnation.
+            LogFailure(result);
+            Context.Stop(Self);
+            return;
+        }
+
+        // FailoverRepair may have finished with the state in the meantime.
+        if (_services.Stopped.FindState(_id) is { } kept)
+        {
+            Resolve(kept, decision.Repair);
+        }
+
+        if (decision.Repair == Repair.Restore)
+        {
+            LogRestored(result.State, decision);
             RestartThroughShard();
+            ReleaseBuffered((request, sender) => _services.Region.ActorRef.Tell(new Rerouted(request), sender));
+            Context.Stop(Self);
+            return;
         }
 
-        foreach (var (message, sender) in _buffered ?? [])
+        StartRunning();
+        if (decision.LastRecord != _recoveredRecord)
         {
-            if (result.Failure is null)
-            {
-                _services.Region.ActorRef.Tell(message as Rerouted ?? new Rerouted(message), sender);
-            }
-            else if (message is SubscriptionCommand command)
-            {
-                sender.Tell(SubscriptionMachine.TemporaryRejection(command));
-            }
+            // The journal has grown since the recovery, or it is behind a snapshot that was saved after a failover.
+            RequestCheck(Lifecycle.Checking);
         }
 
-        Context.Stop(Self);
+        ReleaseBuffered(OnSubscriptionMessage);
+        Stash.UnstashAll();
     }
 
-    /// <summary>Verifies that the database has the latest records, and restores those that it lacks.</summary>
+    private void Resolve(UnverifiedState kept, Repair repair)
+    {
+        switch (repair)
+        {
+            case Repair.None:
+                _services.Stopped.Remove(kept);
+                break;
+            case Repair.Restore:
+                // Keep the state until the next incarnation has recovered it.
+                _services.Stopped.AddState(_id, kept.Snapshot, RestoredLineage(), kept.StoppedAt);
+                break;
+            case Repair.Resend:
+                var remaining = RepairRules.WithOnlyLostEvents(kept.Snapshot.State, kept.StoppedAt, _machine.Durable);
+                _services.Stopped.Supersede(kept, remaining);
+                Log.Warning(
+                    "Subscription {0}: the journal has continued without the state in this node's memory. Resending the {1} "
+                        + "events that it lacks; check the subscription's settings",
+                    _id, remaining.Held.Count);
+                break;
+        }
+    }
+
+    private void ReleaseBuffered(Action<ISubscriptionMessage, IActorRef> handle)
+    {
+        if (_buffered is { } buffered)
+        {
+            _buffered = null;
+            _services.Admission.Release(buffered.Count);
+            buffered.ForEach(waiting => handle(waiting.Request, waiting.Sender));
+        }
+    }
+
+    /// <summary>Checks the database now, or soon if a running check may have read it too early.</summary>
+    private void RequestCheck(Lifecycle check)
+    {
+        if (IsChecking)
+        {
+            RepeatCheckLater(check);
+        }
+        else if (_lifecycle == Lifecycle.Running && _machine.Durable.Generation > 0)
+        {
+            CheckDatabase(check);
+        }
+    }
+
+    private void RepeatCheckLater(Lifecycle check) =>
+        Timers.StartSingleTimer(nameof(RepeatCheck), new RepeatCheck(check), CheckRetryDelay);
+
+    /// <summary>Compares the database with this incarnation's state. A running check is not repeated.</summary>
     private void CheckDatabase(Lifecycle check)
     {
         if (!IsChecking)
         {
-            RestoreLostRecords(_machine.Snapshot);
+            _machine.DatabaseCheckStarted();
+            StartRepair(_machine.Snapshot, _lineage);
         }
 
         _lifecycle = _lifecycle == Lifecycle.CheckingToStop ? Lifecycle.CheckingToStop : check;
     }
 
+    private void StartRepair(SubscriptionSnapshot known, Lineage lineage) =>
+        _services.LostRecords.RepairAsync(_id, known, lineage).PipeTo(
+            Self,
+            success: decision => new DatabaseChecked(this, known.State, decision, null),
+            failure: e => new DatabaseChecked(this, known.State, null, e));
+
     private void OnDatabaseChecked(DatabaseChecked result)
     {
-        (var check, _lifecycle) = (_lifecycle, Lifecycle.Running);
-        LogResult(result);
-
-        // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
-        if (result.Failure is null && check != Lifecycle.Checking)
+        if (result.Requester != this)
         {
-            _machine.DatabaseVerified(result.State);
+            return;
         }
 
-        switch (check)
+        (var check, _lifecycle) = (_lifecycle, Lifecycle.Running);
+        if (result.Decision is not { } decision)
         {
-            case not Lifecycle.CheckingToStop when result.RestoredRecords > 0:
-                _lifecycle = Lifecycle.Passivating;
-                RestartThroughShard();
-                break;
-            case Lifecycle.CheckingToPassivate when result.Failure is null:
-                PassivateIfIdle();
-                break;
-            case Lifecycle.CheckingToEvict when result.Failure is null:
-                _machine.EvictionRequested(Now);
-                break;
-            case Lifecycle.CheckingToStop:
-                if (result.RestoredRecords > 0)
-                {
-                    WakeNextIncarnation();
-                }
+            LogFailure(result);
+            // An idle actor retries on its next receive timeout, which keeps the log quiet during a database outage.
+            if (check is Lifecycle.Checking or Lifecycle.CheckingToEvict)
+            {
+                RepeatCheckLater(check);
+            }
+        }
+        else if (RepairRules.IsOvertaken(decision, _machine.Ahead))
+        {
+            // Stop immediately: a snapshot of this state could hide the other writer's records.
+            Log.Warning("Subscription {0}: another writer has continued its journal; recovering again", _id);
+            RestartThroughShard();
+            Context.Stop(Self);
+            return;
+        }
+        else
+        {
+            OnDatabaseHasState(check, result.State, decision);
+        }
 
-                Context.Stop(Self);
-                break;
+        if (check == Lifecycle.CheckingToStop)
+        {
+            Context.Stop(Self);
         }
     }
 
-    private void RestoreLostRecords(SubscriptionSnapshot known) => _services.LostRecords.RestoreAsync(_id, known).PipeTo(
-        Self,
-        success: restored => new DatabaseChecked(known.State, restored, null),
-        failure: e => new DatabaseChecked(known.State, 0, e));
+    private void OnDatabaseHasState(Lifecycle check, SubscriptionState state, RepairDecision decision)
+    {
+        // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
+        if (check != Lifecycle.Checking)
+        {
+            _machine.DatabaseVerified(state);
+        }
+
+        if (decision.Repair == Repair.Restore)
+        {
+            LogRestored(state, decision);
+            (_lifecycle, _lineage) = (Lifecycle.Passivating, RestoredLineage());
+            RestartThroughShard();
+        }
+        else if (check == Lifecycle.CheckingToPassivate)
+        {
+            PassivateIfIdle();
+        }
+        else if (check == Lifecycle.CheckingToEvict)
+        {
+            _machine.EvictionRequested(Now);
+        }
+    }
+
+    /// <summary>Restored records do not name their original writers.</summary>
+    private static Lineage RestoredLineage() => Lineage.None.ExistingAt(Now.UtcTicks);
 
     /// <summary>
     /// The failover may also have lost the shard's record of this entity and its row in the subscription list. Passivating and
-    /// waking the actor writes both again.
+    /// waking the actor writes both again. During a hand-off, the shard is stopping anyway.
     /// </summary>
     private void RestartThroughShard()
     {
-        Context.Parent.Tell(new Passivate(StopPassivated.Instance));
-        WakeNextIncarnation();
+        if (!_machine.InFlight.IsStopping)
+        {
+            Context.Parent.Tell(new Passivate(StopPassivated.Instance));
+        }
+
+        _services.Region.ActorRef.Tell(new GetSubscription(_id), ActorRefs.Nobody);
     }
 
-    private void WakeNextIncarnation() => _services.Region.ActorRef.Tell(new GetSubscription(_id), ActorRefs.Nobody);
+    private void LogFailure(DatabaseChecked result) =>
+        Log.Warning(result.Failure, "Subscription {0}: failed to check the database for lost records; will retry", _id);
 
-    private void LogResult(DatabaseChecked result)
-    {
-        if (result.Failure is not null)
-        {
-            Log.Warning(
-                result.Failure, "Subscription {0}: failed to check the database for lost records; will retry", _id);
-        }
-        else if (result.RestoredRecords > 0)
-        {
-            Log.Warning(
-                "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a "
-                    + "failover to a lagging standby",
-                _id, result.RestoredRecords);
-        }
-    }
+    private void LogRestored(SubscriptionState state, RepairDecision decision) => Log.Warning(
+        "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a failover to a "
+            + "lagging standby",
+        _id, state.Sequence - decision.LastRecord);
 }

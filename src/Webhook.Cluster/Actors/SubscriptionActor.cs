@@ -78,14 +78,14 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             case Rerouted rerouted:
                 _lifecycle = _lifecycle == Lifecycle.Passivating ? Lifecycle.Running : _lifecycle;
-                OnSubscriptionMessage(rerouted.Message);
+                OnSubscriptionMessage(rerouted.Message, Sender);
                 break;
             case ISubscriptionMessage late when _lifecycle == Lifecycle.Passivating:
                 // The shard is about to forget this entity, so new work must go to the next incarnation.
                 _services.Region.ActorRef.Tell(new Rerouted(late), Sender);
                 break;
             case ISubscriptionMessage request:
-                OnSubscriptionMessage(request);
+                OnSubscriptionMessage(request, Sender);
                 break;
             case PostEnded ended:
                 OnPostEnded(ended);
@@ -115,11 +115,10 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 _machine.EvictionRequested(Now);
                 break;
             case DatabaseLostRecords:
-                if (_lifecycle == Lifecycle.Running && _machine.Durable.Generation > 0)
-                {
-                    CheckDatabase(Lifecycle.Checking);
-                }
-
+                RequestCheck(Lifecycle.Checking);
+                break;
+            case RepeatCheck repeat:
+                RequestCheck(repeat.Check);
                 break;
             case DatabaseChecked result:
                 OnDatabaseChecked(result);
@@ -136,6 +135,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             case SnapshotOffer { Snapshot: SubscriptionSnapshot snapshot } offer:
                 _machine.Recover(snapshot, offer.Metadata.SequenceNr);
+                _lineage = _lineage.ExistingAt(offer.Metadata.Timestamp.Ticks);
                 break;
             case SubscriptionEvent record:
                 FailPoint.Reach(FailPoint.DuringRecovery);
@@ -150,42 +150,46 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         }
     }
 
-    private void OnSubscriptionMessage(ISubscriptionMessage message)
+    private void OnSubscriptionMessage(ISubscriptionMessage message, IActorRef sender)
     {
         switch (message)
         {
             case AcceptEvent accept:
-                Accept(accept);
+                Accept(accept, sender);
                 break;
             case PutSubscription put:
                 var change = _services.Secrets.ReuseCiphertexts(put.Change, _machine.Ahead.Settings);
-                _machine.Receive(put with { Change = change }, Sender, Now);
+                _machine.Receive(put with { Change = change }, sender, Now);
                 break;
             default:
-                _machine.Receive(message, Sender, Now);
+                _machine.Receive(message, sender, Now);
                 break;
         }
     }
 
-    private void Accept(AcceptEvent accept)
+    private void Accept(AcceptEvent accept, IActorRef sender)
     {
-        var traced = TracedSender.Begin(Sender, ref accept);
+        var traced = TracedSender.Begin(sender, ref accept);
         // Take an admission permit, which limits the events waiting for the journal. Reply() releases it with the receipt.
         if (_services.Admission.Wait(0))
         {
-            _machine.Receive(accept, (object?)traced ?? Sender, Now);
+            _machine.Receive(accept, (object?)traced ?? sender, Now);
             return;
         }
 
-        RejectAsOverloaded(accept);
+        RejectTemporarily(accept, sender);
         traced?.Dispose();
     }
 
-    protected override void RejectAsOverloaded(AcceptEvent accept)
+    protected override void RejectTemporarily(ISubscriptionMessage request, IActorRef sender)
     {
-        var receipt = (Receipt)SubscriptionMachine.TemporaryRejection(accept);
-        _services.Meter.RecordReceipt(receipt);
-        Sender.Tell(receipt);
+        var rejection = SubscriptionMachine.TemporaryRejection(request);
+        if (rejection is Receipt receipt)
+        {
+            _services.Meter.RecordReceipt(receipt);
+        }
+
+        sender.Tell(rejection);
     }
 
     /// <summary>Uses <c>PersistAsync</c>, so that events that arrive during the write can be batched into the next one.</summary>
@@ -339,7 +343,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
         if (_lifecycle != Lifecycle.Passivating)
         {
-            if (MustCheckBeforeLeaving)
+            if (_machine.NeedsDatabaseCheck)
             {
                 CheckDatabase(Lifecycle.CheckingToPassivate);
                 return;
@@ -366,7 +370,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             PassivateIfIdle();
         }
-        else if (MustCheckBeforeLeaving)
+        else if (_machine.NeedsDatabaseCheck)
         {
             CheckDatabase(Lifecycle.CheckingToEvict);
         }
@@ -383,7 +387,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     public void Stop()
     {
-        if (MustCheckBeforeLeaving)
+        if (_machine.NeedsDatabaseCheck)
         {
             CheckDatabase(Lifecycle.CheckingToStop);
         }

@@ -60,8 +60,12 @@ public interface ISubscriptionListWriter
 
 public interface ILostRecords
 {
-    /// <summary>Stores <paramref name="known"/>, a state that was already durable, unless the database still has it.</summary>
-    /// <returns>The number of missing records.</returns>
+    /// <summary>Compares a state with the database, and stores it if the decision is <see cref="Repair.Restore"/>.</summary>
+    /// <param name="subscriptionId">The subscription.</param>
+    /// <param name="known">A state that was already durable.</param>
+    /// <param name="lineage">The records that the state was built from.</param>
+    /// <param name="otherOwnerAt">The last record of an incarnation that is running without the state; otherwise null.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known);
+    Task<RepairDecision> RepairAsync(
+        string subscriptionId, SubscriptionSnapshot known, Lineage lineage, long? otherOwnerAt = null);
 }

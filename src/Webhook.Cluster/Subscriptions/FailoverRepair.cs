@@ -15,6 +15,7 @@ namespace Webhook.Cluster.Subscriptions;
 /// </summary>
 internal sealed partial class FailoverRepair(
     StoppedActors stopped,
+    LostRecords lostRecords,
     DatabaseLosses losses,
     SubscriptionClient client,
     SubscriptionDirectory directory,
@@ -25,6 +26,9 @@ internal sealed partial class FailoverRepair(
 ) : SweepService(Interval, clock)
 {
     private const int MaxConcurrency = 32;
+
+    /// <summary>Keeps a query for event ids within a remoting frame.</summary>
+    private const int IdsPerQuery = 500;
 
     /// <summary>Longer than sharding takes to restart the actors that it remembers.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(3);
@@ -60,20 +64,26 @@ internal sealed partial class FailoverRepair(
         }
 
         // The journal may have lost the subscription's creation too.
-        directory.Remember(state.SubscriptionId);
-        var reply = await client.AskAsync(new GetSubscription(state.SubscriptionId), cancellationToken, Interval);
-        if (reply.Rejection?.Reason == CommandError.Unavailable || !stopped.Contains(state))
+        var id = state.SubscriptionId;
+        directory.Remember(id);
+        var view = await client.AskAsync(new GetSubscription(id), cancellationToken, Interval);
+        if (view.Rejection?.Reason == CommandError.Unavailable || !stopped.Contains(state))
         {
             return;
         }
 
-        // A later generation may belong to another customer.
-        if (reply.Value?.Generation != state.Snapshot.State.Generation)
+        var position = await client.AskAsync(new GetGenerationStart(id), cancellationToken, Interval);
+        if (position.Rejection?.Reason == CommandError.Unavailable)
         {
-            LogReplaced(state.SubscriptionId);
-            stopped.Remove(state);
+            return;
         }
-        else if (await TryResendAsync(state, cancellationToken))
+
+        var decision = await lostRecords.RepairAsync(id, state.Snapshot, state.Lineage, position.Value?.Latest ?? 0);
+        var isDone = decision.Repair == Repair.None
+            || (RepairRules.ReasonToDiscard(state.Snapshot.State, view.Value) is { } reason
+                ? await TryDiscardAsync(state, reason, cancellationToken)
+                : await TryResendAsync(state, cancellationToken));
+        if (isDone)
         {
             stopped.Remove(state);
         }
@@ -81,54 +91,78 @@ internal sealed partial class FailoverRepair(
 
     private async Task<bool> TryResendAsync(UnverifiedState state, CancellationToken cancellationToken)
     {
-        var (lost, rejected, isDone) = (0, 0, true);
-        foreach (var accept in RecoveryRules.EventsToResend(state.SubscriptionId, state.Snapshot.State, state.StoppedAt))
+        var (id, kept) = (state.SubscriptionId, state.Snapshot.State);
+        var (resent, isDone) = (0, true);
+        var rejected = new List<(RejectReason Reason, QueuedEvent Event)>();
+        foreach (var queued in RepairRules.EventsToResend(kept, state.StoppedAt))
         {
-            var receipt = await client.SendAsync(accept, cancellationToken);
-            lost += receipt is Accepted ? 1 : 0;
-            if (receipt is Rejected { Reason: RejectReason.Overloaded } or Rejected { RetryAfter: not null })
+            var receipt = await client.SendAsync(RepairRules.CreateResend(id, kept, queued), cancellationToken);
+            resent += receipt is Accepted ? 1 : 0;
+            if (receipt is Rejected { IsTemporary: true })
             {
                 isDone = false;
                 break;
             }
 
-            // Not retried: each retry would end the subscription's suspension, and send more POSTs to a failing endpoint.
-            rejected += receipt is Rejected { Reason: RejectReason.OutboxFull } ? 1 : 0;
+            // A full queue is not retried: each retry would end the suspension, and send more POSTs to a failing endpoint.
+            if (receipt is Rejected final)
+            {
+                rejected.Add((final.Reason, queued));
+            }
         }
 
-        if (lost > 0)
+        if (resent > 0)
         {
-            LogResent(state.SubscriptionId, lost);
+            LogResent(id, resent);
         }
 
-        if (isDone && rejected > 0)
+        if (isDone)
         {
-            LogQueueFull(state.SubscriptionId, rejected);
+            foreach (var events in rejected.GroupBy(r => r.Reason, r => r.Event))
+            {
+                ReportDiscarded(id, $"the subscription rejected them as {events.Key}", [.. events]);
+            }
         }
 
         return isDone;
     }
 
+    /// <summary>Reports the events that the subscription lacks. Returns false if it did not reply.</summary>
+    private async Task<bool> TryDiscardAsync(UnverifiedState state, string reason, CancellationToken cancellationToken)
+    {
+        var lost = new List<QueuedEvent>();
+        foreach (var events in RepairRules.EventsToResend(state.Snapshot.State, state.StoppedAt).Chunk(IdsPerQuery))
+        {
+            var query = new FindAcceptedEvents(state.SubscriptionId, [.. events.Select(e => e.EventId)]);
+            var known = await client.AskAsync(query, cancellationToken, Interval);
+            if (known.Rejection?.Reason == CommandError.Unavailable)
+            {
+                return false;
+            }
+
+            lost.AddRange(events.ExceptBy(known.Value?.EventIds ?? [], e => e.EventId, StringComparer.Ordinal));
+        }
+
+        ReportDiscarded(state.SubscriptionId, reason, lost);
+        return true;
+    }
+
+    private void ReportDiscarded(string id, string reason, List<QueuedEvent> events)
+    {
+        var list = DiscardedEvents.Describe(events.Select(e => new DiscardedEvent(e.Number, e.EventId))) ?? "none";
+        LogDiscarded(id, events.Count, reason, list);
+    }
+
     [LoggerMessage(LogLevel.Warning, "Failed to restart stopped subscriptions; will retry: {Fault}")]
     protected override partial void LogFailure(string fault);
 
-    [LoggerMessage(
-        LogLevel.Warning,
-        "Subscription {Subscription}: resent {Count} lost events from memory to the subscription's new node"
-    )]
+    [LoggerMessage(LogLevel.Warning, "Subscription {Subscription}: resent {Count} lost events from memory")]
     private partial void LogResent(string subscription, int count);
 
     [LoggerMessage(
         LogLevel.Error,
-        "Subscription {Subscription}: failed to resend {Count} lost events from memory, because its queue is full. Discarding "
-            + "them; have senders resend its latest events once the queue has room"
+        "Subscription {Subscription}: discarding a state in memory with {Count} events that the database has lost, because "
+            + "{Reason}. Check its settings, and have senders resend the events if they are still wanted. Events: {Events}"
     )]
-    private partial void LogQueueFull(string subscription, int count);
-
-    [LoggerMessage(
-        LogLevel.Error,
-        "Subscription {Subscription} moved to another node, where it is missing or has been recreated. Discarding this node's "
-            + "copy; check its settings and have senders resend its latest events"
-    )]
-    private partial void LogReplaced(string subscription);
+    private partial void LogDiscarded(string subscription, int count, string reason, string events);
 }

@@ -267,11 +267,16 @@ public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList
     /// <summary>
     /// Rebuilds the records after <paramref name="highest"/> that the database has lost, ordered by record number. The snapshot
     /// already has the state, so these records only restore the payloads for the event history and the journal's last sequence
-    /// number.
+    /// number. The record right after <paramref name="highest"/> is always among them, so that the journal's unique key rejects
+    /// either these records or those of a concurrent writer.
     /// </summary>
     public IReadOnlyList<KeyValuePair<long, SubscriptionEvent>> RecordsAfter(long highest, DateTimeOffset now)
     {
-        var records = new SortedDictionary<long, SubscriptionEvent> { [State.Sequence] = CommitBarrier.Create(now) };
+        var records = new SortedDictionary<long, SubscriptionEvent>
+        {
+            [highest + 1] = CommitBarrier.Create(now),
+            [State.Sequence] = CommitBarrier.Create(now),
+        };
         foreach (var record in State.Held.Queued.Values.Concat(State.Held.Parked.Values)
                 .Where(e => e.PayloadRecord > highest)
                 .GroupBy(e => e.PayloadRecord))

@@ -36,6 +36,11 @@ internal sealed class JournalTable(Database database)
         "SELECT asked, (SELECT MAX(sequence_number) FROM journal WHERE persistence_id = asked) FROM unnest($1::varchar[]) asked "
             + "WHERE asked IS NOT NULL";
 
+    private const string Last = $"""
+        SELECT asked, j.* FROM unnest($1::varchar[]) asked CROSS JOIN LATERAL (
+          SELECT {LastRecord.Columns} FROM journal WHERE persistence_id = asked ORDER BY sequence_number DESC LIMIT 1) j
+        """;
+
     /// <summary>
     /// Each lookup stops at the first record and never becomes a scan; a busy actor has thousands of records. On a standby, the
     /// result ends with a null row.
@@ -150,6 +155,21 @@ internal sealed class JournalTable(Database database)
                 return highest;
             },
             cancellationToken);
+
+    /// <summary>Returns the last record of each id that has any.</summary>
+    public Task<Dictionary<string, LastRecord>> LastRecordsAsync(string[] persistenceIds) =>
+        database.PostgreSql.ReadAsync(
+            () => [new NpgsqlBatchCommand(Last) { Parameters = { IdArray(persistenceIds) } }],
+            async reader =>
+            {
+                var found = new Dictionary<string, LastRecord>(StringComparer.Ordinal);
+                while (await reader.ReadAsync())
+                {
+                    found[reader.GetString(0)] = LastRecord.Read(reader);
+                }
+
+                return found;
+            });
 
     /// <summary>
     /// Returns the ids that have records, including records marked as deleted. A standby may lag, so an id that is missing

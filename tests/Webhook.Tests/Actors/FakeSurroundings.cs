@@ -17,7 +17,7 @@ internal sealed class FakeSurroundings(IActorRef region)
 
     public Func<PayloadDeletion, Task> OnPrune { get; set; } = _ => Task.CompletedTask;
 
-    public Func<SubscriptionSnapshot, Task<long>> OnRestore { get; set; } = _ => Task.FromResult(0L);
+    public Func<SubscriptionSnapshot, Task<RepairDecision>> OnRepair { get; set; } = known => Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
 
     public ConcurrentQueue<SubscriptionListRow> Rows { get; } = new();
 
@@ -31,5 +31,5 @@ internal sealed class FakeSurroundings(IActorRef region)
 
     public void Update(SubscriptionListRow row) => Rows.Enqueue(row);
 
-    public Task<long> RestoreAsync(string subscriptionId, SubscriptionSnapshot known) => OnRestore(known);
+    public Task<RepairDecision> RepairAsync(string subscriptionId, SubscriptionSnapshot known, Lineage lineage, long? otherOwnerAt = null) => OnRepair(known);
 }

@@ -147,13 +147,13 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         await using var connection = database.Connect();
         foreach (var (id, number) in new[] { ("a", 1), ("a", 7), ("A", 2), ("b", 1), ("1200", 3) })
         {
-            await connection.InsertAsync(new JournalRecord { PersistenceId = id, SequenceNumber = number });
+            await connection.InsertAsync(new JournalRecord { PersistenceId = id, SequenceNumber = number, Writer = id == "A" ? null : $"w{number}", Created = 10 * number });
         }
 
-        var highest = new HighestSequenceNumbers(database);
+        var last = new LastRecords(database);
         string[] ids = ["a", "A", "a", .. Enumerable.Range(1, 1200).Select(i => $"{i}")];
-        long[] expected = [7, 2, 7, .. new long[1199], 3];
-        Assert.Equal(expected, await Task.WhenAll(ids.Select(highest.GetAsync)));
+        LastRecord?[] expected = [new(7, "w7", 70), new(2, null, 20), new(7, "w7", 70), .. new LastRecord?[1199], new(3, "w3", 30)];
+        Assert.Equal(expected, await Task.WhenAll(ids.Select(last.GetAsync)));
         Assert.Equal(["b"], await ExistingIds.FindAsync(database, ["B", "b"], default));
     }
 

@@ -73,16 +73,16 @@ public class StoppedActorsTests
     }
 
     [Fact]
-    public void A_state_is_kept_until_the_journal_has_caught_up_with_it_but_a_backoff_expires()
+    public void A_state_is_kept_until_it_is_resolved_but_a_backoff_expires()
     {
-        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = 7 }, []), TestSubscription.Epoch);
+        _stopped.AddState("a", new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = 7 }, []), Lineage.None, TestSubscription.Epoch);
         Fail(TestSubscription.Epoch);
         _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddMinutes(1));
         Assert.NotNull(WaitOf("a"));
         _stopped.RemoveExpiredBackoffs(TestSubscription.Epoch.AddDays(2));
         Assert.Null(WaitOf("a"));
-        Assert.Equal(7, _stopped.FindLostState("a", recovered: 6)?.State.Sequence);
-        Assert.Null(_stopped.FindLostState("a", recovered: 7));
+        Assert.Equal(7, _stopped.FindState("a")?.Snapshot.State.Sequence);
+        _stopped.Remove(_stopped.FindState("a")!);
         Assert.Empty(_stopped.States);
     }
 
@@ -90,13 +90,29 @@ public class StoppedActorsTests
     public void Kept_states_count_against_the_memory_budget_but_let_one_recovery_at_a_time_start()
     {
         var state = Holding("a");
-        _stopped.AddState("a", new SubscriptionSnapshot(state, []), TestSubscription.Epoch);
+        _stopped.AddState("a", new SubscriptionSnapshot(state, []), Lineage.None, TestSubscription.Epoch);
         var used = _memory.Used;
-        _stopped.AddState("a", new SubscriptionSnapshot(state, []), TestSubscription.Epoch);
+        _stopped.AddState("a", new SubscriptionSnapshot(state, []), Lineage.None, TestSubscription.Epoch);
         Assert.Equal((true, used), (_memory.IsUsedUp, _memory.Used));
         Assert.True(new MemoryBudget.Share(_memory).TryReserve(() => { }));
         Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => { }));
-        _stopped.FindLostState("a", state.Sequence);
+        _stopped.Remove(_stopped.FindState("a")!);
+        Assert.Equal(0, _memory.Used);
+    }
+
+    [Fact]
+    public void Events_that_remain_to_be_resent_outlive_the_next_incarnation()
+    {
+        var first = Holding("first");
+        _stopped.AddState("a", new SubscriptionSnapshot(first, []), Lineage.None, TestSubscription.Epoch);
+        _stopped.Supersede(_stopped.FindState("a")!, first);
+        Assert.Null(_stopped.FindState("a"));
+        _stopped.AddState("a", new SubscriptionSnapshot(Holding("second"), []), Lineage.None, TestSubscription.Epoch);
+        Assert.Equal(["first", "second"], _stopped.States.Select(kept => kept.Snapshot.State.Held.Queued.Values.Single().EventId));
+
+        _stopped.Remove(_stopped.States[0]);
+        Assert.Same(_stopped.FindState("a"), Assert.Single(_stopped.States));
+        _stopped.Remove(_stopped.States[0]);
         Assert.Equal(0, _memory.Used);
     }
 

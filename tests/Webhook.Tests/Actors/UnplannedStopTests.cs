@@ -3,12 +3,15 @@ using Akka.Cluster.Sharding;
 using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Tests.Actors;
 
 /// <summary>A shard that restarts stops its actors without any message to them.</summary>
 public sealed class UnplannedStopTests : ActorSpec
 {
+    private static readonly RepairDecision Restored = new(Repair.Restore, LastRecord: 0);
+
     [Fact]
     public void An_actor_that_is_stopped_leaves_its_state_even_if_it_had_only_recovered_it()
     {
@@ -37,7 +40,7 @@ public sealed class UnplannedStopTests : ActorSpec
     public void An_actor_that_is_handed_off_while_the_database_is_unavailable_leaves_its_state()
     {
         var actor = StartSubscription();
-        Surroundings.OnRestore = _ => Task.FromException<long>(new TimeoutException());
+        Surroundings.OnRepair = _ => Task.FromException<RepairDecision>(new TimeoutException());
         actor.Tell(HandOff.Instance);
         ExpectTerminated(actor);
         Assert.Single(Services.Stopped.States);
@@ -68,10 +71,102 @@ public sealed class UnplannedStopTests : ActorSpec
         Accept(actor, 1);
         Posts.Next().Answer(500);
         AwaitPhase(actor, Phase.Waiting);
-        Surroundings.OnRestore = known => Task.FromResult<long>(known.State.Held.Count);
+        Surroundings.OnRepair = _ => Task.FromResult(Restored);
         actor.Tell(DatabaseLostRecords.Instance);
         Parent.ExpectMsg<Passivate>();
         Region.ExpectMsg<GetSubscription>();
+    }
+
+    [Fact]
+    public void A_failed_check_is_retried_without_a_write()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next();
+        var checks = 0;
+        Surroundings.OnRepair = _ => ++checks < 3 ? Task.FromException<RepairDecision>(new TimeoutException()) : Task.FromResult(Restored);
+        actor.Tell(DatabaseLostRecords.Instance);
+        AwaitAssert(() =>
+        {
+            Time.Advance(TimeSpan.FromSeconds(5));
+            Assert.True(Parent.HasMessages);
+        });
+        Parent.ExpectMsg<Passivate>();
+    }
+
+    [Theory]
+    [InlineData("restored")]
+    [InlineData("failed")]
+    [InlineData("stopped")]
+    public void Requests_that_wait_for_a_repair_hold_admission_permits_until_it_ends(string end)
+    {
+        var repair = new TaskCompletionSource<RepairDecision>();
+        Surroundings.OnRepair = _ => repair.Task;
+        Services = Services with { Admission = new SemaphoreSlim(2) };
+        Services.Stopped.AddState(Id, new SubscriptionSnapshot(SubscriptionState.Initial with { Sequence = 7 }, []), Lineage.None, Time.Now);
+        var actor = StartActor();
+        actor.Tell(Event(1), TestActor);
+        actor.Tell(new Rerouted(Event(2)), TestActor);
+        actor.Tell(Event(3), TestActor);
+        ExpectOverloaded(3);
+        actor.Tell(new GetSubscription(Id), TestActor);
+        Assert.Equal(CommandError.Unavailable, ExpectMsg<CommandRejected>().Reason);
+
+        switch (end)
+        {
+            case "restored":
+                repair.SetResult(Restored);
+                Region.ExpectMsg<GetSubscription>();
+                Assert.All([1, 2], number => Assert.Equal($"event-{number}", ((AcceptEvent)Region.ExpectMsg<Rerouted>().Message).EventId));
+                break;
+            case "failed":
+                repair.SetException(new TimeoutException());
+                Array.ForEach([1, 2], ExpectOverloaded);
+                break;
+            default:
+                Sys.Stop(actor);
+                Array.ForEach([1, 2], ExpectOverloaded);
+                break;
+        }
+
+        ExpectTerminated(actor);
+        Assert.Equal(2, Services.Admission.CurrentCount);
+        Assert.Single(Services.Stopped.States);
+
+        void ExpectOverloaded(int number) => ExpectMsg<Rejected>(r => r.Reason == RejectReason.Overloaded && r.EventId == $"event-{number}");
+    }
+
+    [Fact]
+    public void Requests_and_a_hand_off_that_arrive_during_a_repair_are_handled_after_it()
+    {
+        Stop(StartSubscription());
+        var repair = new TaskCompletionSource<RepairDecision>();
+        Surroundings.OnRepair = _ => repair.Task;
+        Services = Services with { Admission = new SemaphoreSlim(1) };
+        var actor = StartActor();
+        actor.Tell(Event(1), TestActor);
+        actor.Tell(HandOff.Instance);
+        actor.Tell(Event(2), TestActor);
+        ExpectMsg<Rejected>();
+        Posts.HasPermits = false;
+        repair.SetResult(new RepairDecision(Repair.None, LastRecord: 1));
+        ExpectMsg<Accepted>();
+        ExpectTerminated(actor);
+        Assert.Equal(1, Services.Admission.CurrentCount);
+        Assert.Empty(Services.Stopped.States);
+    }
+
+    [Theory]
+    [InlineData(Repair.None, 2)]
+    [InlineData(Repair.Resend, 1)]
+    public void An_idle_actor_whose_journal_another_writer_has_continued_is_restarted_instead_of_passivated(Repair repair, long lastRecord)
+    {
+        var actor = StartSubscription();
+        Surroundings.OnRepair = _ => Task.FromResult(new RepairDecision(repair, lastRecord));
+        ExpectSleep();
+        Region.ExpectMsg<GetSubscription>();
+        ExpectTerminated(actor);
+        Assert.Single(Services.Stopped.States);
     }
 
     private void Stop(IActorRef actor)

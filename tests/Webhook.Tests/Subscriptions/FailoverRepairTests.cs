@@ -1,5 +1,6 @@
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Messages;
@@ -56,6 +57,20 @@ public sealed class FailoverRepairTests
         Assert.Equal(isReused ? ["kept", "newer"] : (string[])["kept", "newer", "lost"], await QueuedAsync(node));
     }
 
+    [Fact]
+    public async Task Lost_events_of_a_cancelled_subscription_are_counted_and_named()
+    {
+        var log = new LogLines();
+        await using var node = await ApiNode.StartAsync(folder: null, services => services.AddSingleton<ILoggerProvider>(log));
+        await CreatePausedAsync(node);
+        await node.SendAsync(Id, "kept");
+        await node.OkAsync(HttpMethod.Delete, $"/v1/subscriptions/{Id}");
+        await LeaveStateAsync(node);
+        var line = Assert.Single(log, line => line.Contains("cancelled", StringComparison.Ordinal));
+        Assert.Contains(" 1 ", line, StringComparison.Ordinal);
+        Assert.EndsWith("#2 lost", line, StringComparison.Ordinal);
+    }
+
     private static async Task CreatePausedAsync(ApiNode node)
     {
         await node.CreateAsync(Id, "http://127.0.0.1:9/hook");
@@ -73,7 +88,7 @@ public sealed class FailoverRepairTests
         }
 
         var stopped = node.Services.GetRequiredService<StoppedActors>();
-        stopped.AddState(Id, new SubscriptionSnapshot(before.Durable, []), before.Now);
+        stopped.AddState(Id, new SubscriptionSnapshot(before.Durable, []), Lineage.None, before.Now);
         await Eventually.TrueAsync(() => stopped.States.Count == 0, "the state is resolved", seconds: 60);
     }
 

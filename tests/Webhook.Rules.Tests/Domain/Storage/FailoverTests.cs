@@ -106,7 +106,7 @@ public sealed class FailoverTests
         subscription.Minutes(60);
         Assert.Equal(ids.TakeLast(500), Resent());
 
-        IEnumerable<string> Resent() => RecoveryRules.EventsToResend(TestSubscription.Id, subscription.Durable, subscription.Now).Select(e => e.EventId);
+        IEnumerable<string> Resent() => RepairRules.EventsToResend(subscription.Durable, subscription.Now).Select(e => e.EventId);
     }
 
     [Fact]
@@ -120,7 +120,8 @@ public sealed class FailoverTests
         var numbers = subscription.Durable.Held.Queued.Values.ToDictionary(e => e.EventId, e => e.PayloadRecord);
 
         var again = known.RecordsAfter(numbers["a"], subscription.Now).ToDictionary();
-        Assert.Equal([numbers["b"], known.State.Sequence], again.Keys.Order());
+        // The first lost number is taken too, so that a concurrent writer conflicts with the restore.
+        Assert.Equal([numbers["a"] + 1, numbers["b"], known.State.Sequence], again.Keys.Order());
         Assert.Equal("b", Assert.Single(Assert.IsType<EventsAccepted>(again[numbers["b"]]).Accepted).EventId);
         var last = again[known.State.Sequence];
         Assert.Equal(Dump.Of(known.State with { Sequence = known.State.Sequence + 1 }), Dump.Of(SubscriptionRules.Apply(known.State, last)));

@@ -147,7 +147,7 @@ public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb
         journal.Deliver(journal.Accept(1));
         await journal.DeleteRecordsAsync(highest + 1, long.MaxValue);
         await new LostRecords(_database, new KeyRing(new SecretsOptions(), _folder.Path, _database), new LaterClock(journal.Now - DateTimeOffset.UtcNow))
-            .RestoreAsync("a", new SubscriptionSnapshot(journal.State, []));
+            .RepairAsync("a", new SubscriptionSnapshot(journal.State, []), Lineage.None.ExistingAt(long.MaxValue));
         journal.Deliver(journal.Accept(1));
         foreach (var days in new[] { 0, 4 })
         {

@@ -1,10 +1,11 @@
+using System.Data.Common;
 using LinqToDB.Data;
 using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Journal;
 
-/// <summary>Looks up actors' highest sequence numbers. Concurrent lookups share one query.</summary>
-public sealed class HighestSequenceNumbers
+/// <summary>Looks up actors' last records. Concurrent lookups share one query.</summary>
+public sealed class LastRecords
 {
     /// <summary>SQLite allows 500 terms in a compound <c>SELECT</c>.</summary>
     private const int BatchSize = 400;
@@ -15,15 +16,15 @@ public sealed class HighestSequenceNumbers
     private readonly Database _database;
     private readonly AdaptiveBatcher<Lookup> _lookups;
 
-    public HighestSequenceNumbers(Database database)
+    public LastRecords(Database database)
     {
         _database = database;
         _lookups = new AdaptiveBatcher<Lookup>(RunAsync, BatchSize, BusyBatchSize, BusyDelay, TimeProvider.System);
     }
 
-    /// <summary>The highest sequence number of <paramref name="persistenceId"/>; 0 if it has no records.</summary>
+    /// <summary>The last record of <paramref name="persistenceId"/>; null if it has no records.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public Task<long> GetAsync(string persistenceId)
+    public Task<LastRecord?> GetAsync(string persistenceId)
     {
         var lookup = new Lookup(persistenceId);
         _lookups.TryAdd(lookup);
@@ -36,10 +37,10 @@ public sealed class HighestSequenceNumbers
         await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {
-            var highest = await QueryAsync([.. lookups.Select(lookup => lookup.PersistenceId).Distinct(StringComparer.Ordinal)]);
+            var found = await QueryAsync([.. lookups.Select(lookup => lookup.PersistenceId).Distinct(StringComparer.Ordinal)]);
             foreach (var lookup in lookups)
             {
-                lookup.SetResult(highest.GetValueOrDefault(lookup.PersistenceId));
+                lookup.SetResult(found.GetValueOrDefault(lookup.PersistenceId));
             }
         }
         catch (Exception e)
@@ -51,9 +52,9 @@ public sealed class HighestSequenceNumbers
         }
     }
 
-    private Task<Dictionary<string, long>> QueryAsync(string[] persistenceIds) =>
+    private Task<Dictionary<string, LastRecord>> QueryAsync(string[] persistenceIds) =>
         _database.Provider == DatabaseProvider.PostgreSql
-            ? new JournalTable(_database).HighestAsync(persistenceIds, CancellationToken.None)
+            ? new JournalTable(_database).LastRecordsAsync(persistenceIds)
             : _database.ReadAsync(async connection =>
             {
                 // One SELECT per id reads a single index entry. GROUP BY would read all of the actor's records, and MariaDB
@@ -61,17 +62,28 @@ public sealed class HighestSequenceNumbers
                 var sql = string.Join(
                     " UNION ALL ",
                     persistenceIds.Select((_, i) =>
-                        $"SELECT {i}, COALESCE(MAX(sequence_number), 0) FROM journal WHERE persistence_id = @id{i}"));
+                        $"SELECT {i}, {LastRecord.Columns} FROM journal WHERE persistence_id = @id{i} AND sequence_number = "
+                            + $"(SELECT MAX(sequence_number) FROM journal WHERE persistence_id = @id{i})"));
                 var rows = await connection.QueryToListAsync(
-                    row => KeyValuePair.Create(persistenceIds[row.GetInt32(0)], row.GetInt64(1)),
+                    row => KeyValuePair.Create(persistenceIds[row.GetInt32(0)], LastRecord.Read(row)),
                     sql,
                     [.. persistenceIds.Select((id, i) => DataParameter.VarChar($"id{i}", id))]);
                 return rows.ToDictionary(StringComparer.Ordinal);
             });
 
     private sealed class Lookup(string persistenceId)
-        : TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously)
+        : TaskCompletionSource<LastRecord?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public string PersistenceId => persistenceId;
     }
+}
+
+/// <summary>The identifying columns of a <see cref="JournalRecord"/>.</summary>
+public sealed record LastRecord(long SequenceNumber, string? Writer, long Created)
+{
+    internal const string Columns = "sequence_number, writer_uuid, created";
+
+    /// <summary>Reads a row in which <see cref="Columns"/> follow the first column.</summary>
+    internal static LastRecord Read(DbDataReader row) =>
+        new(row.GetInt64(1), row.IsDBNull(2) ? null : row.GetString(2), row.GetInt64(3));
 }

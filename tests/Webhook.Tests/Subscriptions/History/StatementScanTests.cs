@@ -7,7 +7,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.History;
 
-/// <summary>The histories that <see cref="StatementPropertyTests"/> does not generate.</summary>
+/// <summary>The histories that <c>StatementPropertyTests</c> does not generate.</summary>
 public sealed class StatementScanTests : IAsyncLifetime, IDisposable
 {
     private readonly TempFolder _folder = new();

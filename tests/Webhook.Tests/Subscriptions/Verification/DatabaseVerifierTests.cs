@@ -12,7 +12,7 @@ using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Subscriptions.Verification;
 
-/// <summary>Damage, failovers and concurrency. <see cref="StatementPropertyTests"/> checks random histories for false alarms.</summary>
+/// <summary>Damage, failovers and concurrency. <c>StatementPropertyTests</c> checks random histories for false alarms.</summary>
 [HasSystemTests]
 public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {

@@ -77,7 +77,9 @@ internal static class CommandLine
         var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is not ParseErrorAction)
         {
-            return await parsed.InvokeAsync();
+            // The demo handles Ctrl+C itself, because its cleanup can take longer than the library's two seconds.
+            var isDemo = parsed.CommandResult.Command.Name == DemoCommand.Name;
+            return await parsed.InvokeAsync(isDemo ? new InvocationConfiguration { ProcessTerminationTimeout = null } : null);
         }
 
         foreach (var line in UsageErrors.Format(parsed))
@@ -94,8 +96,7 @@ internal static class CommandLine
         {
             Url,
             Key,
-            DemoCommand.Create(createNode),
-            DemoSenderCommand.Create(),
+            DemoCommand.Create(),
             HealthCommand.Create(readListenUrl),
             ClusterCommands.Create(),
             ClusterCommands.CreateSharding(),
@@ -131,7 +132,4 @@ internal static class CommandLine
 
 /// <summary>Creates a node without starting it.</summary>
 /// <param name="settings">Settings in command-line form.</param>
-/// <param name="argumentsOnly">
-/// Whether to ignore configuration files and environment variables, which are meant for the machine's real nodes.
-/// </param>
-internal delegate WebApplication NodeFactory(string[] settings, bool argumentsOnly);
+internal delegate WebApplication NodeFactory(string[] settings);

@@ -1,9 +1,16 @@
 using Webhook.Cli;
+using Webhook.Cli.Demo;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 
 ProcessExit.OnUnhandledException();
 LoopbackBypass.Install();
+if (args is [DemoNode.Command, .. var settings])
+{
+    DemoNode.ExitWithDemo();
+    return await Node.RunAsync(settings, argumentsOnly: true);
+}
+
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
     : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read);

@@ -39,7 +39,7 @@ internal sealed class LongestFirst(
         nameof(Clustering.EvictionTests),
         nameof(Telemetry.NodeLogTests),
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
-        nameof(Api.ClusterApiTests),
+        nameof(Api.ClusterApiTests), nameof(Cli.ClusterDemoTests),
         nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
         nameof(Persistence.MySqlTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),

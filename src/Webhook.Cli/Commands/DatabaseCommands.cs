@@ -59,7 +59,7 @@ internal static class DatabaseCommands
             }
 
             // The node is built for its services, but never started.
-            await using var node = createNode([.. parsed.UnmatchedTokens], argumentsOnly: false);
+            await using var node = createNode([.. parsed.UnmatchedTokens]);
             return await work(node.Services, parsed, cancellation);
         }
         catch (Exception e) when (Database.IsFault(e))

@@ -6,7 +6,7 @@ namespace Webhook.Cli.Demo;
 internal sealed class DemoEndpoint : IAsyncDisposable
 {
     private readonly WebApplication _app;
-    private readonly ConcurrentDictionary<string, Func<string, int>> _responses = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<string, Func<HttpContext, Task<int>>> _responses = new(StringComparer.Ordinal);
 
     private DemoEndpoint(DemoLedger ledger)
     {
@@ -14,13 +14,12 @@ internal sealed class DemoEndpoint : IAsyncDisposable
         builder.WebHost.UseKestrelCore().UseUrls("http://127.0.0.1:0");
         builder.Services.AddRoutingCore();
         _app = builder.Build();
-        _app.MapPost("/{subscription}", (string subscription, HttpContext context) =>
+        _app.MapPost("/webhooks/{subscription}", async context =>
         {
-            var eventId = context.Request.Headers["webhook-id"].ToString();
-            var status = _responses.GetValueOrDefault(subscription, _ => StatusCodes.Status200OK)(eventId);
-            ledger.Posted(subscription, eventId, status);
+            var subscription = (string)context.Request.RouteValues["subscription"]!;
+            var status = _responses.TryGetValue(subscription, out var respond) ? await respond(context) : StatusCodes.Status200OK;
+            ledger.RecordPost(subscription, EventIdOf(context), status);
             context.Response.StatusCode = status;
-            return Task.CompletedTask;
         });
     }
 
@@ -31,15 +30,20 @@ internal sealed class DemoEndpoint : IAsyncDisposable
         return endpoint;
     }
 
-    public string UrlOf(string subscription) =>
-        $"{_app.Urls.Single()}/{subscription}";
+    public string UrlOf(string subscription) => $"{_app.Urls.Single()}/webhooks/{subscription}";
 
     /// <summary>Sets the function that maps an event id to the status code returned for the subscription's POSTs.</summary>
-    public void RespondWith(string subscription, Func<string, int> statusFor) => _responses[subscription] = statusFor;
+    public void RespondWith(string subscription, Func<string, int> statusFor) =>
+        Handle(subscription, context => Task.FromResult(statusFor(EventIdOf(context))));
+
+    /// <summary>Sets the function that handles the subscription's POSTs and returns their status code.</summary>
+    public void Handle(string subscription, Func<HttpContext, Task<int>> handle) => _responses[subscription] = handle;
 
     public async ValueTask DisposeAsync()
     {
         await _app.StopAsync();
         await _app.DisposeAsync();
     }
+
+    private static string EventIdOf(HttpContext context) => context.Request.Headers["webhook-id"].ToString();
 }

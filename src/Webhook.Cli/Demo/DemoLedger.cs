@@ -1,100 +1,100 @@
-using System.Collections.Concurrent;
-using Spectre.Console;
-
 namespace Webhook.Cli.Demo;
 
-/// <summary>Tracks each event of the demo. Prints progress live, and a summary table at the end.</summary>
-internal sealed class DemoLedger(TimeProvider clock)
+/// <summary>Records the sender's receipts, and every POST that the demo's endpoint received for those events.</summary>
+internal sealed class DemoLedger(DemoLog log)
 {
-    private readonly long _start = clock.GetTimestamp();
-    private readonly ConcurrentDictionary<(string Subscription, string EventId), Entry> _entries = new();
-    private readonly Lock _screen = new();
+    private readonly Lock _gate = new();
+    private readonly Dictionary<(string Subscription, string EventId), LedgerEntry> _entries = [];
 
-    /// <summary>Whether every sent event has a receipt, and every accepted event has been delivered.</summary>
-    public bool AllArrived => _entries.Values.All(e => e.Receipt is not null && (!e.IsAccepted || e.ArrivedAt is not null));
+    /// <summary>Selects the subscriptions whose receipts and POSTs are printed.</summary>
+    public Func<string, bool> IsShown { get; set; } = _ => false;
 
-    public void Sent(string subscription, string eventId) => GetEntry(subscription, eventId);
-
-    public void Receipt(string subscription, string eventId, string receipt)
+    public IReadOnlyList<LedgerEntry> Entries
     {
-        GetEntry(subscription, eventId).Receipt = receipt;
-        Print($"receipt    {subscription}/{eventId}: {receipt}", receipt == "Accepted" ? "blue" : "red");
-    }
-
-    public void Posted(string subscription, string eventId, int status)
-    {
-        var entry = GetEntry(subscription, eventId);
-        entry.Posts++;
-        if (status is >= 200 and <= 299)
+        get
         {
-            entry.Deliveries++;
-            entry.ArrivedAt ??= clock.GetElapsedTime(_start);
-        }
-
-        Print($"POST       {subscription}/{eventId}: HTTP {status}", status is >= 200 and <= 299 ? "green" : "yellow");
-    }
-
-    public void Print(string text, string color = "default")
-    {
-        lock (_screen)
-        {
-            AnsiConsole.MarkupLine(
-                $"[grey]{clock.GetElapsedTime(_start).TotalSeconds,6:0.00} s[/]  [{color}]{Markup.Escape(text)}[/]");
-        }
-    }
-
-    /// <summary>
-    /// Describes each event that was not accepted, not delivered exactly once, or took an unexpected number of POSTs.
-    /// </summary>
-    public IEnumerable<string> DeviationsFrom(
-        IEnumerable<((string Subscription, string EventId) Key, (int Min, int Max) Posts)> expected)
-    {
-        foreach (var (key, posts) in expected)
-        {
-            var entry = _entries.GetValueOrDefault(key) ?? new Entry();
-            if (!entry.IsAccepted || entry.Deliveries != 1 || entry.Posts < posts.Min || entry.Posts > posts.Max)
+            lock (_gate)
             {
-                yield return $"{key.Subscription}/{key.EventId} should have been accepted and delivered once. Receipt: "
-                    + $"{entry.Receipt ?? "none"}, deliveries: {entry.Deliveries}, POSTs: {entry.Posts}, expected POSTs: "
-                    + $"{(posts.Min == posts.Max ? $"{posts.Max}" : $"{posts.Min} to {posts.Max}")}.";
+                return [.. _entries.Values];
             }
         }
     }
 
-    public void PrintTable()
+    /// <summary>Whether every sent event has a receipt, and every accepted event has been delivered.</summary>
+    public bool IsSettled => Entries.All(e => e.Receipt is not null && (!e.IsAccepted || e.Deliveries > 0));
+
+    /// <summary>The totals, such as <c>13 accepted, 13 delivered, 0 lost</c>.</summary>
+    public string Totals
     {
-        var rows = new List<string[]>();
-        foreach (var ((subscription, eventId), entry) in _entries.OrderBy(e => e.Key.Subscription, StringComparer.Ordinal)
-                .ThenBy(e => e.Key.EventId, StringComparer.Ordinal))
+        get
         {
-            var result =
-                !entry.IsAccepted ? "not accepted"
-                : entry.ArrivedAt is null ? "LOST"
-                : entry.Deliveries == 1 ? "delivered"
-                : "delivered more than once";
-            var arrived = entry.ArrivedAt is { } at ? $"{at.TotalSeconds:0.00} s" : "";
-            rows.Add([subscription, eventId, entry.Receipt ?? "none", $"{entry.Posts}", arrived, result]);
+            var accepted = Entries.Where(e => e.IsAccepted).ToList();
+            var delivered = accepted.Count(e => e.Deliveries > 0);
+            return $"{accepted.Count} accepted, {delivered} delivered, {accepted.Count - delivered} lost";
         }
-
-        Console.WriteLine();
-        new TextTable(["subscription", "event", "receipt", "POSTs", "delivered after", "result"], rows).Print();
-        var accepted = _entries.Values.Count(e => e.IsAccepted);
-        var arrivedCount = _entries.Values.Count(e => e is { IsAccepted: true, ArrivedAt: not null });
-        AnsiConsole.MarkupLine($"{accepted} accepted, {arrivedCount} delivered, {accepted - arrivedCount} lost");
     }
 
-    private Entry GetEntry(string subscription, string eventId) => _entries.GetOrAdd((subscription, eventId), _ => new Entry());
-
-    private sealed class Entry
+    /// <summary>Starts tracking an event. All other events are ignored, so that endless traffic takes no memory.</summary>
+    public void Track(string subscription, string eventId)
     {
-        public string? Receipt { get; set; }
-
-        public int Posts { get; set; }
-
-        public int Deliveries { get; set; }
-
-        public TimeSpan? ArrivedAt { get; set; }
-
-        public bool IsAccepted => Receipt is "Accepted" or "Duplicate";
+        lock (_gate)
+        {
+            _entries.Add((subscription, eventId), new LedgerEntry(subscription, eventId, log.Elapsed));
+        }
     }
+
+    public void RecordReceipt(string subscription, string eventId, string receipt) =>
+        Record(
+            subscription, eventId, e => e with { Receipt = receipt, ReceiptWait = log.Elapsed - e.SentAt },
+            "receipt", receipt, receipt == "Accepted" ? "blue" : "red");
+
+    public void RecordPost(string subscription, string eventId, int status)
+    {
+        var isDelivered = status is >= 200 and <= 299;
+        Record(
+            subscription, eventId,
+            e => isDelivered
+                ? e with { Posts = e.Posts + 1, Deliveries = e.Deliveries + 1, DeliveredAt = e.DeliveredAt ?? log.Elapsed }
+                : e with { Posts = e.Posts + 1 },
+            "POST", $"HTTP {status}", isDelivered ? "green" : "yellow");
+    }
+
+    /// <summary>Describes each event that was sent but has not reached the endpoint.</summary>
+    public IEnumerable<string> DescribeMissing() =>
+        Entries.Where(e => e.Deliveries == 0)
+            .Select(e => $"{e.Subscription}/{e.EventId} is missing. Receipt: {e.Receipt ?? "none"}, POSTs: {e.Posts}.");
+
+    private void Record(
+        string subscription, string eventId, Func<LedgerEntry, LedgerEntry> change, string topic, string text, string style)
+    {
+        lock (_gate)
+        {
+            if (!_entries.TryGetValue((subscription, eventId), out var entry))
+            {
+                return;
+            }
+
+            _entries[(subscription, eventId)] = change(entry);
+            if (IsShown(subscription))
+            {
+                log.Print(topic, $"{subscription}/{eventId}: {text}", style);
+            }
+        }
+    }
+}
+
+/// <summary>What happened to one event. Times count from the start of the demo.</summary>
+internal sealed record LedgerEntry(string Subscription, string EventId, TimeSpan SentAt)
+{
+    public string? Receipt { get; init; }
+
+    public TimeSpan ReceiptWait { get; init; }
+
+    public int Posts { get; init; }
+
+    public int Deliveries { get; init; }
+
+    public TimeSpan? DeliveredAt { get; init; }
+
+    public bool IsAccepted => Receipt is "Accepted" or "Duplicate";
 }

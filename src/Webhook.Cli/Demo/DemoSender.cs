@@ -1,75 +1,26 @@
-using System.Diagnostics;
-using System.Reflection;
+using Microsoft.Extensions.Logging.Abstractions;
+using Webhook.Cli.Sample;
+using Webhook.Messages;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>Starts the demo's sender process, and exchanges lines with it over standard input and output.</summary>
-internal sealed class DemoSender : IAsyncDisposable
+/// <summary>Sends the demo's events to the node processes over Akka remoting, as one of the platform's services would.</summary>
+internal sealed class DemoSender(IEnumerable<string> contactPoints, DemoLedger ledger) : IAsyncDisposable
 {
-    private readonly Process _process;
-    private readonly DemoLedger _ledger;
-    private readonly Task _reading;
+    private readonly Lazy<LessonEventSender> _sender = new(() => LessonEventSender.Connect(
+        new LessonEventSenderOptions { ContactPoints = [.. contactPoints], DisposeTimeout = TimeSpan.Zero },
+        NullLogger<LessonEventSender>.Instance));
 
-    private DemoSender(Process process, DemoLedger ledger)
+    /// <summary>Sends an event that the ledger tracks, and waits for its receipt.</summary>
+    public async Task SendAsync(LessonCompleted lesson, CancellationToken cancellation)
     {
-        _process = process;
-        _ledger = ledger;
-        _reading = ReadAsync();
+        ledger.Track(lesson.SubscriptionId, lesson.EventId);
+        var receipt = await SendUntrackedAsync(lesson, cancellation);
+        ledger.RecordReceipt(lesson.SubscriptionId, lesson.EventId, SampleSender.Summarize(receipt));
     }
 
-    public static DemoSender Start(string contactPoint, DemoLedger ledger)
-    {
-        var start = new ProcessStartInfo(Environment.ProcessPath!)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            UseShellExecute = false,
-        };
-        // Under `dotnet run` the executable is this program. Under `dotnet Webhook.Cluster.dll` it is the dotnet host.
-        if (Path.GetFileNameWithoutExtension(Environment.ProcessPath) == "dotnet")
-        {
-            start.ArgumentList.Add(Assembly.GetEntryAssembly()!.Location);
-        }
+    public Task<Receipt> SendUntrackedAsync(LessonCompleted lesson, CancellationToken cancellation) =>
+        _sender.Value.SendAsync(lesson, cancellation);
 
-        start.ArgumentList.Add(DemoSenderCommand.Name);
-        start.ArgumentList.Add(contactPoint);
-        return new DemoSender(Process.Start(start)!, ledger);
-    }
-
-    public int ProcessId => _process.Id;
-
-    public async Task SendAsync(string subscription, string eventId)
-    {
-        _ledger.Sent(subscription, eventId);
-        await _process.StandardInput.WriteLineAsync($"{subscription} {eventId}");
-        await _process.StandardInput.FlushAsync();
-    }
-
-    public async ValueTask DisposeAsync()
-    {
-        _process.StandardInput.Close();
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(5));
-        try
-        {
-            await _process.WaitForExitAsync(timeout.Token);
-        }
-        catch (OperationCanceledException)
-        {
-            _process.Kill();
-        }
-
-        await _reading;
-        _process.Dispose();
-    }
-
-    private async Task ReadAsync()
-    {
-        while (await _process.StandardOutput.ReadLineAsync() is { } line)
-        {
-            if (line.Split(' ') is [var subscription, var eventId, var receipt])
-            {
-                _ledger.Receipt(subscription, eventId, receipt);
-            }
-        }
-    }
+    public ValueTask DisposeAsync() => _sender.IsValueCreated ? _sender.Value.DisposeAsync() : ValueTask.CompletedTask;
 }

@@ -11,6 +11,7 @@ internal static class HelpExamples
     public static readonly IReadOnlyList<string> All =
     [
         "webhook demo",
+        "webhook demo --cluster --keep-running",
         "webhook subscription set acme --callback-url https://example.com/hook",
         "webhook subscription set acme --authorization -",
         "webhook subscription set acme --oauth-token-url https://login.example.com/oauth/token --oauth-client-id results "
@@ -67,6 +68,7 @@ internal static class HelpExamples
         "webhook mail test you@example.com",
         "webhook certificates create certificates --name node sender",
         "webhook sample endpoint --fail-every 5",
+        "webhook sample endpoint --show-requests",
         "webhook sample sender --contact-point 127.0.0.1:4053 --count 10",
         "webhook help subscription set",
         "webhook version",

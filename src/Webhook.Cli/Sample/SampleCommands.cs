@@ -18,9 +18,16 @@ internal static class SampleCommands
         };
         var failEvery = new Option<int>("--fail-every") { Description = "Return 500 for every Nth POST; 0 for never" };
         failEvery.Require(n => n >= 0, "is negative", "use 0 or more");
-        var command = new Command("endpoint", "Accept POSTs on any path and print them until stopped") { listen, failEvery };
-        command.SetAction((parsed, cancellation) =>
-            SampleEndpoint.RunAsync(parsed.GetRequiredValue(listen), parsed.GetValue(failEvery), cancellation));
+        var showRequests = new Option<bool>("--show-requests")
+        {
+            Description = "Also print each request's headers and body, with credentials masked",
+        };
+        var command = new Command("endpoint", "Accept POSTs on any path and print them until stopped")
+        {
+            listen, failEvery, showRequests,
+        };
+        command.SetAction((parsed, cancellation) => SampleEndpoint.RunAsync(
+            parsed.GetRequiredValue(listen), parsed.GetValue(failEvery), parsed.GetValue(showRequests), cancellation));
         return command;
     }
 

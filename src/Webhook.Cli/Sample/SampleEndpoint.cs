@@ -2,12 +2,10 @@ using System.Net.Sockets;
 
 namespace Webhook.Cli.Sample;
 
-/// <summary>
-/// A sample endpoint that prints each request. It omits the body and <c>Authorization</c>, which are customer data.
-/// </summary>
+/// <summary>A sample endpoint that prints a line for each request. Bodies are personal data, so they are opt-in.</summary>
 internal static class SampleEndpoint
 {
-    public static async Task<int> RunAsync(string listen, int failEvery, CancellationToken cancellation)
+    public static async Task<int> RunAsync(string listen, int failEvery, bool showsRequests, CancellationToken cancellation)
     {
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
         builder.WebHost.UseKestrelCore().UseUrls(listen);
@@ -17,14 +15,16 @@ internal static class SampleEndpoint
         app.MapPost("/{**path}", async context =>
         {
             var number = Interlocked.Increment(ref posts);
+            var request = showsRequests ? await RequestText.ReadAsync(context.Request, context.RequestAborted) : null;
             await context.Request.Body.CopyToAsync(Stream.Null, context.RequestAborted);
             context.Response.StatusCode = failEvery > 0 && number % failEvery == 0
                 ? StatusCodes.Status500InternalServerError
                 : StatusCodes.Status200OK;
-            Console.WriteLine(
-                TerminalText.Escape(
-                    $"{DateTimeOffset.UtcNow:O} {context.Request.Path} {context.Request.Headers["webhook-id"]} "
-                        + $"{context.Response.StatusCode}"));
+            var summary = TerminalText.Escape(
+                $"{DateTimeOffset.UtcNow:O} {context.Request.Path} {context.Request.Headers["webhook-id"]} "
+                    + $"{context.Response.StatusCode}");
+            // A single write keeps concurrent requests apart.
+            Console.WriteLine(request is null ? summary : string.Join(Environment.NewLine, summary, request, ""));
         });
         try
         {

@@ -66,7 +66,7 @@ internal sealed class SampleSender(LessonEventSender sender) : ILessonEventSende
         receipt is Rejected rejected ? rejected.Reason.ToString() : receipt.GetType().Name;
 
     /// <summary>Creates an event for an obviously fictitious learner.</summary>
-    public static LessonCompleted CreateEvent(string subscription, string eventId) =>
+    private static LessonCompleted CreateEvent(string subscription, string eventId) =>
         new(
             subscription, eventId, new User("1", "Sample Sampleson", "sample@example.com"), new Lesson("1000", "A Sample Lesson"),
             DateTimeOffset.UtcNow)

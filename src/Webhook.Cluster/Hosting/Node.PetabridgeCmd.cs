@@ -9,8 +9,8 @@ namespace Webhook.Cluster.Hosting;
 public static partial class Node
 {
     // The Petabridge.Cmd port has no authentication, and the library's default is to listen on every interface.
-    static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka) => akka.AddPetabridgeCmd(
-        new PetabridgeCmdOptions { Host = "127.0.0.1", Port = 9110 },
+    static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka, int port) => akka.AddPetabridgeCmd(
+        new PetabridgeCmdOptions { Host = "127.0.0.1", Port = port },
         cmd =>
         {
             cmd.RegisterCommandPalette(ClusterCommands.Instance);

@@ -22,12 +22,13 @@ public static partial class Node
 {
     /// <summary>Runs a node until it is stopped, leaves the cluster or is downed. Returns the process exit code.</summary>
     /// <param name="args">Settings as <c>--Webhook:Section:Key=value</c>.</param>
-    public static async Task<int> RunAsync(string[] args)
+    /// <param name="argumentsOnly">Whether to ignore settings files and environment variables.</param>
+    public static async Task<int> RunAsync(string[] args, bool argumentsOnly = false)
     {
         var console = NonBlockingConsole.Install();
         try
         {
-            await using var node = Create(args, services => services.AddSingleton(console), isOwnProcess: true);
+            await using var node = Create(args, services => services.AddSingleton(console), isOwnProcess: true, argumentsOnly);
             console.OnRecovered(lines => LogDropped(node.Logger, lines));
             // Shut down gracefully when the terminal closes. Under nohup, SIGHUP is ignored and the runtime keeps it ignored.
             using var hangup = PosixSignalRegistration.Create(PosixSignal.SIGHUP, signal =>
@@ -72,15 +73,12 @@ public static partial class Node
 
     /// <summary>Builds a node without starting it.</summary>
     /// <param name="args">Settings as command-line arguments.</param>
-    /// <param name="argumentsOnly">
-    /// Whether to ignore settings files and environment variables, which are meant for this machine's regular nodes.
-    /// </param>
     /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
-    public static WebApplication Create(string[] args, bool argumentsOnly = false)
+    public static WebApplication Create(string[] args)
     {
         try
         {
-            return Create(args, static _ => { }, argumentsOnly: argumentsOnly);
+            return Create(args, static _ => { });
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
@@ -149,7 +147,7 @@ public static partial class Node
                     services.GetRequiredService<JournalHealthCheck>(), services.GetRequiredService<JoinStatus>(),
                     services.GetRequiredService<NodeShutdown>(), services.GetRequiredService<MemoryBudget>())
                 .WithWebhookActors(services);
-            AddPetabridgeCmd(akka);
+            AddPetabridgeCmd(akka, options.PetabridgeCmd.Port);
         });
         builder.Services.AddHostedService(s => s.GetRequiredService<ClusterJoinService>())
             .AddHostedService(s => s.GetRequiredService<ShardingMonitor>()).AddHostedService<GracefulLeaveService>();
@@ -255,5 +253,5 @@ public static partial class Node
     private static partial void LogDropped(ILogger log, long lines);
 
     /// <summary>Implemented only in builds with <c>-p:PetabridgeCmd=true</c>; otherwise the compiler removes the call.</summary>
-    static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka);
+    static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka, int port);
 }

@@ -1,3 +1,4 @@
+using Webhook.Cli.Demo;
 using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
@@ -7,10 +8,31 @@ public sealed class DemoCommandTests
     [Fact]
     public async Task Demo_delivers_every_event_and_ignores_the_machines_configuration()
     {
+        using var folder = new TempFolder();
         var (code, output, error) = await CommandRunner.RunProgramAsync(
             "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],
-            ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
+            ("TMPDIR", folder.Path), ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
             ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"));
         Assert.True(code == 0 && output.TrimEnd().EndsWith("13 accepted, 13 delivered, 0 lost", StringComparison.Ordinal), output + error);
+        Assert.All(
+            ["POST /webhooks/healthy", "Authorization: Bearer ********", "webhook-signature: v1,", "\"score_percent\": "],
+            part => Assert.Contains(part, output, StringComparison.Ordinal));
+        Assert.Empty(Directory.GetFileSystemEntries(folder.Path));
+    }
+
+    [Fact]
+    public void An_accepted_event_is_missing_until_the_endpoint_has_accepted_it()
+    {
+        var ledger = new DemoLedger(new DemoLog(TimeProvider.System));
+        ledger.Track("customer-1", "event-1");
+        ledger.RecordReceipt("customer-1", "event-1", "Accepted");
+        ledger.RecordPost("customer-1", "event-1", 503);
+        Assert.Equal((false, "1 accepted, 0 delivered, 1 lost"), (ledger.IsSettled, ledger.Totals));
+        Assert.Contains("customer-1/event-1", Assert.Single(ledger.DescribeMissing()), StringComparison.Ordinal);
+
+        ledger.RecordPost("customer-1", "event-1", 200);
+        ledger.RecordPost("customer-1", "event-1", 200);
+        Assert.Equal((true, "1 accepted, 1 delivered, 0 lost"), (ledger.IsSettled, ledger.Totals));
+        Assert.Empty(ledger.DescribeMissing());
     }
 }

@@ -92,6 +92,7 @@ public sealed class OptionsTests
     [InlineData("Remoting:Port", "-1")]
     [InlineData("Remoting:Port", "65536")]
     [InlineData("Remoting:Port", "many")]
+    [InlineData("PetabridgeCmd:Port", "65536")]
     [InlineData("Remoting:PublicHostName", "a b")]
     [InlineData("Cluster:SeedNodes:0", "node-1:4053")]
     [InlineData("Cluster:SeedNodes:0", "akka.tcp://other@node-1:4053")]

@@ -27,7 +27,16 @@ internal static class OptionsValidator
             .Concat(Brand.Validate(options.Dashboard))
             .Concat(MailRules.Validate(options.Mail, options.Http.PublicUrl))
             .Concat(SignInRules.Validate(options.SignIn, options.ApiKeys))
-            .Concat(ApiKeyRules.Validate(options.ApiKeys));
+            .Concat(ApiKeyRules.Validate(options.ApiKeys))
+            .Concat(CommandHost(options.PetabridgeCmd));
+
+    private static IEnumerable<string> CommandHost(CommandHostOptions options)
+    {
+        if (options.Port is < 1 or > 65535)
+        {
+            yield return "Webhook:PetabridgeCmd:Port is out of range. Use an integer from 1 to 65535.";
+        }
+    }
 
     private static IEnumerable<string> Folder(string? path)
     {

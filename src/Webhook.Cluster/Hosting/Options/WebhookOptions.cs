@@ -47,4 +47,14 @@ public sealed class WebhookOptions
 
     /// <summary>The API keys. Without any, the node requires no authentication and listens on loopback only.</summary>
     public ApiKeyOptions[] ApiKeys { get; set; } = [];
+
+    /// <summary>The Petabridge.Cmd host. Ignored unless the program was built with <c>-p:PetabridgeCmd=true</c>.</summary>
+    public CommandHostOptions PetabridgeCmd { get; set; } = new();
+}
+
+/// <summary>Section <c>Webhook:PetabridgeCmd</c>.</summary>
+public sealed class CommandHostOptions
+{
+    /// <summary>The port on <c>127.0.0.1</c> to which <c>pbm</c> connects.</summary>
+    public int Port { get; set; } = 9110;
 }

@@ -1,0 +1,172 @@
+using System.Reflection;
+using System.Runtime.InteropServices;
+using System.Text.Json;
+
+namespace Webhook.Cli.Demo;
+
+/// <summary><c>--keep-running</c>: keeps sending lessons to the sample customers, some of which have problems.</summary>
+internal sealed class Playground(DemoStage stage)
+{
+    private const string Down = "sample-hotels";
+    private const string Unauthorized = "sample-insurance";
+    private const string Flaky = "sample-telecom";
+    private const string Picky = "sample-pharmacy";
+    private const string Slow = "sample-railways";
+    private const string Paused = "sample-museum";
+
+    /// <summary>Limits memory while no node is running. Further events are skipped.</summary>
+    private const int MaxAwaitingReceipt = 500;
+
+    private static readonly string[] Troubled = [Down, Unauthorized, Flaky, Picky, Slow, Paused];
+
+    private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Longer than the average time between a customer's events, and shorter than the delivery timeout.</summary>
+    private static readonly TimeSpan SlowResponse = TimeSpan.FromSeconds(12);
+
+    /// <summary>Leaves time to look at the cluster without the node.</summary>
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(15);
+
+    /// <summary>Runs until <paramref name="stop"/> is cancelled.</summary>
+    public async Task RunAsync(CancellationToken stop)
+    {
+        try
+        {
+            await PrepareAsync(stop);
+            var link = await stage.Cluster.RequestAsync(
+                api => api.PostAsync($"{ApiPath.ForSubscription(Unauthorized)}/link"), stop, stage.Cluster.PortalNode);
+            stage.Log.PrintBlock(() => PrintGuide(link.GetProperty("link").GetString()!));
+            await await Task.WhenAny([SendAsync(stop), .. stage.Cluster.Nodes.Select(node => SuperviseAsync(node, stop))]);
+        }
+        catch (Exception) when (stop.IsCancellationRequested)
+        {
+            // Ctrl+C also reaches the nodes, so any request may have failed.
+        }
+    }
+
+    /// <summary>A shell function that runs this program against <paramref name="url"/>, without building it again.</summary>
+    private static string DefineCommand(Uri url)
+    {
+        var isSelfContained = RuntimeEnvironment.GetRuntimeDirectory() == AppContext.BaseDirectory;
+        var path = (isSelfContained ? Environment.ProcessPath! : Assembly.GetEntryAssembly()!.Location)
+            .Replace("'", OperatingSystem.IsWindows() ? "''" : @"'\''", StringComparison.Ordinal);
+        var command = $"{(isSelfContained ? "" : "dotnet ")}'{path}' --url {url.GetLeftPart(UriPartial.Authority)}";
+        return OperatingSystem.IsWindows() ? $"function webhook {{ & {command} @args }}" : $"webhook() {{ {command} \"$@\"; }}";
+    }
+
+    private static async Task<int> RefuseSafetyLessonsAsync(HttpContext context)
+    {
+        using var body = await JsonDocument.ParseAsync(context.Request.Body, cancellationToken: context.RequestAborted);
+        return body.RootElement is { ValueKind: JsonValueKind.Object } root
+            && root.TryGetProperty("lesson", out var lesson) && lesson.ToString().Contains("Safe", StringComparison.Ordinal)
+            ? StatusCodes.Status422UnprocessableEntity
+            : StatusCodes.Status200OK;
+    }
+
+    private async Task PrepareAsync(CancellationToken stop)
+    {
+        await stage.SubscribeAsync(SampleCustomers.All, stop);
+        await stage.PostAsync(Paused, "pause", null, stop);
+        stage.Endpoint.RespondWith(Down, _ => StatusCodes.Status503ServiceUnavailable);
+        stage.Endpoint.RespondWith(Unauthorized, _ => StatusCodes.Status401Unauthorized);
+        stage.Endpoint.RespondWith(
+            Flaky, _ => (int)stage.Log.Elapsed.TotalMinutes % 2 == 0 ? StatusCodes.Status502BadGateway : StatusCodes.Status200OK);
+        stage.Endpoint.Handle(Picky, RefuseSafetyLessonsAsync);
+        stage.Endpoint.Handle(Slow, async context =>
+        {
+            await Task.Delay(SlowResponse, context.RequestAborted);
+            return StatusCodes.Status200OK;
+        });
+    }
+
+    private void PrintGuide(string portalLink)
+    {
+        var nodes = stage.Cluster.Nodes;
+        Console.WriteLine($"The demo keeps running, and {SampleCustomers.All.Count} sample customers are getting lessons.");
+        Console.WriteLine();
+        TextLayout.PrintFields([("  Dashboard", $"{nodes[0].Url}"), ("  Customer portal", portalLink)]);
+        Console.WriteLine();
+        Console.WriteLine("Some of them have problems:");
+        Console.WriteLine();
+        TextLayout.PrintFields(
+        [
+            ($"  {Down}", "is down (HTTP 503)"),
+            ($"  {Unauthorized}", "refuses its credentials (HTTP 401); the portal link is for this customer"),
+            ($"  {Flaky}", "fails every other minute (HTTP 502)"),
+            ($"  {Picky}", "refuses the safety lessons (HTTP 422), which get parked"),
+            ($"  {Slow}", $"takes {SlowResponse.TotalSeconds} s to respond, and falls behind"),
+            ($"  {Paused}", "is paused"),
+        ]);
+        Console.WriteLine();
+        Console.WriteLine("Try these commands in another terminal:");
+        Console.WriteLine();
+        List<string> commands =
+        [
+            DefineCommand(nodes[0].Url),
+            "webhook subscription list",
+            $"webhook subscription show {Down}",
+            $"webhook subscription attempts {Flaky} --follow",
+            $"webhook subscription resume {Paused}",
+        ];
+        if (nodes is [_, _, var third])
+        {
+            var kill = OperatingSystem.IsWindows() ? "Stop-Process" : "kill -9";
+            commands.Add($"{kill} {third.ProcessId}    # crash {third.Name}, and watch the Cluster page");
+            commands.Add($"webhook cluster leave -a {third.Address}    # or stop it gracefully");
+        }
+
+        commands.ForEach(command => Console.WriteLine($"  {command}"));
+        Console.WriteLine();
+        Console.WriteLine("Press Ctrl+C to stop the demo and delete its data.");
+    }
+
+    private async Task SendAsync(CancellationToken stop)
+    {
+        using var timer = new PeriodicTimer(SendInterval);
+        List<Task> receipts = [];
+        for (var sent = 0; await timer.WaitForNextTickAsync(stop); sent++)
+        {
+            // The troubled customers come first, so that their problems are visible right away.
+            var customer = sent < Troubled.Length * 2
+                ? Troubled[sent % Troubled.Length]
+                : SampleCustomers.All[Random.Shared.Next(SampleCustomers.All.Count)];
+            receipts.RemoveAll(receipt => receipt.IsCompleted);
+            if (receipts.Count < MaxAwaitingReceipt)
+            {
+                receipts.Add(stage.Sender.SendUntrackedAsync(SampleCustomers.CreateEvent(customer, $"event-{sent + 1}"), stop));
+            }
+        }
+    }
+
+    /// <summary>Restarts the node whenever it has exited, as a process supervisor would.</summary>
+    private async Task SuperviseAsync(DemoNode node, CancellationToken stop)
+    {
+        while (true)
+        {
+            await node.WaitForExitAsync(stop);
+            stage.Log.Print(
+                "cluster", $"{node.Name} has exited, and will restart {RestartDelay.TotalSeconds} s after its removal", "cyan");
+            while (await IsMemberAsync(node, stop))
+            {
+                await Task.Delay(TimeSpan.FromSeconds(1), stop);
+            }
+
+            await Task.Delay(RestartDelay, stop);
+            node.Start();
+            stage.Log.Print("cluster", $"{node.Name} is starting as process {node.ProcessId}", "cyan");
+        }
+    }
+
+    private async Task<bool> IsMemberAsync(DemoNode node, CancellationToken stop)
+    {
+        try
+        {
+            return await stage.Cluster.FindMemberAsync(node, stop) is not null;
+        }
+        catch (DemoException)
+        {
+            // No node is left to ask.
+            return false;
+        }
+    }
+}

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Components.Authorization;
 using MudBlazor.Services;
 using Webhook.Cluster.Dashboard.Branding;
+using Webhook.Cluster.Dashboard.Cluster;
 using Webhook.Cluster.Dashboard.Docs;
 using Webhook.Cluster.Dashboard.Learners;
 using Webhook.Cluster.Dashboard.Links;
@@ -41,7 +42,7 @@ internal static class DashboardSetup
         services.AddScoped<Drafts>();
         services.AddSingleton<IHttpContextFactory, EncodedFragments>();
         services.AddScoped<LearnerForm>();
-        services.AddSingleton<ClusterOverview>();
+        services.AddSingleton<ClusterOverview>().AddSingleton<ShardWatcher>().AddSingleton<OutboxWatcher>();
         services.AddAntiforgery(forms =>
         {
             forms.Cookie.Name = "webhook-form";

@@ -1,3 +1,5 @@
+using System.Net.Http.Json;
+using System.Text.Json;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -28,12 +30,42 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
     }
 
     [Fact]
+    public async Task The_cluster_page_shows_every_nodes_shards_and_an_incomplete_outbox_is_also_on_the_overview()
+    {
+        var api = cluster.Nodes[0].Api;
+        foreach (var id in new[] { "tile-1", "tile-2", "tile-3", "tile-4" })
+        {
+            await new Customers(cluster.Nodes[0]).CreateAsync(id, "https://example.com/hook");
+        }
+
+        await using var window = await chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
+        await window.SignInAsync(DashboardCluster.Key);
+        await window.GoAsync("/cluster");
+        await Expect(window.Page.Locator(".node:has(.shard)")).ToHaveCountAsync(3);
+        await WriteCheckpointAsync(isIncomplete: true);
+        await Expect(window.Page.Locator("tr", new() { HasText = "lms-1" })).ToContainTextAsync("Incomplete");
+        await window.AssertAccessibleAsync();
+        await window.GoAsync("/");
+        await window.SaysAsync("lms-1 is incomplete");
+        await WriteCheckpointAsync(isIncomplete: false);
+        await Expect(window.Page.GetByText("lms-1 is incomplete")).ToHaveCountAsync(0);
+
+        async Task WriteCheckpointAsync(bool isIncomplete)
+        {
+            const string path = "/v1/outboxes/lms-1/checkpoint";
+            var epoch = (await api.GetFromJsonAsync<JsonElement>(path)).GetProperty("epoch").GetString();
+            using var response = await api.PutAsJsonAsync(path, new { time = DateTimeOffset.UtcNow, epoch, incomplete = isIncomplete });
+            response.EnsureSuccessStatusCode();
+        }
+    }
+
+    [Fact]
     public async Task The_cluster_page_shows_the_oldest_node_and_explains_why_a_node_cannot_down_itself()
     {
         await using var window = await chromium.OpenAsync(cluster.Nodes[0].Setup.Url);
         await window.SignInAsync(DashboardCluster.Key);
         await window.GoAsync("/cluster");
-        var rows = window.Page.GetByRole(AriaRole.Table).Locator("tbody tr");
+        var rows = window.Page.Locator(".node");
         await Expect(rows).ToHaveCountAsync(3);
         await Expect(rows.Filter(new LocatorFilterOptions { HasText = "oldest" })).ToHaveCountAsync(1);
         await window.By(AriaRole.Button, $"Actions for {cluster.Nodes[0].ContactPoint}").ClickAsync();

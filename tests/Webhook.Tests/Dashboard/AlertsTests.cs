@@ -1,4 +1,5 @@
 using MudBlazor;
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Overview;
 using Webhook.Cluster.Subscriptions.Listing;
@@ -38,6 +39,16 @@ public sealed class AlertsTests
     {
         var report = Healthy with { Faults = fault is null ? [] : [fault], JournalFailures = [0, journal], Late = [0, late], SummaryLag = lag };
         Assert.Contains(text, Assert.Single(In(Overview(Normal, report, Member(Second)))).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Only_an_incomplete_outbox_raises_an_alert()
+    {
+        string[] statuses = ["current", "behind", "resending", "incomplete"];
+        var outboxes = statuses.Select(status => new OutboxView($"lms-{status}", status, 0, default, "epoch", default));
+        var alert = Assert.Single(In(Overview() with { Outboxes = [.. outboxes] }));
+        Assert.Equal((Severity.Error, "cluster"), (alert.Severity, alert.Href));
+        Assert.Contains("lms-incomplete", alert.Text, StringComparison.Ordinal);
     }
 
     [Fact]

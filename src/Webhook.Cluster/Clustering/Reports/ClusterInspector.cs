@@ -112,7 +112,7 @@ internal sealed class ClusterInspector(ActorSystem system, Func<IActorRef> regio
 }
 
 /// <summary>A member of the cluster.</summary>
-internal sealed record MemberView(
+public sealed record MemberView(
     string Address, IReadOnlyList<string> Roles, string Status, bool Reachable, string Version, bool Leader);
 
 /// <summary>One node's shard region, with the number of entities in each shard.</summary>

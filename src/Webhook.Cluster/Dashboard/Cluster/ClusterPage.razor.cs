@@ -7,19 +7,20 @@ using Webhook.Cluster.Operations;
 
 namespace Webhook.Cluster.Dashboard.Cluster;
 
-/// <summary>Lists the cluster's members as this node sees them, with their shard counts and the leave and down actions.</summary>
+/// <summary>Shows the cluster's members as this node sees them, with their shards and the leave and down actions.</summary>
 public sealed partial class ClusterPage
 {
     private readonly List<Outcome> _outcomes = [];
     private readonly List<(MemberAction Move, string Address)> _pending = [];
     private ClusterView? _view;
     private Address? _oldest;
-    private IReadOnlyList<RegionView>? _regions;
-    private bool _regionsAsked;
-    private Task _regionsQuery = Task.CompletedTask;
+    private IReadOnlyList<NodeShards> _nodes = [];
 
     [Inject]
     private ClusterInspector Inspector { get; set; } = null!;
+
+    [Inject]
+    private ShardWatcher Shards { get; set; } = null!;
 
     [Inject]
     private ClusterOperations Operations { get; set; } = null!;
@@ -30,69 +31,61 @@ public sealed partial class ClusterPage
     [Inject]
     private IDialogService Dialogs { get; set; } = null!;
 
-    private int Unreachable => _view!.Members.Count(m => !m.Reachable);
-
-    private bool HasRoles => _view!.Members.Any(m => m.Roles.Count > 0);
-
-    private string Summary => (_view!.Members.Count, Unreachable) switch
+    private (string Tone, string Text) Summary
     {
-        (1, _) => "This is the only node.",
-        (var all, 0) => $"All {DisplayText.Format(all)} nodes are reachable.",
-        var (all, lost) => $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} unreachable from "
-            + $"{HostPort(_view.Self)}.",
-    };
+        get
+        {
+            var (all, lost) = (_view!.Members.Count, _view.Members.Count(m => !m.Reachable));
+            if (lost > 0)
+            {
+                return ("bad", $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} {(lost == 1 ? "is" : "are")} "
+                    + $"unreachable from {ShardText.HostPort(_view.Self)}. Other nodes take over after a node is removed.");
+            }
+
+            var members = all switch
+            {
+                0 => "This node is not a member of a cluster.",
+                1 => "This is the only node.",
+                _ => $"{(all == 2 ? "Both" : $"All {all}")} {(_nodes.Count > all ? "remaining " : "")}nodes are reachable.",
+            };
+            var removals = _nodes.Where(node => node.IsRemoved).ToList() switch
+            {
+                [] => "",
+                [var node] => $"{node.Member.HostPort()} was removed. ",
+                var nodes => $"{nodes.Count} nodes were removed. ",
+            };
+            var stalled = _nodes.SelectMany(node => node.Shards)
+                .Count(shard => shard.State is ShardState.Moving or ShardState.Silent);
+            return stalled == 0
+                ? (all == 0 ? "warn" : "good", removals + members)
+                : ("warn", $"{removals}{members} {DisplayText.Format(stalled, "shard is", "shards are")} moving or not "
+                    + "responding.");
+        }
+    }
 
     /// <inheritdoc />
     protected override async Task<Action> ReadAsync(CancellationToken cancellation)
     {
-        // Shard counts need a reply from every node, which a dead node never sends, so load them in the background.
-        if (_regionsQuery.IsCompleted)
-        {
-            _regionsQuery = AskRegionsAsync(cancellation);
-        }
-
         var view = await Inspector.GetViewAsync(withRegions: false, cancellation);
         var oldest = Inspector.Oldest;
+        var nodes = await Shards.ReadAsync(view, cancellation);
         return () =>
         {
-            (_view, _oldest) = (view, oldest);
+            (_view, _oldest, _nodes) = (view, oldest, nodes);
             foreach (var (move, address) in _pending.Where(m => view.Members.All(v => v.Address != m.Address)).ToList())
             {
                 _pending.Remove((move, address));
-                _outcomes.Add(new Outcome(Severity.Success, $"{HostPort(address)} {move.Ended}"));
+                _outcomes.Add(new Outcome(Severity.Success, $"{ShardText.HostPort(address)} {move.Ended}"));
             }
         };
     }
 
-    /// <summary>Shortens an Akka address to <c>host:port</c>.</summary>
-    private static string HostPort(string address) => address[(address.IndexOf('@', StringComparison.Ordinal) + 1)..];
-
-    private async Task AskRegionsAsync(CancellationToken cancellation)
-    {
-        try
-        {
-            _regions = (await Inspector.GetViewAsync(withRegions: true, cancellation)).Regions;
-            _regionsAsked = true;
-        }
-        catch (OperationCanceledException)
-        {
-            // The user left the page.
-        }
-    }
-
-    private RegionView? RegionOf(MemberView member) => _regions?.FirstOrDefault(r => r.Address == member.Address);
-
-    private string ClusterRoles(MemberView member) => string.Join(", ", new[]
-    {
-        member.Leader ? "leader" : null,
-        member.Address == _oldest?.ToString() ? "oldest" : null,
-    }.OfType<string>());
-
     private async Task RunActionAsync(MemberAction move, string address)
     {
+        var name = ShardText.HostPort(address);
         var here = address == _view!.Self ? " This node is serving your dashboard, so switch to another node afterwards." : "";
         var agreed = await Dialogs.ShowMessageBoxAsync(
-            $"{move.Verb} {HostPort(address)}?", move.Confirmation + here, yesText: move.Verb, cancelText: "Cancel");
+            $"{move.Verb} {name}?", move.Confirmation + here, yesText: move.Verb, cancelText: "Cancel");
         if (agreed != true)
         {
             return;
@@ -100,12 +93,12 @@ public sealed partial class ClusterPage
 
         if (await Operations.RemoveMemberAsync(Caller, move.Operation, address) is { Rejection: { } rejected })
         {
-            _outcomes.Add(new Outcome(Severity.Error, $"{HostPort(address)}: {rejected.Detail}"));
+            _outcomes.Add(new Outcome(Severity.Error, $"{name}: {rejected.Detail}"));
             return;
         }
 
         _pending.Add((move, address));
-        _outcomes.Add(new Outcome(Severity.Info, $"{HostPort(address)} {move.Begun}"));
+        _outcomes.Add(new Outcome(Severity.Info, $"{name} {move.Begun}"));
         await RefreshAsync();
     }
 

@@ -1,5 +1,6 @@
 using MudBlazor;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Dashboard.Cluster;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Telemetry;
@@ -24,7 +25,22 @@ internal static class Alerts
     private const double MaxLagSeconds = 10;
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
-        [.. ForNodes(overview).Concat(ForSubscriptions(overview.Table)).OrderByDescending(t => t.Severity)];
+    [
+        .. ForNodes(overview).Concat(ForOutboxes(overview)).Concat(ForSubscriptions(overview.Table))
+            .OrderByDescending(t => t.Severity),
+    ];
+
+    private static IEnumerable<Alert> ForOutboxes(OverviewData overview)
+    {
+        if (overview.Outboxes.Where(outbox => outbox.Status == "incomplete").ToList() is [var first, ..] incomplete)
+        {
+            yield return new Alert(
+                Severity.Error,
+                (incomplete.Count == 1 ? $"The outbox {first.Id} is" : $"{DisplayText.Format(incomplete.Count)} outboxes are")
+                    + " incomplete, so events may be missing. The sender's log says why, and what to resend.",
+                "cluster");
+        }
+    }
 
     private static IEnumerable<Alert> ForNodes(OverviewData overview)
     {
@@ -38,7 +54,7 @@ internal static class Alerts
 
         foreach (var member in overview.Cluster.Members)
         {
-            var name = member.Address[(member.Address.IndexOf('@', StringComparison.Ordinal) + 1)..];
+            var name = member.HostPort();
             foreach (var alert in ForNode(name, member, overview.Reports.GetValueOrDefault(member.Address)))
             {
                 yield return alert;
@@ -60,7 +76,7 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{name} is unreachable. Its subscriptions restart on other nodes about 25 seconds after contact was lost.",
+                $"{name} is unreachable. Its subscriptions restart on other nodes once it has been removed.",
                 "cluster");
             yield break;
         }

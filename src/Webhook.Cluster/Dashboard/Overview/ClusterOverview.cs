@@ -1,4 +1,5 @@
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Dashboard.Cluster;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
@@ -11,7 +12,7 @@ namespace Webhook.Cluster.Dashboard.Overview;
 /// </summary>
 internal sealed class ClusterOverview(
     ClusterInspector cluster, ClusterReports reports, SubscriptionListCounter counter, SubscriptionListSearch search,
-    UnresolvedRejections rejections, DeliveryPolicy policy, TimeProvider clock)
+    UnresolvedRejections rejections, OutboxWatcher outboxes, DeliveryPolicy policy, TimeProvider clock)
 {
     /// <summary>How long a result is cached.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(800);
@@ -54,9 +55,10 @@ internal sealed class ClusterOverview(
             _table = ReadTableAsync();
         }
 
+        var readingOutboxes = outboxes.ReadAsync(CancellationToken.None);
         var view = await cluster.GetViewAsync(withRegions: false, CancellationToken.None);
         var nodeReports = await reports.AskAsync(view, CancellationToken.None);
-        return new OverviewData(view, nodeReports, await OrNullAsync(_table));
+        return new OverviewData(view, nodeReports, await OrNullAsync(_table)) { Outboxes = (await readingOutboxes).Outboxes };
     }
 
     private async Task<SubscriptionTotals> ReadTableAsync()

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions.Listing;
 
@@ -8,4 +9,8 @@ namespace Webhook.Cluster.Dashboard.Overview;
 /// <param name="Reports">Each node's report by address; null for a node that did not reply.</param>
 /// <param name="Table">Subscription totals; null if the database query failed.</param>
 internal sealed record OverviewData(
-    ClusterView Cluster, IReadOnlyDictionary<string, NodeReport?> Reports, SubscriptionTotals? Table);
+    ClusterView Cluster, IReadOnlyDictionary<string, NodeReport?> Reports, SubscriptionTotals? Table)
+{
+    /// <summary>The senders' outboxes; empty if they could not be read.</summary>
+    public IReadOnlyList<OutboxView> Outboxes { get; init; } = [];
+}

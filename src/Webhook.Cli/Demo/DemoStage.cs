@@ -14,6 +14,8 @@ internal interface IDemoScript
 /// <summary>Everything that a scenario runs on.</summary>
 internal sealed record DemoStage(DemoCluster Cluster, DemoEndpoint Endpoint, DemoSender Sender, DemoLedger Ledger, DemoLog Log)
 {
+    public const string Authorization = "Bearer sample-token";
+
     private readonly HashSet<string> _subscribed = [];
 
     /// <summary>Creates the subscriptions that do not exist yet, one at a time, which spreads their shards evenly.</summary>
@@ -24,7 +26,7 @@ internal sealed record DemoStage(DemoCluster Cluster, DemoEndpoint Endpoint, Dem
             var settings = new
             {
                 callback_url = Endpoint.UrlOf(id),
-                authorization = "Bearer sample-token",
+                authorization = Authorization,
                 secret = $"whsec_{Convert.ToBase64String("sample-signing-secret-of-the-demo"u8)}",
             };
             await Cluster.RequestAsync(api => api.PutAsync(ApiPath.ForSubscription(id), settings), cancellation);

@@ -68,7 +68,10 @@ internal sealed class Playground(DemoStage stage)
         await stage.SubscribeAsync(SampleCustomers.All, stop);
         await stage.PostAsync(Paused, "pause", null, stop);
         stage.Endpoint.RespondWith(Down, _ => StatusCodes.Status503ServiceUnavailable);
-        stage.Endpoint.RespondWith(Unauthorized, _ => StatusCodes.Status401Unauthorized);
+        stage.Endpoint.Handle(Unauthorized, context => Task.FromResult(
+            context.Request.Headers.Authorization.ToString() is "" or DemoStage.Authorization
+                ? StatusCodes.Status401Unauthorized
+                : StatusCodes.Status200OK));
         stage.Endpoint.RespondWith(
             Flaky, _ => (int)stage.Log.Elapsed.TotalMinutes % 2 == 0 ? StatusCodes.Status502BadGateway : StatusCodes.Status200OK);
         stage.Endpoint.Handle(Picky, RefuseSafetyLessonsAsync);
@@ -91,7 +94,7 @@ internal sealed class Playground(DemoStage stage)
         TextLayout.PrintFields(
         [
             ($"  {Down}", "is down (HTTP 503)"),
-            ($"  {Unauthorized}", "refuses its credentials (HTTP 401); the portal link is for this customer"),
+            ($"  {Unauthorized}", "has an expired token (HTTP 401); enter any new token in the portal to fix it"),
             ($"  {Flaky}", "fails every other minute (HTTP 502)"),
             ($"  {Picky}", "refuses the safety lessons (HTTP 422), which get parked"),
             ($"  {Slow}", $"takes {SlowResponse.TotalSeconds} s to respond, and falls behind"),

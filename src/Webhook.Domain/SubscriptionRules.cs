@@ -34,6 +34,7 @@ public static class SubscriptionRules
             ReplayParkedEvents c => ReplayRules.Parked(state, c, now),
             ReplayDeliveredEvent c => ReplayRules.Delivered(policy, state, c, now),
             DropEvent c => ReplayRules.Drop(state, c, now),
+            EraseLearnerEvents c => ReplayRules.Erase(state, c, now),
             EraseEvents c => ReplayRules.Erase(state, c, now),
             RecordNotified c => new Decision([new OperatorsNotified(c.UpTo, now)], null),
             _ => throw new ArgumentOutOfRangeException(
@@ -168,16 +169,20 @@ public static class SubscriptionRules
         return next with { Held = held, LastNumber = last };
     }
 
-    private static SubscriptionState Erased(SubscriptionState next, EventsErased e) =>
-        next with
+    /// <summary>An attempt does not say which use of an event id it belongs to, so responses are removed by id.</summary>
+    private static SubscriptionState Erased(SubscriptionState next, EventsErased e)
+    {
+        var ids = e.GetKeys().Select(key => key.EventId).ToHashSet(StringComparer.Ordinal);
+        return next with
         {
             ErasureRecord = next.Sequence,
             Held = e.EventIds.Aggregate(next.Held, (held, eventId) => held.Remove(eventId)),
-            Attempts = [.. next.Attempts.Select(a => e.EventIds.Contains(a.EventId) ? a.WithoutResponse() : a)],
-            LastError = SubscriptionViews.LastFailure(next) is { } failure && !e.EventIds.Contains(failure.EventId)
+            Attempts = [.. next.Attempts.Select(a => ids.Contains(a.EventId) ? a.WithoutResponse() : a)],
+            LastError = SubscriptionViews.LastFailure(next) is { } failure && !ids.Contains(failure.EventId)
                 ? next.LastError
                 : SubscriptionViews.LastErrorSummary(next),
         };
+    }
 
     /// <summary>Also removes the event's response excerpts, which can echo the payload.</summary>
     private static SubscriptionState Dropped(SubscriptionState next, EventDropped e) => next with

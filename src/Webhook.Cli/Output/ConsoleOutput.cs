@@ -164,10 +164,11 @@ internal static class ConsoleOutput
             Rows(page.GetProperty("events").EnumerateArray().ToList(), "subscription", "event_id", "state", "at");
         }
 
-        if (page.GetProperty("unanswered") is var timedOut && timedOut.GetArrayLength() > 0)
+        if (page.GetProperty("unanswered") is var unanswered && unanswered.GetArrayLength() > 0)
         {
             Console.WriteLine(
-                $"The erasure may be incomplete; run the command again. These subscriptions timed out: {Text(timedOut)}");
+                $"The erasure may be incomplete. These subscriptions timed out or have corrupt records: {Text(unanswered)}. "
+                    + "Run the command again; if they are still listed, run `webhook database verify`.");
         }
     }
 

@@ -53,16 +53,6 @@ internal static class LearnerEndpoints
             return invalid;
         }
 
-        if (learner.Email is { } pasted)
-        {
-            if (LearnerKey.FindAddresses(pasted) is not [var address])
-            {
-                return Problem.Invalid(Email, "Expected one email address. To find a name, search a subscription's events.");
-            }
-
-            learner = new LearnerKey(address, null);
-        }
-
         if (TimeField.ReadRange(ReadAny(body, Since), ReadAny(body, Until), out var since, out var until) is { } invalidTime)
         {
             return invalidTime;
@@ -93,14 +83,20 @@ internal static class LearnerEndpoints
             : Problem.Invalid(DryRun, "Expected true or false.");
     }
 
-    /// <summary>Reads the learner and the cursor. Returns an error response if either is invalid.</summary>
+    /// <summary>
+    /// Reads the learner and the cursor, and returns an error response if either is invalid. Both routes use it, so that an
+    /// erasure deletes what a search finds for the same text.
+    /// </summary>
     private static IResult? ReadScan(JsonElement body, out LearnerKey learner, out ScanPosition? position)
     {
-        var after = ReadText(body, After);
-        learner = new LearnerKey(ReadText(body, Email), ReadText(body, Id));
+        var (email, id, after) = (ReadText(body, Email), ReadText(body, Id), ReadText(body, After));
+        learner = new LearnerKey(email is not null && LearnerKey.FindAddresses(email) is [var address] ? address : null, id);
         position = after is null ? null : ScanPosition.Parse(after);
-        return (learner.Email is null) == (learner.Id is null)
+        return (email is null) == (id is null)
                 ? Problem.Invalid(Email, "Expected exactly one of email and id (the events' user.id), as a string.")
+            : email is not null && learner.Email is null
+                ? Problem.Invalid(
+                    Email, "Expected one email address. Otherwise use the learner's id, or search a subscription for the name.")
             : after is not null && position is null
                 ? Problem.Invalid(After, "Invalid cursor. Use the previous response's next value, or omit it to start.")
             : null;

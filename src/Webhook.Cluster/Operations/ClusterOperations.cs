@@ -26,11 +26,11 @@ internal sealed class ClusterOperations(
         Caller caller, LearnerKey learner, ScanPosition? after, bool isDryRun, CancellationToken cancellation)
     {
         var operation = isDryRun ? Operation.EraseLearner.AsDryRun() : Operation.EraseLearner;
+        // A cancelled request would leave the audit log unsure of the result, so a real erasure has only its time limit.
+        var stop = isDryRun ? cancellation : CancellationToken.None;
         return runner.RunAsync<Erasure>(
             caller, operation, OperationTarget.None,
-            async () => isDryRun
-                ? await erasure.RunAsync(learner, after, isDryRun, cancellation)
-                : await EraseAsync(caller, learner, after),
+            async () => await erasure.RunAsync(learner, after, isDryRun, erased => AuditAsync(caller, erased), stop),
             done => operation with
             {
                 Detail = $"events: {done.Events.Count}, subscriptions: {done.Events.DistinctBy(e => e.Subscription).Count()}",
@@ -40,23 +40,14 @@ internal sealed class ClusterOperations(
     public Task<Result<MailOutcome>> TestMailAsync(Caller caller, string to, CancellationToken cancellation) =>
         runner.RunAsync(caller, Operation.TestMail, OperationTarget.None, () => mail.SendAsync(to, cancellation));
 
-    /// <summary>
-    /// Erases, and audits each subscription's undelivered events by sequence number only, since an id can identify the learner.
-    /// Has a time limit but no cancellation, which would lose that list.
-    /// </summary>
-    private async Task<Erasure> EraseAsync(Caller caller, LearnerKey learner, ScanPosition? after)
+    /// <summary>Lists the events by sequence number only, since an id can identify the learner.</summary>
+    private Task AuditAsync(Caller caller, ErasedBacklog erased)
     {
-        var done = await erasure.RunAsync(learner, after, isDryRun: false, CancellationToken.None);
-        foreach (var events in done.Events.Where(e => e.HeldNumber is not null).GroupBy(e => e.Subscription))
+        var part = Operation.EraseLearner with
         {
-            var part = Operation.EraseLearner with
-            {
-                Detail = $"undelivered events: {events.Count()}",
-                ListDiscarded = () => DiscardedEvents.Describe(events.Select(e => new DiscardedEvent(e.HeldNumber ?? 0, null))),
-            };
-            await runner.RecordPartAsync(caller, part, events.Key, isConfirmed: !done.Unanswered.Contains(events.Key));
-        }
-
-        return done;
+            Detail = $"undelivered events: {erased.Numbers.Count}",
+            ListDiscarded = () => DiscardedEvents.Describe(erased.Numbers.Select(number => new DiscardedEvent(number, null))),
+        };
+        return runner.RecordPartAsync(caller, part, erased.SubscriptionId, erased.IsConfirmed);
     }
 }

@@ -92,9 +92,14 @@ public sealed record DropEvent(string SubscriptionId, string EventId)
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<EventView>;
 
 /// <summary>
-/// Erases events in any state, including all copies of their payloads and the endpoint's responses. The reply follows the
-/// deletion.
+/// Erases a learner's events in any state, including all copies of their payloads and the endpoint's responses. The reply follows
+/// the deletion.
 /// </summary>
+public sealed record EraseLearnerEvents(string SubscriptionId, LearnerKey Learner, IReadOnlyList<EventKey> Events)
+    : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<ExpiredDeleted>;
+
+// compat: 0.7
+/// <summary>An older node's form of <see cref="EraseLearnerEvents"/>, which erases every event with one of the ids.</summary>
 public sealed record EraseEvents(string SubscriptionId, IReadOnlyList<string> EventIds)
     : SubscriptionCommand(SubscriptionId), ISubscriptionMessage<ExpiredDeleted>;
 

@@ -180,7 +180,17 @@ public sealed record EventsNumbered(DateTimeOffset At) : SubscriptionEvent(At);
 public sealed record EventsSummarized(IReadOnlyList<EventSummary> Events, DateTimeOffset At) : SubscriptionEvent(At);
 
 /// <summary>A learner's events were erased, whether queued, parked or delivered.</summary>
-public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At);
+/// <param name="EventIds">The erased events' ids, except those that another queued or parked event has reused.</param>
+/// <param name="At">When the erasure was recorded.</param>
+public sealed record EventsErased(IReadOnlyList<string> EventIds, DateTimeOffset At) : SubscriptionEvent(At)
+{
+    // compat: 0.7
+    /// <summary>The erased events. Null for an erasure by version 0.7.0 or older, which applies to every use of an id.</summary>
+    /// <remarks>The manifest is unchanged, so that a rollback stays possible. Older versions ignore this field.</remarks>
+    public IReadOnlyList<EventKey>? Events { get; init; }
+
+    public IReadOnlyList<EventKey> GetKeys() => Events ?? [.. EventIds.Select(id => new EventKey(id, null))];
+}
 
 /// <summary>The operators' subscription acknowledged notifications.</summary>
 /// <param name="UpTo">The record number of the last acknowledged notification.</param>

@@ -106,10 +106,24 @@ internal static class ReplayRules
     }
 
     /// <summary>Erases events even if they are no longer queued or parked, since the journal may still contain them.</summary>
+    public static Decision Erase(SubscriptionState state, EraseLearnerEvents command, DateTimeOffset now)
+    {
+        // A search can match another learner's event by a hash collision, so the payload has the last word.
+        var events = command.Events.Where(e => FindHeld(e) is not { } held || command.Learner.IsIn(held.Payload)).ToList();
+        var ids = events.Where(e => FindHeld(e) is not null || state.Held.Find(e.EventId) is null).Select(e => e.EventId);
+        return Erase(state, command, new EventsErased([.. ids.Distinct(StringComparer.Ordinal)], now) { Events = events });
+
+        QueuedEvent? FindHeld(EventKey key) =>
+            state.Held.Find(key.EventId) is { } held && key.Matches(new(held.EventId, held.AcceptedAt)) ? held : null;
+    }
+
+    // compat: 0.7
     public static Decision Erase(SubscriptionState state, EraseEvents command, DateTimeOffset now) =>
+        Erase(state, command, new EventsErased(command.EventIds, now));
+
+    private static Decision Erase(SubscriptionState state, SubscriptionCommand command, EventsErased record) =>
         ActionRules.IfMissing(state)
-        ?? new Decision(
-            [new EventsErased(command.EventIds, now)], new CommandReply.Direct(new ExpiredDeleted(command.SubscriptionId)));
+        ?? new Decision([record], new CommandReply.Direct(new ExpiredDeleted(command.SubscriptionId)));
 
     /// <summary>A replay ends a suspension even if it finds no events or the queue is full.</summary>
     private static IReadOnlyList<SubscriptionEvent> ResumeIfNeeded(

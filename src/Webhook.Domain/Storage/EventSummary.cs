@@ -56,6 +56,6 @@ public sealed record EventSummary(long Number, string EventId)
     /// Truncates to milliseconds, the precision of stored summaries, so that summarizing an event cannot move it into another
     /// time range.
     /// </summary>
-    private static DateTimeOffset Truncate(DateTimeOffset at) =>
+    internal static DateTimeOffset Truncate(DateTimeOffset at) =>
         DateTimeOffset.FromUnixTimeMilliseconds(at.ToUnixTimeMilliseconds());
 }

@@ -24,7 +24,7 @@ public static class RetentionRules
     public static IReadOnlyList<StoredPayload> DiscardedBy(SubscriptionState before, SubscriptionEvent record) =>
         record switch
         {
-            EventsErased e => [.. e.EventIds.Select(eventId => new StoredPayload(eventId, StoredPayload.Everywhere))],
+            EventsErased e => [.. e.GetKeys().Select(k => new StoredPayload(k.EventId, StoredPayload.Everywhere) { At = k.At })],
             EventDropped e when before.Held.Find(e.EventId) is { } held => [Stored(held)],
             SubscriptionCreated when before.Held.Count > 0 =>
             [

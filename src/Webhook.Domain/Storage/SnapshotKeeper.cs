@@ -301,6 +301,9 @@ public sealed record StoredPayload(string EventId, [property: JsonPropertyName("
 {
     /// <summary>Marks an erased event, whose payload and responses are removed from every record.</summary>
     public const long Everywhere = 0;
+
+    /// <summary>For an erased event, its <see cref="EventKey.At"/>.</summary>
+    public DateTimeOffset? At { get; init; }
 }
 
 /// <summary>When to take a snapshot.</summary>

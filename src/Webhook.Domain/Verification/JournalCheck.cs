@@ -63,7 +63,7 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
         }
 
         // Deleting a discarded payload can delete the whole record.
-        if (record is EventDropped or EventsErased { EventIds.Count: > 0 } or SubscriptionCreated)
+        if (record is EventDropped or SubscriptionCreated || (record is EventsErased erased && erased.GetKeys().Count > 0))
         {
             ForgetMissingHistory();
         }

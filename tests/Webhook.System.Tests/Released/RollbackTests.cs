@@ -123,6 +123,9 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
         await PostAsync(node, "subscriptions/paused/secret");
         await PostAsync(node, "subscriptions/paused/pause");
         await PostAsync(node, "subscriptions/cancelled/pause");
+        await node.HandOverUntilAcceptedAsync("paused", "erased");
+        (await node.Api.PostAsJsonAsync("/v1/erasures", new { email = "sample@example.com" })).EnsureSuccessStatusCode().Dispose();
+        Assert.Equal(0, (await node.ReadSubscriptionAsync("paused")).GetProperty("undelivered").GetInt32());
         foreach (var id in Resting)
         {
             await node.HandOverUntilAcceptedAsync(id, "event-1");

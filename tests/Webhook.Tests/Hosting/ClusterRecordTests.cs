@@ -33,6 +33,7 @@ public sealed class ClusterRecordTests : TestKit
         new ReplayParkedEvents(Id, ["event-1"]),
         new ReplayDeliveredEvent(Id, "event-1", Payload),
         new DropEvent(Id, "event-1"), new EraseEvents(Id, ["event-1"]), new SendTest(Id), new DeleteExpired(Id, At), new ExpiredDeleted(Id),
+        new EraseLearnerEvents(Id, new LearnerKey("ann@example.com", null), [new EventKey("event-1", At)]),
         new GetSubscription(Id), new GetHeldEvents(Id, true, 5, 10), new GetHeldEvents(Id, false, 5, 10) { Learner = new LearnerKey("ann@example.com", null) }, new GetEvent(Id, "event-1"), new GetAttempts(Id), new GetGenerationStart(Id),
         new FindAcceptedEvents(Id, ["event-1", "event-2"]), new AcceptedEvents(["event-1"]),
         new SubscriptionStored(true, View), View, new Replayed(2, ["event-9"]),

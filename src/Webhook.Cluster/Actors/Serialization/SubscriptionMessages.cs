@@ -51,6 +51,7 @@ public static class SubscriptionMessages
                 }),
         RecordFormat.Of("cd1", SubscriptionMessagesJson.Default.DropEvent),
         RecordFormat.Of("cx1", SubscriptionMessagesJson.Default.EraseEvents),
+        RecordFormat.Of("cx2", SubscriptionMessagesJson.Default.EraseLearnerEvents),
         RecordFormat.Of("ce1", SubscriptionMessagesJson.Default.DeleteExpired),
         RecordFormat.Of("ad1", SubscriptionMessagesJson.Default.ExpiredDeleted),
         RecordFormat.Of("ct1", SubscriptionMessagesJson.Default.SendTest),

@@ -52,6 +52,7 @@ internal sealed record PutDto(SettingsChange Change, bool Discard, string Subscr
 [JsonSerializable(typeof(ReplayParkedEvents))]
 [JsonSerializable(typeof(DropEvent))]
 [JsonSerializable(typeof(EraseEvents))]
+[JsonSerializable(typeof(EraseLearnerEvents))]
 [JsonSerializable(typeof(DeleteExpired))]
 [JsonSerializable(typeof(ExpiredDeleted))]
 [JsonSerializable(typeof(SendTest))]

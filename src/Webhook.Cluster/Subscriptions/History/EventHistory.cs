@@ -129,20 +129,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         }
     }
 
-    /// <summary>
-    /// Returns the ids of events dropped or erased since record <paramref name="from"/>, each with the record that removed it.
-    /// </summary>
-    public async Task<IReadOnlyDictionary<string, long>> DroppedAsync(
-        string subscriptionId, long from, CancellationToken cancellation)
+    /// <summary>Returns the events that were dropped or erased since record <paramref name="from"/>.</summary>
+    public async Task<RemovedEvents> DroppedAsync(string subscriptionId, long from, CancellationToken cancellation)
     {
-        var dropped = new Dictionary<string, long>(StringComparer.Ordinal);
+        var dropped = new RemovedEvents();
         await foreach (var row in
             journal.ReadAsync(new(subscriptionId, from, long.MaxValue, Drops) { IsSparse = true }, cancellation))
         {
-            foreach (var eventId in GetDroppedIds(ReadParts(row)[0]))
-            {
-                dropped[eventId] = row.SequenceNumber;
-            }
+            dropped.Add(row);
         }
 
         return dropped;
@@ -195,9 +189,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             }
 
             foreach (var delivery in parts.OfType<EventsDelivered>().SelectMany(d => d.Deliveries)
-                    .Where(d =>
-                        matches(row.SequenceNumber, d.Attempt)
-                        && d.Attempt.PayloadRecord > dropped.GetValueOrDefault(d.Attempt.EventId)))
+                    .Where(d => matches(row.SequenceNumber, d.Attempt)))
             {
                 var at = delivery.Attempt.PayloadRecord;
                 var late = GetLateCopy(delivery);
@@ -209,7 +201,10 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 var found = late
                     ?? FindPayload(accepted.Parts, delivery.Attempt.EventId)
                     ?? new EventAccepted(delivery.Attempt.EventId, default, default);
-                yield return found with { Number = delivery.Attempt.Number };
+                if (!dropped.Contains(found.EventId, found.At, at))
+                {
+                    yield return found with { Number = delivery.Attempt.Number };
+                }
             }
         }
     }

@@ -120,20 +120,18 @@ internal sealed class EventLookup
         IReadOnlyCollection<EventLocation> events, [EnumeratorCancellation] CancellationToken cancellation)
     {
         // Payloads are deleted shortly after a drop is recorded, so one may still be there.
-        var dropped = new Dictionary<string, long>(StringComparer.Ordinal);
+        var dropped = new RemovedEvents();
         var oldest = events.Select(e => e.PayloadRecord).DefaultIfEmpty(long.MaxValue).Min();
         await foreach (var row in _scan.ReadBackwardsAsync(_followUps.Where(r => r.Last > oldest), Drops, null, cancellation))
         {
-            foreach (var eventId in GetDroppedIds(ReadParts(row)[0]))
-            {
-                dropped.TryAdd(eventId, row.SequenceNumber);
-            }
+            dropped.Add(row);
         }
 
-        foreach (var e in events.Where(e => e.PayloadRecord > dropped.GetValueOrDefault(e.EventId)))
+        foreach (var e in events)
         {
             var rows = await _journal.RowsAsync(_id, [e.Record, e.PayloadRecord], cancellation);
-            if (FindPayload([.. rows.Where(r => Mentions.Contains(r.Manifest)).SelectMany(ReadParts)], e.EventId) is { } stored)
+            if (FindPayload([.. rows.Where(r => Mentions.Contains(r.Manifest)).SelectMany(ReadParts)], e.EventId) is { } stored
+                && !dropped.Contains(e.EventId, stored.At, e.PayloadRecord))
             {
                 yield return stored with { Number = e.Number };
             }
@@ -143,7 +141,8 @@ internal sealed class EventLookup
     /// <summary>Whether an operator dropped an event within the retention period. Erased events do not count.</summary>
     public async Task<bool> WasDroppedAsync(string eventId, CancellationToken cancellation) =>
         await _scan.ReadBackwardsAsync(_followUps, Drops, Quote(eventId), cancellation)
-            .Where(row => GetDroppedIds(ReadParts(row)[0]).Contains(eventId)).FirstOrDefaultAsync(cancellation)
+            .Where(row => RemovedEvents.KeysIn(ReadParts(row)[0]).Any(key => key.EventId == eventId))
+            .FirstOrDefaultAsync(cancellation)
             is { Manifest: JournalRecords.EventDropped };
 
     /// <summary>Reads an event's payload and attempts, including those of its replays.</summary>

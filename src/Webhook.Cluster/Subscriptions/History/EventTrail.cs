@@ -29,7 +29,7 @@ internal sealed class EventTrail(string eventId, long number)
     {
         foreach (var part in ReadParts(row))
         {
-            if (GetDroppedIds(part).Contains(eventId))
+            if (RemovedEvents.KeysIn(part).Any(key => key.Matches(new EventKey(eventId, Accepted?.At))))
             {
                 (Accepted, Delivery, IsQueued, _dropRecord) = (null, null, false, row.SequenceNumber);
                 _attempts.Clear();

@@ -47,14 +47,6 @@ internal static class HistoryRecords
     public static IReadOnlyList<EventDelivered> ReadDeliveries(JournalRow row) =>
         ReadParts(row)[0] is EventsDelivered delivered ? delivered.Deliveries : [];
 
-    /// <summary>Returns the ids of the events that <paramref name="part"/> drops or erases.</summary>
-    public static IReadOnlyList<string> GetDroppedIds(SubscriptionEvent part) => part switch
-    {
-        EventDropped dropped => [dropped.EventId],
-        EventsErased erased => erased.EventIds,
-        _ => [],
-    };
-
     public static AttemptRecord? FindAttempt(SubscriptionEvent record, string eventId) =>
         AttemptsIn(record).FirstOrDefault(a => a.EventId == eventId);
 

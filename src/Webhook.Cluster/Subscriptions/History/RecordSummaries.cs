@@ -11,9 +11,9 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
 {
     /// <summary>Extracts the acceptances and deliveries from a journal record.</summary>
     /// <param name="row">The record.</param>
-    /// <param name="erased">Ids to leave out, each with the record that dropped or erased the event.</param>
+    /// <param name="erased">The events whose ids are left out.</param>
     /// <param name="withLearners">Whether to hash each event's learner, which requires parsing its payload.</param>
-    public static RecordSummaries From(JournalRow row, IReadOnlyDictionary<string, long>? erased = null, bool withLearners = true)
+    public static RecordSummaries From(JournalRow row, RemovedEvents? erased = null, bool withLearners = true)
     {
         var parts = ReadParts(row);
         if (parts is [EventsSummarized stored])
@@ -39,7 +39,7 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
         };
 
         EventSummary Redact(EventSummary summary, long record) =>
-            record < erased?.GetValueOrDefault(summary.EventId) ? summary.Erased() : summary;
+            erased?.Contains(summary.EventId, summary.AcceptedAt, record) == true ? summary.Erased() : summary;
     }
 
     private static EventSummary SummaryOf(EventDelivered delivery)

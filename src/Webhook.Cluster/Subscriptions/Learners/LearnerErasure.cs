@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Runtime.Serialization;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -21,7 +22,7 @@ internal sealed class LearnerErasure(
     JournalReader journal, LearnerScan scan, RejectionTable rejections, RejectionWriter writer, SubscriptionClient client,
     TimeSpan? timeLimit = null)
 {
-    /// <summary>Ids per message, chosen so that the longest ids fit the remoting frame size.</summary>
+    /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
 
     /// <summary>How many calls wait for one subscription's deletion before it is reported as unanswered.</summary>
@@ -31,15 +32,22 @@ internal sealed class LearnerErasure(
 
     private readonly TimeSpan _timeLimit = timeLimit ?? TimeSpan.FromSeconds(20);
 
-    /// <summary>Finds and erases a learner's events. Cancellation does not undo completed erasures.</summary>
+    /// <summary>Finds and erases a learner's events. Neither cancellation nor an exception undoes completed erasures.</summary>
+    /// <param name="learner">The learner.</param>
+    /// <param name="after">The previous call's cursor; null to start.</param>
+    /// <param name="isDryRun">Whether to only list the events.</param>
+    /// <param name="audit">Receives each subscription's erased queued and parked events, even if the call then fails.</param>
+    /// <param name="cancellation">Stops the call.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<Erasure> RunAsync(LearnerKey learner, ScanPosition? after, bool isDryRun, CancellationToken cancellation)
+    public async Task<Erasure> RunAsync(
+        LearnerKey learner, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit, CancellationToken cancellation)
     {
         var startedAt = Stopwatch.GetTimestamp();
         var events = after is null ? await EraseRejectionsAsync(learner, isDryRun, cancellation) : [];
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var position = after ?? new ScanPosition("", 0);
-        if (position.Waits > 0 && !isDryRun && !await TryEraseAsync(position.SubscriptionId, [[]], startedAt, cancellation))
+        if (position.Waits > 0 && !isDryRun
+            && !await TryEraseAsync(position.SubscriptionId, learner, [[]], startedAt, cancellation))
         {
             if (position.Waits < MaxWaits)
             {
@@ -52,18 +60,20 @@ internal sealed class LearnerErasure(
         var withParked = await scan.WithParkedAsync(cancellation);
         while (await scan.SubscriptionAtAsync(position, cancellation) is { } id)
         {
-            var (found, reached) = await FindAsync(id, position.Record, learner, unanswered, startedAt, cancellation);
-            var progress = found.Count > 0 || withParked.Contains(id)
-                ? await EraseAsync(id, learner, found, isDryRun, startedAt, cancellation)
-                : Progress.Done;
-            if (progress == Progress.Unanswered)
+            var found = new Findings(id, learner, position.Record);
+            await SearchJournalAsync(found, startedAt, cancellation);
+            var isAsked = found.Keys.Count > 0 || withParked.Contains(id);
+            var progress = isAsked && !await TrySearchHeldAsync(found, startedAt, cancellation) ? Progress.Unanswered
+                : isDryRun || found.Keys.Count == 0 ? Progress.Done
+                : await EraseAsync(found, audit, startedAt, cancellation);
+            if (progress == Progress.Unanswered || found.HasGaps)
             {
-                // The events may have been erased anyway. Report them now, because a later call would not find them.
                 unanswered.Add(id);
             }
 
-            events.AddRange(found.Values);
-            position = new ScanPosition(id, reached ?? 0, Waits: progress == Progress.Deleting ? 1 : 0);
+            // Unconfirmed events may have been erased anyway. Report them now, because a later call would not find them.
+            events.AddRange(found.Events.Values);
+            position = new ScanPosition(id, found.IsCut ? found.LastRead : 0, Waits: progress == Progress.Deleting ? 1 : 0);
             if (position.Waits > 0 || IsSearchOver(startedAt))
             {
                 return new Erasure(events, [.. unanswered], position.ToString());
@@ -87,43 +97,39 @@ internal sealed class LearnerErasure(
 
     private bool IsSearchOver(long startedAt) => Stopwatch.GetElapsedTime(startedAt) > _timeLimit / 2;
 
-    /// <summary>
-    /// Adds the learner's queued and parked events to <paramref name="found"/>, then has the subscription erase them all.
-    /// </summary>
     private async Task<Progress> EraseAsync(
-        string id, LearnerKey learner, Dictionary<string, ErasedEvent> found, bool isDryRun, long startedAt,
-        CancellationToken cancellation)
+        Findings found, Func<ErasedBacklog, Task> audit, long startedAt, CancellationToken cancellation)
     {
-        if (await scan.HeldAsync(id, learner, cancellation) is not { } held)
-        {
-            return Progress.Unanswered;
-        }
-
-        foreach (var e in held)
-        {
-            found[e.EventId] = new ErasedEvent(id, e.EventId, e.State, e.AcceptedAt!.Value) { HeldNumber = e.Number };
-        }
-
-        if (isDryRun || found.Count == 0)
-        {
-            return Progress.Done;
-        }
-
+        var id = found.SubscriptionId;
         var (_, latest) = await journal.GetBoundsAsync(id, 1, cancellation);
-        if (await TryEraseAsync(id, found.Keys.Chunk(EraseBatchSize), startedAt, cancellation))
+        var progress = Progress.Unanswered;
+        try
         {
-            return Progress.Done;
+            progress = await TryEraseAsync(id, found.Learner, found.Keys.Chunk(EraseBatchSize), startedAt, cancellation)
+                ? Progress.Done
+                : await IsRecordedAsync(found, latest, cancellation) ? Progress.Deleting : Progress.Unanswered;
+            return progress;
         }
+        finally
+        {
+            if (found.HeldNumbers.Count > 0)
+            {
+                await audit(new ErasedBacklog(id, found.HeldNumbers, IsConfirmed: progress != Progress.Unanswered));
+            }
+        }
+    }
 
-        // Once the erasure is recorded, the subscription completes it even after a crash.
-        var unrecorded = found.Keys.ToHashSet(StringComparer.Ordinal);
+    /// <summary>Once an erasure is recorded, the subscription completes it even after a crash.</summary>
+    private async Task<bool> IsRecordedAsync(Findings found, long after, CancellationToken cancellation)
+    {
+        var unrecorded = found.Keys.ToHashSet();
         await foreach (var row in journal.ReadAsync(
-            new(id, latest + 1, long.MaxValue, [JournalRecords.EventsErased]) { IsSparse = true }, cancellation))
+            new(found.SubscriptionId, after + 1, long.MaxValue, [JournalRecords.EventsErased]) { IsSparse = true }, cancellation))
         {
-            unrecorded.ExceptWith(GetDroppedIds(ReadParts(row)[0]));
+            unrecorded.ExceptWith(RemovedEvents.KeysIn(ReadParts(row)[0]));
         }
 
-        return unrecorded.Count == 0 ? Progress.Deleting : Progress.Unanswered;
+        return unrecorded.Count == 0;
     }
 
     /// <summary>
@@ -131,57 +137,82 @@ internal sealed class LearnerErasure(
     /// that they share a scan of the journal. An empty batch only waits for earlier deletions.
     /// </summary>
     private async Task<bool> TryEraseAsync(
-        string id, IEnumerable<string[]> batches, long startedAt, CancellationToken cancellation)
+        string id, LearnerKey learner, IEnumerable<EventKey[]> batches, long startedAt, CancellationToken cancellation)
     {
         var remaining = _timeLimit - Stopwatch.GetElapsedTime(startedAt);
         var timeout = remaining > MinDeletionTimeout ? remaining : MinDeletionTimeout;
-        var replies = await Task.WhenAll(batches.Select(ids => client.AskAsync(new EraseEvents(id, ids), cancellation, timeout)));
+        var replies = await Task.WhenAll(
+            batches.Select(events => client.AskAsync(new EraseLearnerEvents(id, learner, events), cancellation, timeout)));
         return !replies.Any(reply => reply.IsRejected);
     }
 
-    /// <summary>
-    /// Scans a subscription's records after <paramref name="after"/> for the learner's events. If time runs out, also returns
-    /// the last record read.
-    /// </summary>
-    private async Task<(Dictionary<string, ErasedEvent> Found, long? Reached)> FindAsync(
-        string id, long after, LearnerKey learner, HashSet<string> unanswered, long startedAt, CancellationToken cancellation)
+    /// <summary>Adds the learner's queued and parked events. Returns false if the subscription did not reply.</summary>
+    private async Task<bool> TrySearchHeldAsync(Findings found, long startedAt, CancellationToken cancellation)
     {
-        var found = new Dictionary<string, ErasedEvent>(StringComparer.Ordinal);
-        var filter = RecordFilter.ForLearner(learner);
-        await foreach (var row in scan.ReadAsync(id, after, cancellation))
+        if (await scan.HeldAsync(found.SubscriptionId, found.Learner, cancellation) is not { } held)
         {
-            foreach (var part in filter.MayMatch(row) ? ReadParts(row) : [])
-            {
-                foreach (var e in LearnerScan.MatchesIn(part, learner))
-                {
-                    var state = part is EventDropped ? EventStates.Dropped : EventFilter.Delivered;
-                    found.TryAdd(e.EventId, new ErasedEvent(id, e.EventId, state, e.At));
-                }
-
-                foreach (var attempt in AttemptsIn(part).Where(a =>
-                    (learner.IsMentioned(a.Excerpt) || learner.IsMentioned(a.Error)) && !found.ContainsKey(a.EventId)))
-                {
-                    // A response that mentions the learner may belong to another learner's event. Match it only if the event
-                    // was dropped, since then no payload is left to check.
-                    if (await IsDroppedAsync(id, attempt, unanswered, cancellation))
-                    {
-                        found[attempt.EventId] = new ErasedEvent(id, attempt.EventId, EventStates.Dropped, attempt.StartedAt);
-                    }
-                }
-            }
-
-            if (IsSearchOver(startedAt))
-            {
-                return (found, row.SequenceNumber);
-            }
+            return false;
         }
 
-        return (found, null);
+        if (!found.IsCut)
+        {
+            // An event may have been delivered or dropped after its records were read.
+            await SearchJournalAsync(found, startedAt, cancellation);
+        }
+
+        held.ForEach(found.AddHeld);
+        return true;
     }
 
-    private async Task<bool> IsDroppedAsync(
-        string id, AttemptRecord attempt, HashSet<string> unanswered, CancellationToken cancellation)
+    /// <summary>Continues the search in a subscription's records, until their end or until time runs out.</summary>
+    private async Task SearchJournalAsync(Findings found, long startedAt, CancellationToken cancellation)
     {
+        var filter = RecordFilter.ForLearner(found.Learner);
+        await foreach (var row in scan.ReadAsync(found.SubscriptionId, found.LastRead, cancellation))
+        {
+            try
+            {
+                foreach (var part in filter.MayMatch(row) ? ReadParts(row) : [])
+                {
+                    await SearchPartAsync(found, part, cancellation);
+                }
+            }
+            catch (SerializationException)
+            {
+                found.HasGaps = true;
+            }
+
+            (found.LastRead, found.IsCut) = (row.SequenceNumber, IsSearchOver(startedAt));
+            if (found.IsCut)
+            {
+                return;
+            }
+        }
+    }
+
+    private async Task SearchPartAsync(Findings found, SubscriptionEvent part, CancellationToken cancellation)
+    {
+        var learner = found.Learner;
+        foreach (var e in LearnerScan.MatchesIn(part, learner))
+        {
+            found.Add(e.EventId, part is EventDropped ? EventStates.Dropped : EventFilter.Delivered, e.At);
+        }
+
+        foreach (var attempt in AttemptsIn(part).Where(a =>
+            (learner.IsMentioned(a.Excerpt) || learner.IsMentioned(a.Error)) && !found.Events.ContainsKey(a.EventId)))
+        {
+            // A response that mentions the learner may belong to another learner's event. Match it only if the event was
+            // dropped, since then no payload is left to check.
+            if (await IsDroppedAsync(found, attempt, cancellation))
+            {
+                found.Add(attempt.EventId, EventStates.Dropped, attempt.StartedAt);
+            }
+        }
+    }
+
+    private async Task<bool> IsDroppedAsync(Findings found, AttemptRecord attempt, CancellationToken cancellation)
+    {
+        var id = found.SubscriptionId;
         var accepted = await journal.FirstAsync(
             new(id, attempt.PayloadRecord, attempt.PayloadRecord, JournalRecords.WithPayloads), cancellation);
         if (accepted is not null && FindPayload(ReadParts(accepted), attempt.EventId) is not null)
@@ -194,7 +225,7 @@ internal sealed class LearnerErasure(
             return known.Held is null;
         }
 
-        unanswered.Add(id);
+        found.HasGaps = true;
         return false;
     }
 
@@ -206,11 +237,57 @@ internal sealed class LearnerErasure(
         Deleting,
         Unanswered,
     }
+
+    /// <summary>What one call has found in one subscription.</summary>
+    private sealed class Findings(string subscriptionId, LearnerKey learner, long after)
+    {
+        public string SubscriptionId => subscriptionId;
+
+        public LearnerKey Learner => learner;
+
+        /// <summary>What to erase. An event's records can give slightly different times, and then it has several keys.</summary>
+        public HashSet<EventKey> Keys { get; } = [];
+
+        /// <summary>What to report, by event id.</summary>
+        public Dictionary<string, ErasedEvent> Events { get; } = new(StringComparer.Ordinal);
+
+        /// <summary>The sequence numbers of the queued and parked events.</summary>
+        public List<long> HeldNumbers { get; } = [];
+
+        public long LastRead { get; set; } = after;
+
+        /// <summary>Whether time ran out after the record <see cref="LastRead"/>.</summary>
+        public bool IsCut { get; set; }
+
+        /// <summary>Whether a record that may concern the learner is corrupt or could not be checked.</summary>
+        public bool HasGaps { get; set; }
+
+        public void Add(string eventId, string state, DateTimeOffset at)
+        {
+            Keys.Add(new EventKey(eventId, at));
+            Events.TryAdd(eventId, new ErasedEvent(subscriptionId, eventId, state, at));
+        }
+
+        public void AddHeld(EventView held)
+        {
+            Keys.Add(new EventKey(held.EventId, held.AcceptedAt));
+            Events[held.EventId] = new ErasedEvent(subscriptionId, held.EventId, held.State, held.AcceptedAt!.Value);
+            HeldNumbers.Add(held.Number);
+        }
+    }
 }
+
+/// <summary>The queued and parked events that an erasure removed from one subscription.</summary>
+/// <param name="SubscriptionId">The subscription id.</param>
+/// <param name="Numbers">The events' sequence numbers.</param>
+/// <param name="IsConfirmed">False if the subscription may not have erased them.</param>
+internal sealed record ErasedBacklog(string SubscriptionId, IReadOnlyList<long> Numbers, bool IsConfirmed);
 
 /// <summary>The result of an erasure request.</summary>
 /// <param name="Events">The erased events.</param>
-/// <param name="Unanswered">Subscriptions that did not confirm the erasure in time. If there are any, repeat the request.</param>
+/// <param name="Unanswered">
+/// Subscriptions that did not confirm the erasure in time, or that have a corrupt record. If there are any, repeat the request.
+/// </param>
 /// <param name="Next">The cursor for the next request, or null if the erasure is complete.</param>
 public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<string> Unanswered, string? Next);
 
@@ -221,8 +298,4 @@ public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<st
 /// The state before erasure: <c>undelivered</c>, <c>parked</c>, <c>delivered</c>, <c>dropped</c> or <c>rejected</c>.
 /// </param>
 /// <param name="At">When the event was accepted or rejected (UTC). For a dropped event, the time of its drop or attempt.</param>
-public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At)
-{
-    /// <summary>The sequence number of a queued or parked event; otherwise null.</summary>
-    internal long? HeldNumber { get; init; }
-}
+public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At);

@@ -17,9 +17,9 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 /// <param name="journal">The journal reader.</param>
 /// <param name="deletion">The deletion in progress.</param>
 /// <param name="held">The queued and parked events, by the record that contains their payload. These records are kept.</param>
-/// <param name="erased">Ids to redact, each with the record that dropped or erased the event.</param>
+/// <param name="erased">The events whose ids are left out.</param>
 internal sealed class EventSummarizer(
-    JournalReader journal, PayloadDeletion deletion, ILookup<long, QueuedEvent> held, IReadOnlyDictionary<string, long> erased)
+    JournalReader journal, PayloadDeletion deletion, ILookup<long, QueuedEvent> held, RemovedEvents erased)
 {
     /// <summary>A quiet subscription's summaries are merged until they have this many events or cover a week.</summary>
     private const int MaxMergedEvents = 1_000;

@@ -1,3 +1,4 @@
+using System.Runtime.Serialization;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -169,7 +170,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 first = number + 1;
                 var ids = held[number].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
                 await RewriteAsync(connection, deletion.SubscriptionId, number, record =>
-                        PayloadRemoval.Apply(record, ids.Contains, keepsDeliveries: false));
+                        PayloadRemoval.Apply(record, e => ids.Contains(e.EventId), keepsDeliveries: false));
             }
         }
 
@@ -222,8 +223,8 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
 
     private async Task DiscardAsync(PayloadDeletion deletion)
     {
-        var everywhere = new HashSet<string>(StringComparer.Ordinal);
-        foreach (var record in deletion.Discarded.GroupBy(d => d.PayloadRecord, d => d.EventId))
+        var everywhere = new HashSet<EventKey>();
+        foreach (var record in deletion.Discarded.GroupBy(d => d.PayloadRecord, d => new EventKey(d.EventId, d.At)))
         {
             if (record.Key == StoredPayload.Everywhere)
             {
@@ -231,16 +232,16 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 continue;
             }
 
-            var ids = record.ToHashSet(StringComparer.Ordinal);
+            var ids = record.Select(key => key.EventId).ToHashSet(StringComparer.Ordinal);
             await database.WriteAsync(connection => RewriteAsync(connection, deletion.SubscriptionId, record.Key, stored =>
             {
                 if (stored is not (DeliveredEventReplayed or ParkedEventReplayed))
                 {
-                    return PayloadRemoval.Apply(stored, id => !ids.Contains(id), keepsDeliveries: true);
+                    return PayloadRemoval.Apply(stored, e => !ids.Contains(e.EventId), keepsDeliveries: true);
                 }
 
                 // Earlier records also contain a replayed event's payload. Only this replay record shows that, so clear it last.
-                everywhere.UnionWith(ids);
+                everywhere.UnionWith(record);
                 return stored;
             }));
         }
@@ -255,25 +256,25 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     /// Erases events from all records that the snapshot covers, oldest first. Any record may contain a copy of the payload, or
     /// a response that echoes it.
     /// </summary>
-    private async Task EraseAsync(PayloadDeletion deletion, HashSet<string> ids)
+    private async Task EraseAsync(PayloadDeletion deletion, HashSet<EventKey> events)
     {
-        var filter = RecordFilter.ForEvents(ids);
-        IReadOnlyDictionary<string, long>? removals = null;
+        var keys = events.ToLookup(key => key.EventId, StringComparer.Ordinal);
+        var filter = RecordFilter.ForEvents(keys.Select(group => group.Key));
+        RemovedEvents? removed = null;
         await foreach (var row in _journal.ReadAsync(
             new(deletion.SubscriptionId, 1, deletion.UpTo, JournalRecords.WithPersonalData) { Paging = Paging.BySize }))
         {
-            if (!filter.MayMatch(row))
+            if (!filter.MayMatch(row) || TryRead(row) is not { } record)
             {
                 continue;
             }
 
-            var record = (SubscriptionEvent)JournalRecords.Table.Read(row.Message, row.Manifest);
-            if (record is EventDropped dropped)
+            if (record is EventDropped dropped && keys[dropped.EventId].Any(key => key.At is null))
             {
                 // Dropping a replayed event also leads here. Only a later erasure removes the learner from the drop's record.
-                removals ??= await new EventHistory(_journal)
+                removed ??= await new EventHistory(_journal)
                     .DroppedAsync(deletion.SubscriptionId, row.SequenceNumber, CancellationToken.None);
-                if (removals.GetValueOrDefault(dropped.EventId) <= row.SequenceNumber)
+                if (!removed.Contains(dropped.EventId, dropped.At, row.SequenceNumber))
                 {
                     continue;
                 }
@@ -288,7 +289,24 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             // Keep the payload of an event that was accepted again after the erasure. The next journal write may also require
             // that record as its predecessor.
             SubscriptionEvent? Redact(SubscriptionEvent record) => PayloadRemoval.Erase(
-                record, id => ids.Contains(id) && deletion.Held.Find(id)?.PayloadRecord != row.SequenceNumber);
+                record,
+                e => keys[e.EventId].Any(e.Matches) && deletion.Held.Find(e.EventId)?.PayloadRecord != row.SequenceNumber);
+        }
+    }
+
+    /// <summary>
+    /// Returns null for a corrupt record, which must not keep the other records from being erased. An erasure's search reports
+    /// it, and so does <c>database verify</c>.
+    /// </summary>
+    private static SubscriptionEvent? TryRead(JournalRow row)
+    {
+        try
+        {
+            return (SubscriptionEvent)JournalRecords.Table.Read(row.Message, row.Manifest);
+        }
+        catch (SerializationException)
+        {
+            return null;
         }
     }
 

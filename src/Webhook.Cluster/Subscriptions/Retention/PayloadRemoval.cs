@@ -8,18 +8,19 @@ internal static class PayloadRemoval
 {
     /// <summary>Returns the rewritten record: the same instance if nothing changes, or null if nothing remains.</summary>
     /// <param name="record">The stored record.</param>
-    /// <param name="keeps">Whether to keep the payload of the event with a given id.</param>
+    /// <param name="keeps">Whether to keep an event's payload.</param>
     /// <param name="keepsDeliveries">Whether to keep deliveries, replays and tombstones. False once they are summarized.</param>
-    public static SubscriptionEvent? Apply(SubscriptionEvent record, Func<string, bool> keeps, bool keepsDeliveries)
+    public static SubscriptionEvent? Apply(SubscriptionEvent record, Func<EventKey, bool> keeps, bool keepsDeliveries)
     {
         switch (record)
         {
             case DeliveredEventReplayed replayed:
-                return keeps(replayed.EventId) || (keepsDeliveries && replayed.Payload.IsEmpty) ? record
+                var isKept = keeps(new(replayed.EventId, replayed.AcceptedAt ?? replayed.At));
+                return isKept || (keepsDeliveries && replayed.Payload.IsEmpty) ? record
                     : keepsDeliveries ? replayed with { Payload = ReadOnlyMemory<byte>.Empty }
                     : null;
             case ParkedEventReplayed replayed:
-                return keeps(replayed.EventId) ? record : null;
+                return keeps(new(replayed.EventId, replayed.AcceptedAt ?? replayed.At)) ? record : null;
             case EventAccepted or EventsDelivered or EventsAccepted:
                 break;
             default:
@@ -29,7 +30,7 @@ internal static class PayloadRemoval
         var before = record.Parts.OfType<EventsDelivered>().FirstOrDefault();
         var delivered = keepsDeliveries && before is not null ? WithoutCopies(before, keeps) : null;
         var accepted = record.Parts.OfType<EventAccepted>().ToList();
-        var kept = accepted.Select(e => keeps(e.EventId) ? e : keepsDeliveries ? TombstoneOf(e) : null)
+        var kept = accepted.Select(e => keeps(new(e.EventId, e.At)) ? e : keepsDeliveries ? TombstoneOf(e) : null)
             .OfType<EventAccepted>().ToList();
         return kept.Count == 0 ? delivered
             : kept.SequenceEqual<object>(accepted, ReferenceEqualityComparer.Instance) && ReferenceEquals(delivered, before)
@@ -37,9 +38,12 @@ internal static class PayloadRemoval
             : new EventsAccepted(delivered, kept);
     }
 
-    /// <summary>Removes the payloads of erased events, and the endpoint's responses to them.</summary>
-    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<string, bool> isErased) =>
-        Apply(record, id => !isErased(id), keepsDeliveries: true) switch
+    /// <summary>
+    /// Removes the payloads of erased events, and the endpoint's responses to them. An attempt has no acceptance time, so
+    /// responses to other events with the same id are removed too.
+    /// </summary>
+    public static SubscriptionEvent? Erase(SubscriptionEvent record, Func<EventKey, bool> isErased) =>
+        Apply(record, key => !isErased(key), keepsDeliveries: true) switch
         {
             EventRefused e when HasErasedResponse(e.Attempt, isErased) => e with { Attempt = e.Attempt.WithoutResponse() },
             TransformationFailed e when HasErasedResponse(e.Attempt, isErased) =>
@@ -50,10 +54,10 @@ internal static class PayloadRemoval
             {
                 Delivered = WithoutResponses(delivered, isErased),
             },
-            EventDropped { Learner: not null } e when isErased(e.EventId) => e with { Learner = null },
-            EventsSummarized e when e.Events.Any(s => isErased(s.EventId)) => e with
+            EventDropped { Learner: not null } e when isErased(new(e.EventId, e.At)) => e with { Learner = null },
+            EventsSummarized e when e.Events.Any(s => isErased(new(s.EventId, s.AcceptedAt))) => e with
             {
-                Events = [.. e.Events.Select(s => isErased(s.EventId) ? s.Erased() : s)],
+                Events = [.. e.Events.Select(s => isErased(new(s.EventId, s.AcceptedAt)) ? s.Erased() : s)],
             },
             var remaining => remaining,
         };
@@ -66,13 +70,13 @@ internal static class PayloadRemoval
         _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty) { Number = accepted.Number },
     };
 
-    private static bool HasErasedResponse(AttemptRecord attempt, Func<string, bool> isErased) =>
-        !ReferenceEquals(attempt.WithoutResponse(), attempt) && isErased(attempt.EventId);
+    private static bool HasErasedResponse(AttemptRecord attempt, Func<EventKey, bool> isErased) =>
+        !ReferenceEquals(attempt.WithoutResponse(), attempt) && isErased(new(attempt.EventId, null));
 
-    private static bool HasErasedResponse(EventsDelivered delivered, Func<string, bool> isErased) =>
+    private static bool HasErasedResponse(EventsDelivered delivered, Func<EventKey, bool> isErased) =>
         delivered.Deliveries.Any(d => HasErasedResponse(d.Attempt, isErased));
 
-    private static EventsDelivered WithoutResponses(EventsDelivered delivered, Func<string, bool> isErased) =>
+    private static EventsDelivered WithoutResponses(EventsDelivered delivered, Func<EventKey, bool> isErased) =>
         delivered with
         {
             Deliveries =
@@ -82,7 +86,7 @@ internal static class PayloadRemoval
             ],
         };
 
-    private static EventsDelivered WithoutCopies(EventsDelivered delivered, Func<string, bool> keeps) =>
+    private static EventsDelivered WithoutCopies(EventsDelivered delivered, Func<EventKey, bool> keeps) =>
         delivered.Deliveries.All(d => IsUnchanged(d, keeps))
             ? delivered
             : delivered with
@@ -90,6 +94,6 @@ internal static class PayloadRemoval
                 Deliveries = [.. delivered.Deliveries.Select(d => IsUnchanged(d, keeps) ? d : d with { Late = null })],
             };
 
-    private static bool IsUnchanged(EventDelivered delivery, Func<string, bool> keeps) =>
-        delivery.Late is null || keeps(delivery.Attempt.EventId);
+    private static bool IsUnchanged(EventDelivered delivery, Func<EventKey, bool> keeps) =>
+        delivery.Late is null || keeps(new(delivery.Attempt.EventId, delivery.Late.AcceptedAt));
 }

@@ -72,6 +72,28 @@ public sealed class ErasureTests
         Assert.Equal("b", Assert.Single(subscription.Posts).EventId);
     }
 
+    [Theory]
+    [InlineData("7", 0, true)]
+    [InlineData("7", -1, false)]
+    [InlineData("8", -1, false)]
+    // Another learner's hash collided with this learner's.
+    [InlineData("8", 0, false)]
+    public void A_queued_event_is_erased_only_if_its_time_and_its_learner_match(string learner, int minutesLater, bool isErased)
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Pause();
+        subscription.Accept("a", Payload);
+        var key = new EventKey("a", subscription.Now.AddMinutes(minutesLater));
+        Assert.IsType<ExpiredDeleted>(subscription.Do(new EraseLearnerEvents(TestSubscription.Id, new LearnerKey(null, learner), [key])));
+        subscription.Restart();
+        Assert.Equal(isErased, !subscription.OutboxIds.Any());
+
+        // Older versions read only the ids, and must leave the same queue.
+        var record = Assert.Single(subscription.Recorded<EventsErased>());
+        Assert.Equal(isErased, record.EventIds.Contains("a"));
+        Assert.Equal(isErased || minutesLater != 0, record.GetKeys().Contains(key));
+    }
+
     // compat: 0.5
     [Theory]
     [InlineData("The endpoint answered 302 and redirects to https://example.com/ann@example.com.", ErrorKind.WrongUrl, "HTTP 302 Found.")]

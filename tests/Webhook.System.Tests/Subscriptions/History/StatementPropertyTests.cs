@@ -113,7 +113,9 @@ public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaD
                     await RemoveAsync(Pick(journal.Held), id => new EventDropped(id, journal.Now));
                     break;
                 case >= 90 and < 96 when _model.Count > 0:
-                    await RemoveAsync(Pick([.. _model.Values]).Event, id => new EventsErased([id], journal.Now));
+                    // Even numbers are erased by id alone, as by older versions.
+                    var erased = Pick([.. _model.Values]).Event;
+                    await RemoveAsync(erased, id => new EventsErased([id], journal.Now) { Events = erased.Number % 2 == 0 ? null : [new(id, erased.AcceptedAt)] });
                     break;
                 case >= 98:
                     journal.Write(new SubscriptionCancelled(journal.Now) { RetainedFrom = journal.Now });

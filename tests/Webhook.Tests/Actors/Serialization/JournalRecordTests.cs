@@ -121,6 +121,13 @@ public sealed class JournalRecordTests
         GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(replayed, []), "unparked");
     }
 
+    [Fact]
+    public void The_times_of_erased_events_keep_their_stored_format()
+    {
+        GoldenFile.Check(JournalRecords.Table, "journal", new EventsErased(["event-1"], At) { Events = [new("event-1", At), new("event-2", At)] }, "times");
+        GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full(), [new StoredPayload("event-0", StoredPayload.Everywhere) { At = At }]), "times");
+    }
+
     public static TheoryData<object> RecordsOfReplays() =>
     [
         new ParkedEventReplayed("event-1", At.AddDays(1), Payload) { AcceptedAt = At },

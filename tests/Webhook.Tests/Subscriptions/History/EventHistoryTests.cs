@@ -174,7 +174,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public async Task Dropped_event_is_neither_shown_nor_replayed_even_if_it_was_delivered_earlier()
     {
         var dropped = await _history.DroppedAsync("a", 1, CancellationToken.None);
-        Assert.Equal([("event-8", 12), ("event-9", 15)], dropped.Select(d => (d.Key, d.Value)));
+        Assert.Equal([0, 0, 0, 0, 0, 0, 0, 11, 14], Enumerable.Range(1, 9).Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
         Assert.Empty(await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
         Assert.Null((await ReadTrailAsync("event-8", 1)).Accepted);
     }

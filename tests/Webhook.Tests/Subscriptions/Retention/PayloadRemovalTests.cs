@@ -16,48 +16,48 @@ public sealed class PayloadRemovalTests
     [Fact]
     public void Shared_record_keeps_only_queued_and_parked_events()
     {
-        var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a"), Accepted("b"), Accepted("c")]), id => id == "b", keepsDeliveries: false);
+        var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a"), Accepted("b"), Accepted("c")]), e => e.EventId == "b", keepsDeliveries: false);
         Assert.Equal(["b"], Assert.IsType<EventsAccepted>(left).Accepted.Select(e => e.EventId));
         Assert.Null(((EventsAccepted)left).Delivered);
-        Assert.Same(left, PayloadRemoval.Apply(left, id => id == "b", keepsDeliveries: false));
+        Assert.Same(left, PayloadRemoval.Apply(left, e => e.EventId == "b", keepsDeliveries: false));
     }
 
     [Fact]
     public void Dropping_an_event_keeps_the_deliveries_in_its_record()
     {
-        var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a")]), id => id != "a", keepsDeliveries: true);
+        var left = PayloadRemoval.Apply(new EventsAccepted(Late, [Accepted("a")]), e => e.EventId != "a", keepsDeliveries: true);
         Assert.Same(Late, left);
-        Assert.Null(PayloadRemoval.Apply(Accepted("a"), id => id != "a", keepsDeliveries: true));
+        Assert.Null(PayloadRemoval.Apply(Accepted("a"), e => e.EventId != "a", keepsDeliveries: true));
     }
 
     [Fact]
     public void A_dropped_event_leaves_only_its_sequence_number_and_time()
     {
-        var left = PayloadRemoval.Erase(Accepted("a") with { Number = 7, TraceParent = "trace" }, id => id == "a")!;
+        var left = PayloadRemoval.Erase(Accepted("a") with { Number = 7, TraceParent = "trace" }, e => e.EventId == "a")!;
         Assert.Equal(new EventAccepted("", At, default) { Number = 7 }, Assert.Single(left.Parts));
         Assert.Empty(left.Parts.SelectMany(HistoryRecords.PayloadsIn));
-        Assert.Same(left, PayloadRemoval.Erase(left, id => id == "a"));
-        Assert.Null(PayloadRemoval.Apply(left, id => id == "b", keepsDeliveries: false));
+        Assert.Same(left, PayloadRemoval.Erase(left, e => e.EventId == "a"));
+        Assert.Null(PayloadRemoval.Apply(left, e => e.EventId == "b", keepsDeliveries: false));
     }
 
     [Fact]
     public void Replay_record_is_kept_as_long_as_deliveries_are_kept()
     {
         var replayed = new DeliveredEventReplayed("a", At, "{}"u8.ToArray()) { AcceptedAt = At };
-        var left = PayloadRemoval.Apply(replayed, id => id != "a", keepsDeliveries: true)!;
+        var left = PayloadRemoval.Apply(replayed, e => e.EventId != "a", keepsDeliveries: true)!;
         Assert.Equal(replayed with { Payload = ReadOnlyMemory<byte>.Empty }, left);
         Assert.Empty(HistoryRecords.PayloadsIn(left));
-        Assert.Same(left, PayloadRemoval.Erase(left, id => id == "a"));
-        Assert.Null(PayloadRemoval.Apply(left, id => id != "a", keepsDeliveries: false));
-        Assert.Null(PayloadRemoval.Apply(replayed, id => id != "a", keepsDeliveries: false));
+        Assert.Same(left, PayloadRemoval.Erase(left, e => e.EventId == "a"));
+        Assert.Null(PayloadRemoval.Apply(left, e => e.EventId != "a", keepsDeliveries: false));
+        Assert.Null(PayloadRemoval.Apply(replayed, e => e.EventId != "a", keepsDeliveries: false));
     }
 
     [Fact]
     public void Payload_copy_in_a_late_delivery_is_removed_with_its_event()
     {
-        var left = Assert.IsType<EventsDelivered>(PayloadRemoval.Apply(Late, id => id != "late", keepsDeliveries: true));
+        var left = Assert.IsType<EventsDelivered>(PayloadRemoval.Apply(Late, e => e.EventId != "late", keepsDeliveries: true));
         Assert.Null(Assert.Single(left.Deliveries).Late);
-        Assert.Same(Late, PayloadRemoval.Apply(Late, id => id != "other", keepsDeliveries: true));
+        Assert.Same(Late, PayloadRemoval.Apply(Late, e => e.EventId != "other", keepsDeliveries: true));
     }
 
     [Fact]
@@ -72,11 +72,29 @@ public sealed class PayloadRemovalTests
         ];
         Assert.All(records, record =>
         {
-            var left = PayloadRemoval.Erase(record, id => id == "a")!;
+            var left = PayloadRemoval.Erase(record, e => e.EventId == "a")!;
             Assert.All(left.Parts.SelectMany(HistoryRecords.AttemptsIn), a => Assert.Equal(a.EventId == "a" ? null : "Ben", a.Excerpt));
             Assert.DoesNotContain(left.Parts.SelectMany(HistoryRecords.PayloadsIn), e => e.EventId == "a");
-            Assert.Same(left, PayloadRemoval.Erase(left, id => id == "a"));
-            Assert.Same(record, PayloadRemoval.Erase(record, id => id == "c"));
+            Assert.Same(left, PayloadRemoval.Erase(left, e => e.EventId == "a"));
+            Assert.Same(record, PayloadRemoval.Erase(record, e => e.EventId == "c"));
+        });
+    }
+
+    [Fact]
+    public void Another_event_with_the_id_of_an_erased_event_is_kept_in_every_record_type()
+    {
+        var later = At.AddDays(1);
+        SubscriptionEvent[] records =
+        [
+            Accepted("late") with { Number = 1 }, new EventsAccepted(null, [Accepted("late"), Accepted("b")]), Late,
+            new DeliveredEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At }, new ParkedEventReplayed("late", later, "{}"u8.ToArray()) { AcceptedAt = At },
+            new ParkedEventReplayed("late", At, "{}"u8.ToArray()), new EventDropped("late", At) { Learner = new LearnerHash(1, 2) },
+            new EventsSummarized([new EventSummary(1, "late") { AcceptedAt = At, Learner = new LearnerHash(1, 2) }], At),
+        ];
+        Assert.All(records, record =>
+        {
+            Assert.Same(record, PayloadRemoval.Erase(record, new EventKey("late", later).Matches));
+            Assert.NotSame(record, PayloadRemoval.Erase(record, new EventKey("late", At.AddTicks(9_999)).Matches));
         });
     }
 

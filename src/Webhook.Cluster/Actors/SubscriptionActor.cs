@@ -186,7 +186,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         var rejection = SubscriptionMachine.TemporaryRejection(request);
         if (rejection is Receipt receipt)
         {
-            _services.Meter.RecordReceipt(receipt);
+            _services.Receipts.Record(receipt);
         }
 
         sender.Tell(rejection);
@@ -217,7 +217,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         if (message is Receipt receipt)
         {
             _services.Admission.Release();
-            _services.Meter.RecordReceipt(receipt);
+            _services.Receipts.Record(receipt);
             message = receipt is Rejected rejected ? rejected with { Learner = null } : receipt;
         }
 

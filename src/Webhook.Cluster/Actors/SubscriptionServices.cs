@@ -16,7 +16,8 @@ namespace Webhook.Cluster.Actors;
 /// <param name="Secrets">Encrypts header values and signing secrets.</param>
 /// <param name="Admission">Limits the events that are waiting for the journal. If the journal's own buffer overflowed, the
 /// writes of unrelated subscriptions would fail.</param>
-/// <param name="Meter">Counts receipts, attempts and journal failures.</param>
+/// <param name="Meter">Counts attempts and journal failures.</param>
+/// <param name="Receipts">Counts receipts, and logs and stores rejections.</param>
 /// <param name="Outcomes">Logs the outcomes of attempts.</param>
 /// <param name="Stopped">What earlier incarnations have left for the next.</param>
 /// <param name="Region">The shard region, for rerouting messages.</param>
@@ -33,6 +34,7 @@ public sealed record SubscriptionServices(
     SecretVault Secrets,
     SemaphoreSlim Admission,
     WebhookMeter Meter,
+    ReceiptRecorder Receipts,
     DeliveryLog Outcomes,
     StoppedActors Stopped,
     IRequiredActor<SubscriptionActor> Region,

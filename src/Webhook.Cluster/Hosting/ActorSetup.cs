@@ -34,10 +34,10 @@ internal static class ActorSetup
                 (system, registry) =>
                 {
                     var directory = services.GetRequiredService<SubscriptionDirectory>();
-                    var meter = services.GetRequiredService<WebhookMeter>();
+                    var recorder = services.GetRequiredService<ReceiptRecorder>();
                     var region = registry.Get<SubscriptionActor>();
                     var gateway = system.ActorOf(
-                        Props.Create(() => new LessonGateway(region, directory, meter)), LessonGateway.Name);
+                        Props.Create(() => new LessonGateway(region, directory, recorder)), LessonGateway.Name);
                     registry.Register<LessonGateway>(gateway);
                     ClusterClientReceptionist.Get(system).RegisterService(gateway);
                     var checkpoints = services.GetRequiredService<CheckpointService>();
@@ -71,6 +71,7 @@ internal static class ActorSetup
             services.GetRequiredService<SecretVault>(),
             new SemaphoreSlim(MaxPendingEvents),
             services.GetRequiredService<WebhookMeter>(),
+            services.GetRequiredService<ReceiptRecorder>(),
             services.GetRequiredService<DeliveryLog>(),
             services.GetRequiredService<StoppedActors>(),
             services.GetRequiredService<IRequiredActor<SubscriptionActor>>(),

@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Ingestion;
 
 /// <summary>Passes batches from HTTP requests to the gateway, so that they follow the same rules as events by remoting.</summary>
 internal sealed class GatewayClient(
-    ActorSystem system, IRequiredActor<LessonGateway> gateway, NodeShutdown shutdown, WebhookMeter meter)
+    ActorSystem system, IRequiredActor<LessonGateway> gateway, NodeShutdown shutdown, ReceiptRecorder recorder)
 {
     /// <summary>The limit on the payloads of all requests that are waiting for receipts.</summary>
     internal const int MaxWaitingBytes = 64 * 1024 * 1024;
@@ -55,7 +55,7 @@ internal sealed class GatewayClient(
     private Rejected Reject(RenderedEvent rendered, string detail)
     {
         var rejected = new Rejected(rendered.SubscriptionId, rendered.EventId, RejectReason.Overloaded, null, detail);
-        meter.RecordReceipt(rejected);
+        recorder.Record(rejected);
         return rejected;
     }
 }

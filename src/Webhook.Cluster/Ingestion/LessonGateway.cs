@@ -27,7 +27,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
 
     private readonly IActorRef _region;
     private readonly SubscriptionDirectory _directory;
-    private readonly WebhookMeter _meter;
+    private readonly ReceiptRecorder _recorder;
     private readonly ReceiptAggregator _receipts = new(Context);
 
     /// <summary>Events whose subscription is being looked up. Later events queue behind them, to keep the order.</summary>
@@ -39,8 +39,8 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     private int _waitingBytes;
     private bool _isClosed;
 
-    public LessonGateway(IActorRef region, SubscriptionDirectory directory, WebhookMeter meter) =>
-        (_region, _directory, _meter) = (region, directory, meter);
+    public LessonGateway(IActorRef region, SubscriptionDirectory directory, ReceiptRecorder recorder) =>
+        (_region, _directory, _recorder) = (region, directory, recorder);
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -81,7 +81,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
                 break;
             case Rejected { Reason: RejectReason.Invalid or RejectReason.TooLarge } reported:
                 // The sender rejected this event itself, and expects no reply.
-                _meter.RecordReceipt(reported with { Problem = FieldProblem.Parse(reported.Detail) });
+                _recorder.Record(reported with { Problem = FieldProblem.Parse(reported.Detail) });
                 break;
             case ForwardedEvents { Batch.Events: var forwarded }:
                 // compat: 0.4
@@ -267,7 +267,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
 
     private void Reject(IncomingEvent incoming, Rejected rejected)
     {
-        _meter.RecordReceipt(rejected, incoming.Event.Payload);
+        _recorder.Record(rejected, incoming.Event.Payload);
         incoming.ReplyTo.Tell(rejected);
     }
 

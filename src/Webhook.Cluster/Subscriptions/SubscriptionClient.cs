@@ -15,7 +15,8 @@ namespace Webhook.Cluster.Subscriptions;
 /// without starting an actor.
 /// </summary>
 public sealed class SubscriptionClient(
-    IRequiredActor<SubscriptionActor> region, SubscriptionDirectory directory, NodeShutdown shutdown, WebhookMeter meter)
+    IRequiredActor<SubscriptionActor> region, SubscriptionDirectory directory, NodeShutdown shutdown,
+    ReceiptRecorder recorder)
     : IOperatorNotifier
 {
     internal const string TimeoutDetail =
@@ -43,7 +44,7 @@ public sealed class SubscriptionClient(
         if (accept.HappenedAt is null)
         {
             // Subscriptions count their own receipts. Operator notifications that have no subscription are not counted.
-            meter.RecordReceipt(rejected);
+            recorder.Record(rejected);
         }
 
         return rejected;

@@ -28,7 +28,7 @@ internal static class TelemetrySetup
     public static IServiceCollection AddWebhookTelemetry(
         this IServiceCollection services, string instance, IConfiguration configuration)
     {
-        services.AddSingleton<AcceptingSubscriptions>().AddSingleton<WebhookMeter>();
+        services.AddSingleton<AcceptingSubscriptions>().AddSingleton<WebhookMeter>().AddSingleton<ReceiptRecorder>();
         services.AddSingleton<DeliveryLog>();
         services.AddHostedService<NodeGauges>();
         services.AddSingleton<HealthGauges>().AddSingleton<IHealthCheckPublisher>(s => s.GetRequiredService<HealthGauges>());

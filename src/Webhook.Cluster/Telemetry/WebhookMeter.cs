@@ -37,15 +37,9 @@ public sealed class WebhookMeter
     private readonly Counter<long> _suspended;
     private readonly Counter<long> _woken;
     private readonly Counter<long> _journalFailures;
-    private readonly RejectionLog? _rejections;
-    private readonly AcceptingSubscriptions? _accepting;
 
-    /// <param name="meters">Creates the meter.</param>
-    /// <param name="rejections">Also receives each rejection, since all receipts pass through this class.</param>
-    /// <param name="accepting">Receives the subscription of each other receipt.</param>
-    public WebhookMeter(IMeterFactory meters, RejectionLog? rejections = null, AcceptingSubscriptions? accepting = null)
+    public WebhookMeter(IMeterFactory meters)
     {
-        (_rejections, _accepting) = (rejections, accepting);
         var meter = meters.Create(Name);
         _accepted = meter.CreateCounter<long>("webhook.events.accepted", "{event}", "Events accepted and stored durably");
         _duplicate = meter.CreateCounter<long>("webhook.events.duplicate", "{event}", "Duplicates of events already accepted");
@@ -87,23 +81,20 @@ public sealed class WebhookMeter
         Array.ForEach(Outcomes, outcome => _attempts.Add(0, outcome));
     }
 
-    /// <summary>Counts a receipt that is being sent. A rejected event's payload lets support find it by its learner.</summary>
-    public void RecordReceipt(Receipt receipt, ReadOnlyMemory<byte> payload = default)
+    /// <summary>Called by <see cref="ReceiptRecorder"/>.</summary>
+    public void CountReceipt(Receipt receipt)
     {
         switch (receipt)
         {
             case Accepted:
                 _accepted.Add(1);
-                _accepting?.Add(receipt.SubscriptionId);
                 break;
             case Duplicate:
                 _duplicate.Add(1);
-                _accepting?.Add(receipt.SubscriptionId);
                 break;
             case Rejected rejected:
                 _rejected.Add(1, Reasons[(int)rejected.Reason]);
                 _final.Add(rejected.IsTemporary || RejectionLog.IsUnwanted(rejected) ? 0 : 1, Reasons[(int)rejected.Reason]);
-                _rejections?.Record(rejected, payload);
                 break;
         }
     }

@@ -50,6 +50,7 @@ public abstract class ActorSpec : TestKit
             Vaults.Shared,
             new SemaphoreSlim(AdmittedEvents),
             new WebhookMeter(Measured.Meters),
+            Measured.CreateRecorder(),
             new DeliveryLog(NullLogger<DeliveryLog>.Instance, TimeProvider.System),
             new StoppedActors(Interval, memory),
             Region: Surroundings,

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Cluster.Telemetry;
 
 namespace Webhook.Tests;
@@ -27,6 +28,10 @@ internal sealed class Measured
     }
 
     public IMeterFactory Meters { get; }
+
+    /// <summary>Creates a recorder that counts receipts with these meters, and neither logs nor stores rejections.</summary>
+    public ReceiptRecorder CreateRecorder() => new(
+        new WebhookMeter(Meters), new RejectionLog(static (_, _) => { }, TimeProvider.System, NullLogger<RejectionLog>.Instance), new AcceptingSubscriptions());
 
     /// <summary>What a counter came to, over all labels or the one value given.</summary>
     public long Count(string name, string? label = null) =>

@@ -4,7 +4,6 @@ using Akka.TestKit;
 using Akka.TestKit.Xunit2;
 using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Telemetry;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
@@ -34,8 +33,8 @@ public sealed class LessonGatewayTests : TestKit
             return query.Answer.Task;
         });
         directory.Remember(Id);
-        var meter = new WebhookMeter(new Measured().Meters);
-        _gateway = Sys.ActorOf(Props.Create(() => new LessonGateway(_region, directory, meter)));
+        var recorder = new Measured().CreateRecorder();
+        _gateway = Sys.ActorOf(Props.Create(() => new LessonGateway(_region, directory, recorder)));
     }
 
     [Fact]

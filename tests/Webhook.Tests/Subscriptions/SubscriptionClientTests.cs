@@ -5,7 +5,6 @@ using Akka.TestKit.Xunit2;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Telemetry;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
@@ -24,7 +23,7 @@ public sealed class SubscriptionClientTests : TestKit
         _region = CreateTestProbe();
         var directory = new SubscriptionDirectory((_, _) => Task.FromResult(new HashSet<string>()));
         directory.Remember(Known);
-        _client = new SubscriptionClient(new Region(_region), directory, new NodeShutdown(), new WebhookMeter(_measured.Meters));
+        _client = new SubscriptionClient(new Region(_region), directory, new NodeShutdown(), _measured.CreateRecorder());
     }
 
     [Fact]

@@ -31,11 +31,11 @@ public sealed class ActivityHistoryTests : IDisposable
     [Fact]
     public void Counts_fall_into_the_slot_they_were_counted_in()
     {
-        _meter.RecordReceipt(new Accepted("a", "1"));
+        _meter.CountReceipt(new Accepted("a", "1"));
         _history.EndSlot();
-        _meter.RecordReceipt(new Accepted("a", "2"));
-        _meter.RecordReceipt(new Accepted("a", "3"));
-        _meter.RecordReceipt(new Duplicate("a", "3"));
+        _meter.CountReceipt(new Accepted("a", "2"));
+        _meter.CountReceipt(new Accepted("a", "3"));
+        _meter.CountReceipt(new Duplicate("a", "3"));
         var (last, counts) = _history.Read();
         Assert.Equal(100_000_000, last);
         Assert.Equal([1, 2], counts(NodeActivity.Accepted));
@@ -76,7 +76,7 @@ public sealed class ActivityHistoryTests : IDisposable
     {
         for (var i = 0; i < 2 * ActivityHistory.Slots; i++)
         {
-            _meter.RecordReceipt(new Accepted("a", "1"));
+            _meter.CountReceipt(new Accepted("a", "1"));
             _history.EndSlot();
         }
 
@@ -88,7 +88,7 @@ public sealed class ActivityHistoryTests : IDisposable
     public void Counts_of_another_node_in_the_same_process_are_ignored()
     {
         using var other = new ServiceCollection().AddMetrics().BuildServiceProvider();
-        new WebhookMeter(other.GetRequiredService<IMeterFactory>()).RecordReceipt(new Accepted("a", "1"));
+        new WebhookMeter(other.GetRequiredService<IMeterFactory>()).CountReceipt(new Accepted("a", "1"));
         Assert.Equal([0], _history.Read().Counts(NodeActivity.Accepted));
     }
 }

@@ -27,11 +27,11 @@ public sealed class WebhookMeterTests : ActorSpec
     public void Only_rejections_that_senders_do_not_retry_are_final()
     {
         var full = new Rejected("customer-1", "event-1", RejectReason.OutboxFull, null, "");
-        Services.Meter.RecordReceipt(full with { RetryAfter = TimeSpan.FromSeconds(1) });
-        Services.Meter.RecordReceipt(full with { Reason = RejectReason.Overloaded });
-        Services.Meter.RecordReceipt(full with { SubscriptionId = Ids.Operations, Reason = RejectReason.Invalid });
+        Services.Meter.CountReceipt(full with { RetryAfter = TimeSpan.FromSeconds(1) });
+        Services.Meter.CountReceipt(full with { Reason = RejectReason.Overloaded });
+        Services.Meter.CountReceipt(full with { SubscriptionId = Ids.Operations, Reason = RejectReason.Invalid });
         Assert.Equal(0, Measured.Count("webhook.events.rejected.final"));
-        Services.Meter.RecordReceipt(full);
+        Services.Meter.CountReceipt(full);
         Assert.Equal(1, Measured.Count("webhook.events.rejected.final", "outbox_full"));
     }
 

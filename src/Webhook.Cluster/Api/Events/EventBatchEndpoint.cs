@@ -24,7 +24,7 @@ internal static class EventBatchEndpoint
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).WithMetadata(new SuccessLogLevel(LogLevel.Debug));
 
     private static async Task<IResult> SendAsync(
-        HttpContext context, GatewayClient gateway, WebhookMeter meter, NodeShutdown shutdown)
+        HttpContext context, GatewayClient gateway, ReceiptRecorder recorder, NodeShutdown shutdown)
     {
         if (shutdown.Begun.IsCancellationRequested && HttpProtocol.IsHttp11(context.Request.Protocol))
         {
@@ -53,7 +53,7 @@ internal static class EventBatchEndpoint
                 return EventReceipt.From(receipts[next++]);
             }
 
-            meter.RecordReceipt(entry.Fault, entry.Event.Payload);
+            recorder.Record(entry.Fault, entry.Event.Payload);
             return EventReceipt.From(entry.Fault);
         })));
     }

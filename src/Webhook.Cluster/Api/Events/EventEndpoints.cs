@@ -66,7 +66,8 @@ internal static class EventEndpoints
             .Accepts<DropBody>("application/json").Produces<EventsDropped>().ProducesProblem(StatusCodes.Status404NotFound);
     }
 
-    private static async Task<IResult> AcceptAsync(string id, HttpContext context, SubscriptionClient client, WebhookMeter meter)
+    private static async Task<IResult> AcceptAsync(
+        string id, HttpContext context, SubscriptionClient client, ReceiptRecorder recorder)
     {
         var keys = context.Request.Headers[IdHeader];
         if (keys.Count > 1)
@@ -87,7 +88,7 @@ internal static class EventEndpoints
         var (canonical, rejected) = EventCheck.Check(rendered, SubscriptionField, IdHeader);
         if (canonical is null)
         {
-            meter.RecordReceipt(rejected!, rendered.Payload);
+            recorder.Record(rejected!, rendered.Payload);
             return ApiResults.From(rejected!);
         }
 

@@ -28,7 +28,7 @@ internal sealed class EventOperations(
         ViewAsync<EventDetail>(caller, target, async () =>
         {
             var found = await search.GetAsync(target.Id, reference, cancellation);
-            return found.Rejection is { Field: "event" } error && !ReferenceEquals(error, EventSearch.Dropped)
+            return found.Rejection is { Field: "event", WasDropped: false } error
                 ? await rejections.ExplainAsync(error, target.Id, await GenerationAsync(caller, target), reference, cancellation)
                 : found;
         });

@@ -63,6 +63,9 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
 
     /// <summary>For an event that was not found, its latest rejection, if any. Never sent between nodes.</summary>
     internal RejectedEvent? RejectedEvent { get; init; }
+
+    /// <summary>For an event that was not found, whether an operator dropped it. Never sent between nodes.</summary>
+    internal bool WasDropped { get; init; }
 }
 
 /// <summary>Why a command was rejected.</summary>

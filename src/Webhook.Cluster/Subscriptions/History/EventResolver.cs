@@ -5,11 +5,11 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>Resolves an <see cref="EventReference"/> among a subscription's queued and parked events.</summary>
 internal static class EventResolver
 {
-    public static readonly CommandRejected NotHeld = new(
+    private static readonly CommandRejected NotHeld = new(
         CommandError.NotFound, "event",
         "No queued or parked event has this sequence number. Delivered events cannot be dropped.");
 
-    /// <summary>Returns <see cref="NotHeld"/> if the event is neither queued nor parked.</summary>
+    /// <summary>Returns <c>NotFound</c> for the field <c>event</c> if the event is neither queued nor parked.</summary>
     public static async Task<Result<EventView>> FindHeldAsync(
         SubscriptionClient client, string id, string reference, CancellationToken cancellation)
     {

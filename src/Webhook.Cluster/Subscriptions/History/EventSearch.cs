@@ -17,8 +17,11 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             + "has been deleted; check the delivery statement. Otherwise it was never sent, was sent to another or an unknown "
             + "subscription id, or is among older rejections that are no longer stored.";
 
-    internal static readonly CommandRejected Dropped = new(
-        CommandError.NotFound, "event", "The event was dropped by an operator, so its payload has been deleted.");
+    private static readonly CommandRejected Dropped = new(
+        CommandError.NotFound, "event", "The event was dropped by an operator, so its payload has been deleted.")
+    {
+        WasDropped = true,
+    };
 
     /// <summary>The sections of an unfiltered list, in order.</summary>
     private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
@@ -100,7 +103,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         var start = reply.Value;
         var number = EventReference.ParseNumber(reference);
         var resolved = number is null ? null : await EventResolver.FindHeldAsync(client, id, reference, cancellation);
-        if (resolved?.Rejection is { } rejected && rejected != EventResolver.NotHeld)
+        if (resolved?.Rejection is { } rejected and not { Reason: CommandError.NotFound, Field: "event" })
         {
             return rejected;
         }
@@ -246,7 +249,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         await ReadEventAsync(id, filter.Search!, cancellation) switch
         {
             { Value.View: { DeliveredAt: { } at } view } when filter.Includes(at) => new EventList([view], null),
-            { Rejection: { } rejected } when ReferenceEquals(rejected, EventLookup.Incomplete) => default(Result<EventList>),
+            { Rejection: { Reason: CommandError.Conflict, Field: "event" } } => default(Result<EventList>),
             { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,
             _ => new EventList([], null),
         };

@@ -50,7 +50,7 @@ public sealed class Replayer(
                 case { Value: { } view }:
                     held.Add(view.EventId);
                     break;
-                case { Rejection: { } rejection } when rejection != EventResolver.NotHeld:
+                case { Rejection: { } rejection and not { Reason: CommandError.NotFound, Field: "event" } }:
                     return rejection;
                 default:
                     past.Add(reference);

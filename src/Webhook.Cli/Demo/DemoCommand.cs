@@ -44,7 +44,7 @@ internal static class DemoCommand
         })).ToList();
         try
         {
-            return await RunAsync(isCluster, keepsRunning, stop.Token);
+            return await RunUntilStoppedAsync(isCluster, keepsRunning, stop.Token);
         }
         catch (Exception) when (stop.IsCancellationRequested)
         {
@@ -62,7 +62,7 @@ internal static class DemoCommand
         }
     }
 
-    private static async Task<int> RunAsync(bool isCluster, bool keepsRunning, CancellationToken stop)
+    private static async Task<int> RunUntilStoppedAsync(bool isCluster, bool keepsRunning, CancellationToken stop)
     {
         var log = new DemoLog(TimeProvider.System);
         var ledger = new DemoLedger(log);

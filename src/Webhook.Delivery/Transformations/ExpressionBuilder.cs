@@ -5,6 +5,7 @@ using System.Text.RegularExpressions;
 using DevLab.JmesPath;
 using DevLab.JmesPath.Expressions;
 using DevLab.JmesPath.Interop;
+using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
 
@@ -80,9 +81,21 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 
     public void OnLetBinding(string name) => throw Unsupported("let", "let");
 
-    public void OnAndExpression() => Join(static (left, right) => new JmesPathAndExpression(left, right));
+    public void OnAndExpression()
+    {
+        Join(static (left, right) => new JmesPathAndExpression(left, right));
+        _parts.Peek().IsConditional = true;
+    }
 
-    public void OnOrExpression() => Join(static (left, right) => new JmesPathOrExpression(left, right));
+    public void OnOrExpression()
+    {
+        // In "condition && a || b", every event has a result unless b is null. A bare null is a field that does not exist.
+        var fallback = _parts.Peek();
+        var hasFallback = !fallback.IsConditional
+            && fallback.Inner is not (JmesPathIdentifier { Name: "null" } or JmesPathLiteral { Value.Type: JTokenType.Null });
+        Join(static (left, right) => new JmesPathOrExpression(left, right));
+        _parts.Peek().IsConditional &= !hasFallback;
+    }
 
     public void OnNotExpression() => Wrap(static part => new JmesPathNotExpression(part));
 
@@ -90,14 +103,14 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 
     public void OnComparisonNotEqual() => Compare(static (left, right) => new JmesPathNotEqualOperator(left, right));
 
-    public void OnComparisonGreater() => Compare(static (left, right) => new JmesPathGreaterThanOperator(left, right));
+    public void OnComparisonGreater() => Order(static (left, right) => new JmesPathGreaterThanOperator(left, right));
 
     public void OnComparisonGreaterOrEqual() =>
-        Compare(static (left, right) => new JmesPathGreaterThanOrEqualOperator(left, right));
+        Order(static (left, right) => new JmesPathGreaterThanOrEqualOperator(left, right));
 
-    public void OnComparisonLesser() => Compare(static (left, right) => new JmesPathLessThanOperator(left, right));
+    public void OnComparisonLesser() => Order(static (left, right) => new JmesPathLessThanOperator(left, right));
 
-    public void OnComparisonLesserOrEqual() => Compare(static (left, right) => new JmesPathLessThanOrEqualOperator(left, right));
+    public void OnComparisonLesserOrEqual() => Order(static (left, right) => new JmesPathLessThanOrEqualOperator(left, right));
 
     public void OnArithmeticUnaryPlus() => Wrap(static part => new JmesPathUnaryPlusExpression(part));
 
@@ -221,6 +234,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     {
         var part = _parts.Pop();
         Push(build(part), part);
+        _parts.Peek().IsConditional = part.IsConditional;
     }
 
     private void Join(Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build)
@@ -228,6 +242,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         var right = _parts.Pop();
         var left = _parts.Pop();
         Push(build(left, right), left, right);
+        _parts.Peek().IsConditional = left.IsConditional || right.IsConditional;
     }
 
     private void Compare(Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build)
@@ -235,7 +250,11 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         var right = PopCopied();
         var left = PopCopied();
         Push(build(left, right), left, right);
+        _parts.Peek().IsConditional = true;
     }
+
+    private void Order(Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build) =>
+        Compare((left, right) => build(new OrderedOperand(left), new OrderedOperand(right)));
 
     private TransformationException SyntaxErrorAt(int line, int column, string near)
     {
@@ -256,4 +275,16 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         new($"{what} is not supported. Use standard JMESPath, as specified at jmespath.org.", PositionOf(text));
 
     private int? PositionOf(string text) => _text.IndexOf(text, StringComparison.Ordinal) is >= 0 and var at ? at + 1 : null;
+
+    /// <summary>
+    /// An operand of <c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>. Ordering null must give null, but the library orders
+    /// it like a string. It does give null for a Boolean, so null is passed as one.
+    /// </summary>
+    private sealed class OrderedOperand(JmesPathExpression operand) : JmesPathExpression
+    {
+        protected override JmesPathArgument Transform(JToken json) =>
+            operand.Transform(json).AsJToken() is { Type: not JTokenType.Null } value ? value : JmesPathArgument.False;
+
+        protected override string Format() => operand.ToString();
+    }
 }

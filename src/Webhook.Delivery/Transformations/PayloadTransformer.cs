@@ -1,8 +1,5 @@
 using System.Buffers;
-using System.Runtime.CompilerServices;
-using System.Text.Encodings.Web;
 using System.Text.Json;
-using DevLab.JmesPath.Expressions;
 using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
@@ -24,12 +21,6 @@ public static class PayloadTransformer
     private const int MaxBodyBytes = 64 * 1024;
 
     /// <summary>
-    /// Parsed expressions, keyed by the string instance in a subscription's settings. Each is parsed once, and garbage-collected
-    /// with those settings.
-    /// </summary>
-    private static readonly ConditionalWeakTable<string, TransformationExpression> Expressions = [];
-
-    /// <summary>
     /// Applies <paramref name="expression"/> to <paramref name="payload"/>. Errors in either are returned, not thrown.
     /// </summary>
     /// <param name="expression">The JMESPath expression.</param>
@@ -42,8 +33,8 @@ public static class PayloadTransformer
     {
         try
         {
-            var body = Expressions.GetValue(expression, static text => ExpressionBuilder.Build(text))
-                .Evaluate(payload, subscriptionId, eventId ?? "test-1", isTest || eventId is null);
+            var body = TransformationExpression.Parse(expression)
+                .Evaluate(payload, subscriptionId, eventId, isTest, WorkMeter.TransformationBudget, ToBody);
             return body.Length <= MaxBodyBytes
                 ? new TransformedPayload(body, null, null)
                 : new TransformedPayload(
@@ -51,59 +42,38 @@ public static class PayloadTransformer
         }
         catch (TransformationException e)
         {
-            return new TransformedPayload(default, e.Message, e.Position)
-            {
-                PreviewError = $"{e.Message} {e.InnerException?.Message}".TrimEnd(),
-            };
+            return new TransformedPayload(default, e.Message, e.Position) { PreviewError = e.PreviewMessage };
         }
     }
-}
 
-/// <summary>A parsed expression. Its functions share mutable state, so it evaluates one payload at a time.</summary>
-/// <param name="expression">The root of the expression tree.</param>
-/// <param name="meter">Limits the work of each evaluation.</param>
-/// <param name="current">Passes the current event to the custom functions.</param>
-internal sealed class TransformationExpression(JmesPathExpression expression, WorkMeter meter, TransformedEvent current)
-{
-    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
-
-    private readonly Lock _gate = new();
-
-    /// <exception cref="TransformationException">The evaluation failed or returned null.</exception>
-    public ReadOnlyMemory<byte> Evaluate(ReadOnlyMemory<byte> payload, string subscriptionId, string eventId, bool isTest)
+    /// <summary>Whether the expression is valid, but has no useful result for events that do not meet a condition.</summary>
+    public static bool ActsAsFilter(string expression)
     {
-        using var document = JsonDocument.Parse(payload);
-        var buffer = new ArrayBufferWriter<byte>(payload.Length);
-        using var writer = new Utf8JsonWriter(buffer, WriterOptions);
         try
         {
-            lock (_gate)
-            {
-                meter.Restart();
-                (current.SubscriptionId, current.Id, current.IsTest) = (subscriptionId, eventId, isTest);
-                var result = expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken();
-                if (result.Type == JTokenType.Null)
-                {
-                    throw new TransformationException(
-                        "The result is null: the expression selects nothing from this event. Check the field names.");
-                }
-
-                ExactJson.Write(writer, result);
-            }
+            return TransformationExpression.Parse(expression).IsConditional;
         }
-        catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
+        catch (TransformationException)
         {
-            throw new TransformationException("The expression cannot process this event's values.", cause: e);
+            return false;
+        }
+    }
+
+    private static ReadOnlyMemory<byte> ToBody(JToken result)
+    {
+        if (result.Type == JTokenType.Null)
+        {
+            throw new TransformationException(
+                "The result is null: the expression selects nothing from this event. Check the field names. To leave events out, "
+                + "use the filter setting instead.");
         }
 
-        writer.Flush();
+        var buffer = new ArrayBufferWriter<byte>();
+        using (var writer = new Utf8JsonWriter(buffer, TransformationExpression.WriterOptions))
+        {
+            ExactJson.Write(writer, result);
+        }
+
         return buffer.WrittenMemory;
     }
-}
-
-/// <summary>An expression could not be parsed or evaluated. <paramref name="cause"/> is the library's exception.</summary>
-internal sealed class TransformationException(string message, int? position = null, Exception? cause = null)
-    : Exception(message, cause)
-{
-    public int? Position => position;
 }

@@ -34,6 +34,7 @@ internal sealed class TransformationFunctions : IFunctionRepository
         .Register("is_test", new Metadata("is_test", () => new JValue(current.IsTest)))
         .Register("join", new Join(meter))
         .Register("contains", new Contains(meter))
+        .Register("merge", new Merge())
         .Register("to_string", new Text())
         .Register("to_number", new Number())
         .Register("sort", new Ordered("sort", byExpression: false, static items => new JArray(items)))
@@ -111,6 +112,26 @@ internal sealed class TransformationFunctions : IFunctionRepository
             var (text, part) = (args[0].Token.Value<string>()!, args[1].Token.Value<string>()!);
             meter.Charge((long)text.Length * part.Length / 64);
             return new JValue(text.Contains(part, StringComparison.Ordinal));
+        }
+    }
+
+    /// <summary>
+    /// <c>merge()</c>, in which a later array replaces an earlier one; the library appends it. Unlike in the specification, nested
+    /// objects are merged and null replaces nothing, because stored expressions rely on that.
+    /// </summary>
+    private sealed class Merge : MergeFunction
+    {
+        private static readonly JsonMergeSettings Settings = new() { MergeArrayHandling = MergeArrayHandling.Replace };
+
+        public override JToken Execute(params JmesPathFunctionArgument[] args)
+        {
+            var merged = new JObject();
+            foreach (var argument in args)
+            {
+                merged.Merge(argument.Token, Settings);
+            }
+
+            return merged;
         }
     }
 

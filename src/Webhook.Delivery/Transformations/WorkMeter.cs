@@ -10,7 +10,10 @@ namespace Webhook.Delivery.Transformations;
 internal sealed class WorkMeter
 {
     /// <summary>The budget per evaluation: roughly 50 ms of CPU time and 50 MB of allocations.</summary>
-    private const long Budget = 4_000_000;
+    public const long TransformationBudget = 4_000_000;
+
+    /// <summary>A filter runs in the subscription's actor, and delays the sender's receipt.</summary>
+    public const long FilterBudget = TransformationBudget / 100;
 
     /// <summary>The fixed cost charged for each JSON value, in addition to the length of its text.</summary>
     private const int ValueCost = 8;
@@ -20,7 +23,7 @@ internal sealed class WorkMeter
 
     private long _remaining;
 
-    public void Restart() => _remaining = Budget;
+    public void Restart(long budget) => _remaining = budget;
 
     /// <exception cref="TransformationException">The budget is exhausted.</exception>
     public void Charge(long cost)
@@ -86,6 +89,9 @@ internal sealed class MeteredExpression(JmesPathExpression inner, WorkMeter mete
 
     /// <summary>Whether the node's result is copied or compared, rather than just passed along.</summary>
     public bool IsCopied { get; set; }
+
+    /// <summary>Whether the result is false, null or empty for events that do not meet a condition.</summary>
+    public bool IsConditional { get; set; }
 
     public override JmesPathArgument Transform(JmesPathArgument argument)
     {

@@ -40,6 +40,34 @@ public class PayloadTransformerTests
     public void Numbers_dates_and_texts_stay_as_they_were_written(string expression, string expected) =>
         Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, Encoding.UTF8.GetBytes(Exact))));
 
+    [Theory]
+    [InlineData("[a.none >= a.none, a.none <= missing, a.name > missing, missing < a.name, a.price > missing]", "[null,null,null,null,null]")]
+    [InlineData("[a.price > `2`, a.at < '2016', a.none == missing, people[*].age > `1`, people[?missing >= missing]]", "[true,true,true,null,[]]")]
+    public void Ordering_null_gives_null(string expression, string expected) =>
+        Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, Encoding.UTF8.GetBytes(Exact))));
+
+    [Theory]
+    [InlineData("merge(@, {scores: scores}).scores", "[3,85.0,10]")]
+    [InlineData("merge({x: {list: scores}}, {x: {list: [a.price]}})", """{"x":{"list":[2.50]}}""")]
+    [InlineData("merge({x: {id: `1`, email: 'e'}}, {x: {id: `2`}})", """{"x":{"id":2,"email":"e"}}""")]
+    [InlineData("merge({email: 'e'}, {email: `null`})", """{"email":"e"}""")]
+    [InlineData("[merge(@, {scores: `[]`}).scores, scores]", "[[],[3,85.0,10]]")]
+    public void Merge_replaces_arrays_and_merges_nested_objects(string expression, string expected) =>
+        Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, Encoding.UTF8.GetBytes(Exact))));
+
+    [Theory]
+    [InlineData("score_percent >= lesson.retake_score && @ || null", true)]
+    [InlineData("lesson.id != '7' && @ || `null` | {id: user.id}", true)]
+    [InlineData("(score_percent > `50` && {id: user.id})", true)]
+    [InlineData("[@][?score_percent > `50`] | [0]", true)]
+    [InlineData("score_percent > `50`", true)]
+    [InlineData("score_percent > `50` && {passed: user.id} || {failed: user.id}", false)]
+    [InlineData("{id: user.id, passed: score_percent > `50` && 'yes' || null}", false)]
+    [InlineData("merge(@, {passed: score_percent > `50`})", false)]
+    [InlineData("score_percent >", false)]
+    public void A_transformation_that_acts_as_a_filter_is_recognized(string expression, bool expected) =>
+        Assert.Equal(expected, PayloadTransformer.ActsAsFilter(expression));
+
     [Fact]
     public void Receivers_that_see_no_headers_get_the_id_and_whether_it_is_a_test()
     {

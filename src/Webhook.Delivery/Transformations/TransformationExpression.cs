@@ -1,0 +1,64 @@
+using System.Runtime.CompilerServices;
+using System.Text.Encodings.Web;
+using System.Text.Json;
+using DevLab.JmesPath.Expressions;
+using Newtonsoft.Json.Linq;
+
+namespace Webhook.Delivery.Transformations;
+
+/// <summary>A parsed transformation or filter. Its functions share mutable state, so it evaluates one payload at a time.</summary>
+/// <param name="expression">The root of the expression tree.</param>
+/// <param name="meter">Limits the work of each evaluation.</param>
+/// <param name="current">Passes the current event to the custom functions.</param>
+internal sealed class TransformationExpression(MeteredExpression expression, WorkMeter meter, TransformedEvent current)
+{
+    public static readonly JsonWriterOptions WriterOptions = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+
+    /// <summary>
+    /// Parsed expressions, keyed by the string instance in a subscription's settings. Each is parsed once, and garbage-collected
+    /// with those settings.
+    /// </summary>
+    private static readonly ConditionalWeakTable<string, TransformationExpression> Parsed = [];
+
+    private readonly Lock _gate = new();
+
+    /// <inheritdoc cref="MeteredExpression.IsConditional" />
+    public bool IsConditional => expression.IsConditional;
+
+    /// <exception cref="TransformationException">The expression is invalid or unsupported.</exception>
+    public static TransformationExpression Parse(string text) => Parsed.GetValue(text, ExpressionBuilder.Build);
+
+    /// <summary>
+    /// Passes the result to <paramref name="read"/>. <paramref name="eventId"/> is null for the sample, which counts as a test.
+    /// </summary>
+    /// <exception cref="TransformationException">The evaluation failed.</exception>
+    public T Evaluate<T>(
+        ReadOnlyMemory<byte> payload, string subscriptionId, string? eventId, bool isTest, long budget, Func<JToken, T> read)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(payload);
+            lock (_gate)
+            {
+                meter.Restart(budget);
+                (current.SubscriptionId, current.Id) = (subscriptionId, eventId ?? "test-1");
+                current.IsTest = isTest || eventId is null;
+                return read(expression.Transform(new JmesPathArgument(ExactJson.Read(document.RootElement))).AsJToken());
+            }
+        }
+        catch (Exception e) when (e is not (TransformationException or OutOfMemoryException))
+        {
+            throw new TransformationException("The expression cannot process this event's values.", cause: e);
+        }
+    }
+}
+
+/// <summary>An expression could not be parsed or evaluated. <paramref name="cause"/> is the library's exception.</summary>
+internal sealed class TransformationException(string message, int? position = null, Exception? cause = null)
+    : Exception(message, cause)
+{
+    public int? Position => position;
+
+    /// <summary>The message with the library's message, which can quote the payload. Never store or log it.</summary>
+    public string PreviewMessage => $"{Message} {InnerException?.Message}".TrimEnd();
+}

@@ -1,0 +1,41 @@
+using System.Text.Json;
+using Webhook.Delivery.Transformations;
+using Webhook.Domain;
+
+namespace Webhook.Tests.Delivery.Transformations;
+
+public class PayloadFilterTests
+{
+    [Theory]
+    [InlineData("score_percent >= `90`", true)]
+    [InlineData("contains(['7', '8'], lesson.id)", true)]
+    [InlineData("event_id() != 'event-1' || is_test()", true)]
+    [InlineData("score_percent >= lesson.retake_score", false)]
+    [InlineData("user.custom_fields.Level > `3`", false)]
+    [InlineData("length(missing) > `0`", false)]
+    [InlineData("''", false)]
+    [InlineData("`[]`", false)]
+    [InlineData("score_percent >=", false)]
+    public void Only_false_leaves_an_event_out(string expression, bool leavesOut) =>
+        Assert.Equal(leavesOut, PayloadFilter.Evaluate(expression, SampleLesson.Payload, "event-1").LeavesOut);
+
+    [Fact]
+    public void An_unscored_lesson_is_neither_passed_nor_failed() =>
+        Assert.Equal(default, PayloadFilter.Evaluate("score_percent >= lesson.retake_score", SampleLesson.Shortest));
+
+    [Fact]
+    public void A_filter_may_do_less_work_than_a_transformation()
+    {
+        var expression = $"{string.Join('|', Enumerable.Repeat("[@,@]", 8))} | length(@) == `0`";
+        Assert.Null(PayloadTransformer.Transform(expression, SampleLesson.Payload).Error);
+        Assert.Contains("expensive", PayloadFilter.Evaluate(expression, SampleLesson.Payload).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_longest_list_of_lessons_works_for_the_largest_event()
+    {
+        var expression = $"contains(`{JsonSerializer.Serialize(Enumerable.Range(0, 690).Select(id => $"{id}"))}`, lesson.id)";
+        Assert.InRange(expression.Length, 4_000, SettingsRules.MaxTransformationLength);
+        Assert.Equal(new FilterResult(false), PayloadFilter.Evaluate(expression, SampleLesson.Large));
+    }
+}

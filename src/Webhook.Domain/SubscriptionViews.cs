@@ -146,6 +146,7 @@ public static class SubscriptionViews
             FailingSince = state.FailingSince,
             HeadersSet = settings.Headers?.Names.ToList(),
             Transformation = settings.Transformation,
+            Filter = settings.Filter,
             ContactEmail = settings.ContactEmail,
             OAuth = settings.OAuth?.View,
             PreviousSecretUntil = settings.OverlapAt(now),

@@ -32,6 +32,10 @@ internal static class SubscriptionSetCommand
         {
             Description = "Payload transformation (JMESPath); \"\" removes it, - reads it from standard input",
         };
+        var filter = new Option<string?>("--filter")
+        {
+            Description = "Condition (JMESPath) that leaves an event out if false; \"\" removes it, - reads it from standard input",
+        };
         var contact = new Option<string?>("--contact-email")
         {
             Description = "Email address to notify when delivery stops or recovers; \"\" removes it",
@@ -71,6 +75,7 @@ internal static class SubscriptionSetCommand
             secret,
             headers,
             transformation,
+            filter,
             contact,
             tokenUrl,
             clientId,
@@ -93,7 +98,8 @@ internal static class SubscriptionSetCommand
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)
                 || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders)
-                || !StdinSecret.TryReadAll(parsed, transformation, out var expression))
+                || !StdinSecret.TryReadAll(parsed, transformation, out var expression)
+                || !StdinSecret.TryReadAll(parsed, filter, out var condition))
             {
                 return Task.FromResult(1);
             }
@@ -114,6 +120,7 @@ internal static class SubscriptionSetCommand
                 secret = signing,
                 headers = customHeaders.Count == 0 ? null : customHeaders,
                 transformation = expression,
+                filter = condition,
                 contact_email = parsed.GetValue(contact),
                 oauth = oauth is { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } ? null
                     : oauth.token_url?.Length == 0 ? ""

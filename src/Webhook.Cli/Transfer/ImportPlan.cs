@@ -166,7 +166,7 @@ internal sealed class ImportPlan
         ("headers", null) => HeaderNames(_active).Any(),
         ("headers", JsonObject headers) => headers.Count > 0,
         ("oauth", JsonObject oauth) => oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
-        ("callback_url" or "max_in_flight" or "transformation" or "contact_email" or "oauth", _) =>
+        ("callback_url" or "max_in_flight" or "transformation" or "filter" or "contact_email" or "oauth", _) =>
             !JsonNode.DeepEquals(value, _active[name]),
         _ => true,
     };

@@ -27,7 +27,7 @@ internal static partial class SubscriptionCsv
     [
         "id", "callback_url", "max_in_flight", "transformation", "contact_email", "oauth.token_url", "oauth.client_id",
         "oauth.scope", "oauth.audience", "paused", "cancelled", "authorization_set", "secret_set", "headers_set",
-        "oauth.client_secret_set",
+        "oauth.client_secret_set", "filter",
     ];
 
     private static readonly SearchValues<char> Quoted = SearchValues.Create(",;\t\"\r\n");

@@ -21,6 +21,7 @@ internal static class ReaderView
                 FailingSince = view.FailingSince,
                 HeadersSet = view.HeadersSet,
                 Transformation = view.Transformation,
+                Filter = view.Filter,
                 ContactEmail = view.ContactEmail,
                 OAuth = view.OAuth,
                 PreviousSecretUntil = view.PreviousSecretUntil,

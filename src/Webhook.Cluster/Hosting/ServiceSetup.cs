@@ -106,7 +106,7 @@ internal static class ServiceSetup
             .AddSingleton(s => new StoppedActors(
                 options.Delivery.Interval < MaxWriteBackoff ? options.Delivery.Interval : MaxWriteBackoff,
                 s.GetRequiredService<MemoryBudget>()))
-            .AddSingleton<SubscriptionClient>().AddSingleton<SettingsWriter>()
+            .AddSingleton<SubscriptionClient>().AddSingleton<SettingsWriter>().AddSingleton<MemberVersions>()
             .AddSingleton<SubscriptionExporter>().AddSingleton<GatewayClient>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<RejectionSearch>()

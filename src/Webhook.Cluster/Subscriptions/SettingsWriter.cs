@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
-using System.Text.Json;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Delivery;
-using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -10,7 +9,8 @@ namespace Webhook.Cluster.Subscriptions;
 
 /// <summary>Creates subscriptions and updates their settings, with a warning if the settings are unlikely to work.</summary>
 public sealed class SettingsWriter(
-    SubscriptionClient client, SecretVault secrets, EgressPolicy guard, DeliveryPolicy policy, TimeProvider clock)
+    SubscriptionClient client, SecretVault secrets, EgressPolicy guard, DeliveryPolicy policy, TimeProvider clock,
+    MemberVersions versions)
 {
     private const int SecretBytes = 32;
 
@@ -60,7 +60,7 @@ public sealed class SettingsWriter(
 
         var change = prepared.Value;
         var (encrypted, rejection) = secrets.Encrypt(change);
-        rejection ??= CheckTransformation(change.Transformation.Value);
+        rejection ??= CheckOnNode(change);
         var reply = rejection ?? await client.AskAsync(command with { Change = encrypted }, cancellation);
         if (reply.Value is not { } stored)
         {
@@ -100,7 +100,12 @@ public sealed class SettingsWriter(
     }
 
     private CommandRejected? Check(SettingsChange change) =>
-        SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckTransformation(change.Transformation.Value);
+        SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckOnNode(change);
+
+    /// <summary>The checks that the subscription's rules cannot make.</summary>
+    private CommandRejected? CheckOnNode(SettingsChange change) =>
+        ExpressionChecks.Check(change)
+        ?? SettingsAddedIn080.Check(change, () => versions.FindOlderThan(SettingsAddedIn080.Version) is not null);
 
     /// <summary>Takes the URLs that apply after the change, because a blocked URL is reported even if it is unchanged.</summary>
     private (string? Warning, ErrorKind Kind) GetWarning(SettingsChange change, string? callbackUrl, string? tokenUrl)
@@ -113,60 +118,9 @@ public sealed class SettingsWriter(
                 ? $"The OAuth token URL cannot be used. {reason}"
                 : null,
             SettingsWarnings.For(change, clock.GetUtcNow()),
-            GetTransformationWarning(change.Transformation.Value),
+            .. ExpressionChecks.GetWarnings(change),
         ];
         return (string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null, kind);
-    }
-
-    /// <summary>
-    /// Returns a warning if the transformation fails or yields nulls for an event with only the required fields. Most real
-    /// events lack some of the sample's fields.
-    /// </summary>
-    private static string? GetTransformationWarning(string? expression)
-    {
-        if (string.IsNullOrWhiteSpace(expression))
-        {
-            return null;
-        }
-
-        var transformed = PayloadTransformer.Transform(expression, SampleLesson.Shortest);
-        if (transformed.PreviewError is { } error)
-        {
-            return $"The transformation fails for events that have only the required fields, so they will be parked. {error}";
-        }
-
-        using var body = JsonDocument.Parse(transformed.Body);
-        return FindNulls(body.RootElement).Distinct(StringComparer.Ordinal).ToList() is { Count: > 0 } names
-            ? $"For events that have only the required fields, the transformation sends null as {string.Join(", ", names)}. If "
-                + "the endpoint does not accept null, add a default, such as score_percent || `0`."
-            : null;
-    }
-
-    /// <summary>Returns the names of properties that are null or contain a null array item.</summary>
-    private static IEnumerable<string> FindNulls(JsonElement value, string name = "") => value.ValueKind switch
-    {
-        JsonValueKind.Null => [name],
-        JsonValueKind.Object => value.EnumerateObject().SelectMany(property => FindNulls(property.Value, property.Name)),
-        JsonValueKind.Array => value.EnumerateArray().SelectMany(item => FindNulls(item, name.Length == 0 ? "an item" : name)),
-        _ => [],
-    };
-
-    /// <summary>Rejects a transformation that fails on the sample, since it would probably park every event.</summary>
-    private static CommandRejected? CheckTransformation(string? expression)
-    {
-        if (string.IsNullOrWhiteSpace(expression) || SettingsRules.CheckTransformation(expression) is not null)
-        {
-            // An expression that is too long is rejected later, by settings validation.
-            return null;
-        }
-
-        return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { PreviewError: { } error } failed
-            ? new CommandRejected(
-                CommandError.Invalid, "transformation",
-                failed.Position is { } position
-                    ? $"Character {position}: {error}"
-                    : $"The transformation fails on the sample event. {error}")
-            : null;
     }
 }
 

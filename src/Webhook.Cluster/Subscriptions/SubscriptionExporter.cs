@@ -66,6 +66,9 @@ public sealed record ExportedSubscription(
     bool SecretSet,
     IReadOnlyList<string> HeadersSet)
 {
+    /// <summary>The JMESPath condition that leaves out the events for which it is false.</summary>
+    public string? Filter { get; init; }
+
     /// <summary>
     /// Only in an export with secrets: each secret by field name, encrypted for this subscription and field. A value is null if
     /// the stored secret cannot be decrypted.
@@ -75,12 +78,18 @@ public sealed record ExportedSubscription(
 
     internal static ExportedSubscription From(SubscriptionView view) => new(
         view.Id, view.CallbackUrl, view.MaxInFlight, view.Transformation, view.ContactEmail, Export(view.OAuth),
-        view.Phase == Phase.Paused, view.Phase == Phase.Cancelled, view.AuthorizationSet, view.SecretSet, view.HeadersSet ?? []);
+        view.Phase == Phase.Paused, view.Phase == Phase.Cancelled, view.AuthorizationSet, view.SecretSet, view.HeadersSet ?? [])
+    {
+        Filter = view.Filter,
+    };
 
     internal static ExportedSubscription From(string id, SubscriptionSettings settings, Phase phase) => new(
         id, settings.CallbackUrl, settings.MaxInFlight, settings.Transformation, settings.ContactEmail,
         Export(settings.OAuth?.View), phase == Phase.Paused, phase == Phase.Cancelled, settings.Authorization is not null,
-        settings.SigningSecret is not null, [.. settings.Headers?.Names ?? []]);
+        settings.SigningSecret is not null, [.. settings.Headers?.Names ?? []])
+    {
+        Filter = settings.Filter,
+    };
 
     private static ExportedOAuth? Export(OAuthView? oauth) =>
         oauth is null ? null : new ExportedOAuth(oauth.TokenUrl, oauth.ClientId, oauth.Scope, oauth.Audience, true);

@@ -25,6 +25,10 @@ public sealed record SettingsChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<string> Transformation { get; init; }
 
+    /// <summary>A JMESPath condition that leaves out the events for which it is false.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Optional<string> Filter { get; init; }
+
     /// <summary>The email address to notify of outages and recoveries.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<string> ContactEmail { get; init; }
@@ -61,6 +65,7 @@ public sealed record SettingsChange(
         SigningSecret.IsGiven ? "secret" : null,
         Headers.IsGiven ? "headers" : null,
         Transformation.IsGiven ? "transformation" : null,
+        Filter.IsGiven ? "filter" : null,
         ContactEmail.IsGiven ? "contact_email" : null,
         OAuth.IsGiven ? "oauth" : null,
         EncryptedSecrets is null ? null : "encrypted_secrets",

@@ -43,6 +43,10 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Transformation { get; init; }
 
+    /// <summary>The JMESPath condition that leaves out the events for which it is false. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Filter { get; init; }
+
     /// <summary>The email address that is notified of outages and recoveries. Omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ContactEmail { get; init; }

@@ -108,6 +108,7 @@ internal static class SettingsChangeRules
             SigningSecret = secret,
             Headers = HeadersAfter(old.Headers, change),
             Transformation = NotBlank(change.Transformation.Or(old.Transformation)),
+            Filter = NotBlank(change.Filter.Or(old.Filter)),
             ContactEmail = NotBlank(change.ContactEmail.Or(old.ContactEmail)),
             OAuth = NotBlank(change.Authorization.Value) is null ? OAuthAfter(old.OAuth, change.OAuth) : null,
         };

@@ -12,7 +12,7 @@ public static partial class SettingsRules
     /// <summary>The maximum number of custom headers.</summary>
     public const int MaxHeaders = 10;
 
-    /// <summary>The maximum length of a transformation, in characters.</summary>
+    /// <summary>The maximum length of a transformation or filter, in characters.</summary>
     public const int MaxTransformationLength = 4_096;
 
     private const int MaxUrlLength = 2_048;
@@ -68,6 +68,7 @@ public static partial class SettingsRules
         {
             CallbackUrl = change.CallbackUrl.Select(InvisibleCharacters.Trim),
             Transformation = change.Transformation.Select(InvisibleCharacters.Trim),
+            Filter = change.Filter.Select(InvisibleCharacters.Trim),
             ContactEmail = change.ContactEmail.Select(InvisibleCharacters.Trim),
             OAuth = change.OAuth.Select(static client => client with
             {
@@ -87,6 +88,7 @@ public static partial class SettingsRules
         CheckUrl(change.CallbackUrl, allowHttp, isNew)
         ?? CheckMaxInFlight(change.MaxInFlight.Value)
         ?? CheckTransformation(change.Transformation.Value)
+        ?? CheckFilter(change.Filter.Value)
         ?? CheckEmail(change.ContactEmail.Value)
         ?? CheckOAuth(change, allowHttp)
         ?? CheckSecrets(change);
@@ -248,10 +250,14 @@ public static partial class SettingsRules
     }
 
     /// <summary>Rejects an expression that is too long to parse; otherwise returns null.</summary>
-    public static CommandRejected? CheckTransformation(string? expression) =>
+    public static CommandRejected? CheckTransformation(string? expression) => CheckExpression("transformation", expression);
+
+    /// <inheritdoc cref="CheckTransformation" />
+    public static CommandRejected? CheckFilter(string? expression) => CheckExpression("filter", expression);
+
+    private static CommandRejected? CheckExpression(string field, string? expression) =>
         expression?.Length > MaxTransformationLength
-            ? Invalid(
-                "transformation", $"The expression has {expression.Length} characters; the limit is {MaxTransformationLength}.")
+            ? Invalid(field, $"The expression has {expression.Length} characters; the limit is {MaxTransformationLength}.")
             : null;
 
     private static CommandRejected? CheckEmail(string? email) =>

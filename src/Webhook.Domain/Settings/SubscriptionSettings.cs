@@ -25,6 +25,9 @@ public sealed record SubscriptionSettings(
     /// <summary>A JMESPath expression that transforms the payload into the request body; null sends the payload as is.</summary>
     public string? Transformation { get; init; }
 
+    /// <summary>A JMESPath condition that leaves out the events for which it is false; null delivers all events.</summary>
+    public string? Filter { get; init; }
+
     /// <summary>The email address to notify of outages and recoveries; null if there is none.</summary>
     public string? ContactEmail { get; init; }
 

@@ -52,7 +52,8 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("{content: join(' ', [user.ext_uid, 'completed', lesson.title])}", "The transformation fails for events that have only the required fields")]
     [InlineData("{learner: user.ext_uid, course: lesson.title, score: score_percent}", "the transformation sends null as learner, score.")]
     [InlineData("{learner: user.id, score: score_percent || `0`}", null)]
-    public async Task Transformation_that_needs_optional_fields_gets_a_warning(string transformation, string? warning)
+    [InlineData("score_percent >= lesson.retake_score && @ || null", "Use the filter setting")]
+    public async Task Transformation_that_needs_optional_fields_or_acts_as_a_filter_gets_a_warning(string transformation, string? warning)
     {
         await _node.CreateAsync("sparse-1", "http://127.0.0.1:9/hook");
         var stored = await PutAsync("sparse-1", new { transformation });
@@ -76,6 +77,12 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [InlineData("""{"headers":{"A":"1","B":"1","C":"1","D":"1","E":"1","F":"1","G":"1","H":"1","I":"1","J":"1","K":"1"}}""", "headers", "limit is 10")]
     [InlineData("""{"transformation":"{id: user.id"}""", "transformation", "Unexpected end")]
     [InlineData("""{"transformation":"user.nickname"}""", "transformation", "sample")]
+    [InlineData("""{"transformation":"lesson.id == '7' && @ || null"}""", "transformation", "filter")]
+    [InlineData("""{"filter":"score_percent >= 80"}""", "filter", "backticks")]
+    [InlineData("""{"filter":"score_percent"}""", "filter", "Write a condition")]
+    [InlineData("""{"filter":"score_percent >= `80` && @"}""", "filter", "an object")]
+    [InlineData("""{"filter":"starts_with(user.custom_fields.Team, 'A')"}""", "filter", "default")]
+    [InlineData("""{"filter":true}""", "filter", "string")]
     [InlineData("""{"contact_email":"Zoë <zoe@example.com>"}""", "contact_email", "single email address")]
     [InlineData("""{"contact_email":"a@example.com, b@example.com"}""", "contact_email", "single email address")]
     [InlineData("""{"contact_email":"a@example.com\nBcc: b@example.com"}""", "contact_email", "single email address")]

@@ -26,6 +26,7 @@ public sealed class ReaderViewTests
             FailingSince = at,
             HeadersSet = ["X-Tenant"],
             Transformation = "user",
+            Filter = "score_percent >= `80`",
             ContactEmail = "ann@example.com",
             OAuth = new OAuthView("https://example.com/token", "client", null),
             PreviousSecretUntil = at,

@@ -126,6 +126,15 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void Setting_a_filter_has_a_manifest_that_version_070_does_not_read_but_removing_it_does_not()
+    {
+        var put = new PutSubscription(Id, SettingsChange.None with { Filter = "score_percent >= `80`" }, null);
+        Assert.Equal("cp6", ClusterRecords.Table.ManifestOf(put));
+        Assert.Equal("cp2", ClusterRecords.Table.ManifestOf(put with { Change = put.Change with { Filter = (string?)null } }));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", put, "filter");
+    }
+
+    [Fact]
     public void Newer_optional_fields_are_serialized_when_set()
     {
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");

@@ -124,6 +124,13 @@ public static class JournalRecords
         RecordFormat.Of("ss5", JournalJson.Default.SettingsChanged).OnlyIf<SettingsChanged>(e => HasAudience(e.Settings)),
         RecordFormat.Of("sa3", JournalJson.Default.SubscriptionRecreated)
             .OnlyIf<SubscriptionRecreated>(e => HasAudience(e.Settings)),
+        // compat: 0.7
+        RecordFormat.Of("sc6", JournalJson.Default.SubscriptionCreated)
+            .OnlyIf<SubscriptionCreated>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
+        RecordFormat.Of("ss6", JournalJson.Default.SettingsChanged)
+            .OnlyIf<SettingsChanged>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
+        RecordFormat.Of("sa4", JournalJson.Default.SubscriptionRecreated)
+            .OnlyIf<SubscriptionRecreated>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
         RecordFormat.Of("sx1", JournalJson.Default.SubscriptionCancelled),
         RecordFormat.Of("sp1", JournalJson.Default.SubscriptionPaused),
         RecordFormat.Of("sr1", JournalJson.Default.SubscriptionResumed),
@@ -171,7 +178,9 @@ public static class JournalRecords
         SnapshotAs(SnapshotWithNumbers)
             .OnlyIf<SubscriptionSnapshot>(snapshot => snapshot.State is { LastNumber: > 0 } or { Settings.OAuth: not null }),
         // compat: 0.5
-        SnapshotAs("st7").OnlyIf<SubscriptionSnapshot>(snapshot => HasAudience(snapshot.State.Settings)));
+        SnapshotAs("st7").OnlyIf<SubscriptionSnapshot>(snapshot => HasAudience(snapshot.State.Settings)),
+        // compat: 0.7
+        SnapshotAs("st8").OnlyIf<SubscriptionSnapshot>(snapshot => SettingsAddedIn080.AreUsedBy(snapshot.State.Settings)));
 
     private static RecordFormat Accepted(string manifest) => RecordFormat.Of<EventAccepted, EventHeader>(
         manifest,

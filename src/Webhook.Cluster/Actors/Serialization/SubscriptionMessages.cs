@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages.Serialization;
 
@@ -120,7 +121,8 @@ public static class SubscriptionMessages
 
     // compat: 0.7
     /// <summary>Whether the change includes fields that 0.7.0 would ignore while reporting success.</summary>
-    private static bool HasFieldsAddedIn080(PutSubscription put) => put.Change is { Pause: true } or { PreviousSecret: not null };
+    private static bool HasFieldsAddedIn080(PutSubscription put) =>
+        put.Change is { Pause: true } or { PreviousSecret: not null } || SettingsAddedIn080.FirstSetBy(put.Change) is not null;
 
     private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutDto>(
         manifest, SubscriptionMessagesJson.Default.PutDto, PutDto.From, static shape => shape.ToCommand());

@@ -20,6 +20,10 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// <param name="Transformation">
 /// A JMESPath expression that transforms the payload into the request body. At most 4,096 characters.
 /// </param>
+/// <param name="Filter">
+/// A JMESPath condition, evaluated when an event is accepted. Only <c>false</c> leaves the event out; null and errors deliver it.
+/// At most 4,096 characters.
+/// </param>
 /// <param name="ContactEmail">The email address to notify when deliveries stop and when they resume.</param>
 /// <param name="OAuth">
 /// OAuth 2.0 client credentials. Each request then carries an access token instead of a fixed <c>Authorization</c> value. Setting
@@ -36,6 +40,7 @@ internal sealed record PutBody(
     string? Secret = null,
     IReadOnlyDictionary<string, string?>? Headers = null,
     string? Transformation = null,
+    string? Filter = null,
     string? ContactEmail = null,
     [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null,
     IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
@@ -52,6 +57,7 @@ internal sealed record PutBody(
         ["secret"] = (change, value) => change with { SigningSecret = ReadSecret(value) },
         ["headers"] = (change, value) => change with { Headers = ReadHeaders(value) },
         ["transformation"] = (change, value) => change with { Transformation = ReadText(value) },
+        ["filter"] = (change, value) => change with { Filter = ReadText(value) },
         ["contact_email"] = (change, value) => change with { ContactEmail = ReadText(value) },
         ["oauth"] = (change, value) => change with { OAuth = ReadOAuth(value) },
         ["encrypted_secrets"] = (change, value) => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },

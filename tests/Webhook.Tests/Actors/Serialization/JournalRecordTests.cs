@@ -240,6 +240,21 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void A_filter_is_written_under_manifests_that_version_070_does_not_read()
+    {
+        var settings = Settings with { Filter = "score_percent >= `80`" };
+        object[] records =
+        [
+            new SubscriptionCreated(1, settings, At),
+            new SettingsChanged(settings, At, IsOtherEndpoint: false),
+            new SubscriptionRecreated(settings, At),
+            new SubscriptionSnapshot(Full() with { Settings = settings }, []),
+        ];
+        Assert.Equal(["sc6", "ss6", "sa4", "st8"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
+    }
+
+    [Fact]
     public void The_kind_of_an_error_is_kept_beside_its_text_and_may_be_one_of_a_newer_node()
     {
         var unresolved = Attempt with { Status = null, Error = "The host name could not be resolved.", ErrorKind = ErrorKind.UnknownHost };

@@ -20,7 +20,12 @@ public sealed record LearnerEvents(
     /// <summary>Combines these events with those of the next request.</summary>
     internal LearnerEvents Merge(LearnerEvents next, int limit)
     {
-        var events = next.Events.Concat(Events).DistinctBy(e => (e.Subscription, e.EventId, e.Rejection)).ToList();
+        // Events that reuse an id differ in their sequence numbers, but a request may not have seen a number.
+        var listed = next.Events.ToLookup(e => (e.Subscription, e.EventId, e.Rejection), e => e.Number);
+        var events = next.Events
+            .Concat(Events.Where(e =>
+                !listed[(e.Subscription, e.EventId, e.Rejection)].Any(n => n is null || e.Number is null || n == e.Number)))
+            .ToList();
         return next with
         {
             Events = [.. events.OrderByDescending(e => e.At).Take(limit)],

@@ -1,3 +1,5 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Domain;
 
 /// <summary>An event's entry in a delivery statement. Its fields can be spread over several journal records.</summary>
@@ -13,6 +15,9 @@ public sealed record EventSummary(long Number, string EventId)
 
     /// <summary>Hashes that identify the learner for erasure requests.</summary>
     public LearnerHash Learner { get; init; }
+
+    /// <summary>The state in which the event ended; null if it has not ended, or if another record says so.</summary>
+    internal string? Outcome => DeliveredAt is null ? null : EventFilter.Delivered;
 
     /// <summary>Combines the entries of each event into one, and keeps the order of first deliveries.</summary>
     public static IReadOnlyList<EventSummary> Merge(IEnumerable<EventSummary> entries)

@@ -69,6 +69,12 @@ public static class JournalRecords
     /// </summary>
     public const string SnapshotWithNumbers = "st6";
 
+    /// <summary>Records that summarize expired records.</summary>
+    public static readonly IReadOnlyList<string> Summaries = [EventsSummarized];
+
+    /// <summary>Records that queue an event again.</summary>
+    public static readonly IReadOnlyList<string> Replays = [DeliveredEventReplayed, NumberedEventReplayed, ParkedEventReplayed];
+
     /// <summary>Records that can contain a payload.</summary>
     public static readonly IReadOnlyList<string> WithPayloads =
     [
@@ -90,7 +96,7 @@ public static class JournalRecords
         TransformationFailed,
         AttemptFailed,
         EventDropped,
-        EventsSummarized,
+        .. Summaries,
     ];
 
     /// <summary>Records with the acceptance and delivery times that delivery statements need.</summary>
@@ -99,7 +105,7 @@ public static class JournalRecords
         NumberedEventAccepted,
         EventsAccepted,
         EventsDelivered,
-        EventsSummarized,
+        .. Summaries,
     ];
 
     /// <summary>All record formats. If a type has several, the last one whose condition holds is used for writing.</summary>

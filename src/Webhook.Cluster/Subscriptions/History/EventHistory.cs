@@ -80,7 +80,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var query = new JournalQuery(
             subscriptionId, await journal.FindFirstSinceAsync(subscriptionId, start, earliest, cancellation),
             await journal.FindLastUntilAsync(subscriptionId, start, until < writtenBefore ? until : writtenBefore, cancellation),
-            [JournalRecords.EventsSummarized]);
+            JournalRecords.Summaries);
         await foreach (var row in journal.ReadAsync(query, cancellation))
         {
             foreach (var e in RecordSummaries.From(row).Events)

@@ -29,7 +29,7 @@ internal sealed class EventLookup
 
     private static readonly string[] Drops = [JournalRecords.EventDropped, JournalRecords.EventsErased];
     private static readonly string[] Mentions =
-        [.. JournalRecords.WithPersonalData.Except([JournalRecords.EventsSummarized]).Union(Drops)];
+        [.. JournalRecords.WithPersonalData.Except(JournalRecords.Summaries).Union(Drops)];
 
     private readonly JournalReader _journal;
     private readonly string _id;
@@ -145,8 +145,8 @@ internal sealed class EventLookup
             .FirstOrDefaultAsync(cancellation)
             is { Manifest: JournalRecords.EventDropped };
 
-    /// <summary>Reads an event's payload and attempts, including those of its replays.</summary>
-    public async Task<EventTrail> ReadTrailAsync(EventLocation location, bool isHeld, CancellationToken cancellation)
+    /// <summary>Reads an event's payload and attempts, including those of its replays. Null if no record has them.</summary>
+    public async Task<EventTrail?> ReadTrailAsync(EventLocation location, bool isHeld, CancellationToken cancellation)
     {
         var accepted = location.Number > 0 ? await _numbers.FindAsync(location.Number, cancellation) : null;
         var from = accepted?.Record ?? (location.IsAcceptance ? location.Record : _all.First);
@@ -157,7 +157,7 @@ internal sealed class EventLookup
         var trail = await FollowAsync(location, from, [.. _followUps, .. known], cancellation);
         // compat: 0.5
         // The event left the queue without a trace, so an older node must have replayed it.
-        return isHeld || trail.Delivery is not null || trail.WasDropped || StoppedEarly
+        return isHeld || trail?.Outcome is not null || StoppedEarly
             ? trail
             : await FollowAsync(location, from, [_all], cancellation);
     }
@@ -200,10 +200,10 @@ internal sealed class EventLookup
     }
 
     /// <summary>Reads every record while the event is queued, and otherwise only those in <paramref name="ranges"/>.</summary>
-    private async Task<EventTrail> FollowAsync(
+    private async Task<EventTrail?> FollowAsync(
         EventLocation location, long from, List<RecordRange> ranges, CancellationToken cancellation)
     {
-        var trail = new EventTrail(location.EventId, location.Number);
+        var (trails, isQueued) = (new EventTrails(keepsPayloads: true), false);
         var bytes = Quote(location.EventId);
         foreach (var range in ranges.OrderBy(r => r.First))
         {
@@ -211,19 +211,19 @@ internal sealed class EventLookup
             await foreach (var window in _scan.WindowsAsync(rest, descending: false, cancellation))
             {
                 // The event was queued at its payload record, even if that record has expired.
-                trail.IsQueued |= location.PayloadRecord >= window.First && location.PayloadRecord <= window.Last;
+                isQueued |= location.PayloadRecord >= window.First && location.PayloadRecord <= window.Last;
                 await ReadAsync(window);
             }
 
             var windowsAfterGap = 0;
-            if (trail.IsQueued && !StoppedEarly)
+            if (isQueued && !StoppedEarly)
             {
                 await foreach (var window in _scan.WindowsAsync(_all with { First = from }, descending: false, cancellation))
                 {
                     await ReadAsync(window);
                     windowsAfterGap += windowsAfterGap > 0 || window.Last - window.First >= JournalReader.Window ? 1 : 0;
-                    trail.IsQueued &= windowsAfterGap <= MaxWindowsAfterGap + 1;
-                    if (!trail.IsQueued)
+                    isQueued &= windowsAfterGap <= MaxWindowsAfterGap + 1;
+                    if (!isQueued)
                     {
                         break;
                     }
@@ -231,14 +231,20 @@ internal sealed class EventLookup
             }
         }
 
-        return trail;
+        return trails.Find(location.EventId, location.Number);
 
         async Task ReadAsync(RecordRange window)
         {
             var query = new JournalQuery(_id, window.First, window.Last, Mentions) { Containing = bytes };
             await foreach (var row in _journal.ReadAsync(query, cancellation))
             {
-                trail.Add(row);
+                foreach (var entry in HistoryEntry.In(row).Where(entry => entry.EventId == location.EventId))
+                {
+                    if (trails.Add(entry, row.SequenceNumber) is not null && entry.Place is { } place)
+                    {
+                        isQueued = place == EventPlace.Queue;
+                    }
+                }
             }
 
             from = window.Last + 1;

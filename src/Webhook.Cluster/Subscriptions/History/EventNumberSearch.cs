@@ -10,7 +10,7 @@ internal sealed class EventNumberSearch(JournalReader journal, JournalScan scan,
 {
     /// <summary>Summaries are included so that a probe among expired records does not have to skip them all.</summary>
     private static readonly string[] Numbered =
-        [JournalRecords.NumberedEventAccepted, JournalRecords.EventsAccepted, JournalRecords.EventsSummarized];
+        [JournalRecords.NumberedEventAccepted, JournalRecords.EventsAccepted, .. JournalRecords.Summaries];
 
     /// <summary>Searches for several numbers share most of their probes.</summary>
     private readonly Dictionary<RecordRange, Probe?> _probes = [];

@@ -142,23 +142,23 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         var trail = await lookup.ReadTrailAsync(location, held is not null, cancellation);
         if (held is not null && !found.Payload.IsEmpty)
         {
-            return new StoredEvent(held, found.Payload, trail.Attempts, lookup.StoppedEarly, found);
+            return new StoredEvent(held, found.Payload, trail?.Attempts ?? [], lookup.StoppedEarly, found);
         }
 
-        if (trail is not { Accepted: { } accepted, Delivery: var (attempt, record) })
+        if (trail is not { Payload: { IsEmpty: false } payload, Delivery: var (attempt, record) })
         {
             return await NotFoundAsync(eventId);
         }
 
-        var fields = EventFields.FromPayload(accepted.Payload);
+        var fields = EventFields.FromPayload(payload);
         var view = new EventView(
-            eventId, EventFilter.Delivered, accepted.At, attempt.EndedAt, accepted.Payload.Length, 0, null, record)
+            eventId, EventFilter.Delivered, trail.At, attempt.EndedAt, payload.Length, 0, null, record)
         {
             Number = attempt.Number,
             Learner = fields.Learner?.ForList(),
             Lesson = fields.Lesson?.ForList(),
         };
-        return new StoredEvent(view, accepted.Payload, trail.Attempts, lookup.StoppedEarly, found);
+        return new StoredEvent(view, payload, trail.Attempts, lookup.StoppedEarly, found);
 
         async Task<EventLocation?> FindAsync() =>
             (await EventHistory.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);

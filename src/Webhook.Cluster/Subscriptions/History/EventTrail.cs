@@ -1,75 +1,93 @@
 using Webhook.Domain;
-using Webhook.Domain.Events;
-using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Collects one event's payload and attempts from journal records, which must be added oldest first.</summary>
-/// <param name="eventId">The event id.</param>
-/// <param name="number">The sequence number, which tells apart events that reuse an id; 0 if unknown.</param>
-internal sealed class EventTrail(string eventId, long number)
+/// <summary>What has happened to one event, according to the entries that <see cref="EventTrails"/> has added.</summary>
+internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
 {
     private readonly List<AttemptRecord> _attempts = [];
-    private long _dropRecord;
+    private readonly DateTimeOffset _firstWrittenAt = first.WrittenAt;
+    private EventSummary _summary = first.Event;
 
-    /// <summary>From the oldest record with the payload. That may be a replay, if the acceptance record has expired.</summary>
-    public EventAccepted? Accepted { get; private set; }
+    public string EventId { get; } = first.EventId;
+
+    /// <summary>The sequence number; 0 if no entry has it.</summary>
+    public long Number { get; private set; }
+
+    public DateTimeOffset? AcceptedAt { get; private set; }
+
+    /// <summary>When the event was accepted or, if no entry says, when its first record was written.</summary>
+    public DateTimeOffset At => AcceptedAt ?? _firstWrittenAt;
+
+    /// <summary>Empty if no entry has the payload, if payloads are not kept, or once the event is dropped or erased.</summary>
+    public ReadOnlyMemory<byte> Payload { get; private set; }
+
+    /// <summary>The latest record with the payload; 0 if there is none.</summary>
+    public long PayloadRecord { get; private set; }
 
     public IReadOnlyList<AttemptRecord> Attempts => _attempts;
 
-    /// <summary>The latest successful attempt and its record.</summary>
+    /// <summary>The latest successful attempt and its record; null if there is none, or only its summary.</summary>
     public (AttemptRecord Attempt, long Record)? Delivery { get; private set; }
 
-    public bool WasDropped => _dropRecord > 0;
+    /// <summary>When the event was last delivered.</summary>
+    public DateTimeOffset? DeliveredAt { get; private set; }
 
-    /// <summary>Whether the event is in the queue after the last added record, so that any later record may concern it.</summary>
-    public bool IsQueued { get; set; }
+    public EventPlace Place { get; private set; }
 
-    public void Add(JournalRow row)
+    /// <summary>The record that dropped or erased the event; 0 if there is none.</summary>
+    public long RemovalRecord { get; private set; }
+
+    public bool IsRemoved => RemovalRecord > 0;
+
+    /// <summary>
+    /// How the event ended; null if it has not, or if no entry says. As in a delivery statement, dropping a replay does not undo
+    /// the delivery.
+    /// </summary>
+    public string? Outcome => _summary.Outcome ?? (IsRemoved ? EventStates.Dropped : null);
+
+    /// <summary>Returns false if the entry changes nothing.</summary>
+    public bool Add(HistoryEntry entry, long record)
     {
-        foreach (var part in ReadParts(row))
+        if (entry is { Step: HistoryStep.Held } or { Step: HistoryStep.Replayed, Payload.IsEmpty: false })
         {
-            if (RemovedEvents.KeysIn(part).Any(key => key.Matches(new EventKey(eventId, Accepted?.At))))
-            {
-                (Accepted, Delivery, IsQueued, _dropRecord) = (null, null, false, row.SequenceNumber);
-                _attempts.Clear();
-            }
-            else
-            {
-                Add(part, row.SequenceNumber);
-            }
-        }
-    }
-
-    private void Add(SubscriptionEvent part, long record)
-    {
-        var (stored, attempt) = (FindPayload([part], eventId), FindAttempt(part, eventId));
-        if (stored is null && attempt is null)
-        {
-            return;
+            // A replay that read the payload before a drop queues the event again.
+            RemovalRecord = 0;
         }
 
-        IsQueued = part switch
+        // A drop has only an id. If this event had already left the subscription, then another event reused that id.
+        if (IsRemoved || (entry.Step == HistoryStep.Dropped && Place == EventPlace.Gone))
         {
-            EventsDelivered or TransformationFailed or EventRefused { Deferral: null } => false,
-            _ => IsQueued || attempt is null,
-        };
-        var found = attempt?.Number ?? (part as DeliveredEventReplayed)?.Number ?? stored!.Number;
-        if (number > 0 && found > 0 && found != number)
-        {
-            return;
+            return false;
         }
 
-        if (Accepted is null && stored is not null)
+        _summary = _summary.With(entry.Event);
+        (Number, Place) = (Math.Max(Number, entry.Event.Number), entry.Place ?? Place);
+        if (entry.Step is HistoryStep.Dropped or HistoryStep.Erased)
         {
-            Accepted = stored.At == default ? stored with { At = part.At } : stored;
+            (RemovalRecord, Payload, PayloadRecord, Delivery) = (record, default, 0, null);
+            _attempts.Clear();
+            return true;
         }
 
-        // Ignore a POST that was in flight when the event was dropped and was recorded afterwards.
-        if (attempt is not null && attempt.PayloadRecord > _dropRecord)
+        AcceptedAt ??= entry.AcceptedAt;
+        if (!entry.Payload.IsEmpty)
+        {
+            (Payload, PayloadRecord) = (keepsPayload ? entry.Payload : default, record);
+        }
+
+        if (entry.Attempt is { } attempt)
         {
             _attempts.Add(attempt);
-            Delivery = attempt.Outcome == Outcome.Delivered ? (attempt, record) : Delivery;
         }
+
+        if (entry.Event.DeliveredAt is { } deliveredAt)
+        {
+            DeliveredAt = entry.Attempt?.EndedAt ?? deliveredAt;
+            Delivery = entry.Attempt is null ? Delivery : (entry.Attempt, record);
+        }
+
+        return true;
     }
 }

@@ -1,5 +1,4 @@
 using Webhook.Cluster.Actors.Serialization;
-using Webhook.Domain;
 using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.History;
@@ -46,16 +45,4 @@ internal static class HistoryRecords
 
     public static IReadOnlyList<EventDelivered> ReadDeliveries(JournalRow row) =>
         ReadParts(row)[0] is EventsDelivered delivered ? delivered.Deliveries : [];
-
-    public static AttemptRecord? FindAttempt(SubscriptionEvent record, string eventId) =>
-        AttemptsIn(record).FirstOrDefault(a => a.EventId == eventId);
-
-    public static IEnumerable<AttemptRecord> AttemptsIn(SubscriptionEvent part) => part switch
-    {
-        EventsDelivered e => e.Deliveries.Select(d => d.Attempt),
-        EventRefused e => [e.Attempt],
-        TransformationFailed e => [e.Attempt],
-        AttemptFailed e => [e.Attempt],
-        _ => [],
-    };
 }

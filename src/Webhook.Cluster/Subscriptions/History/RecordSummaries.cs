@@ -22,29 +22,17 @@ internal sealed record RecordSummaries(DateTimeOffset At, IReadOnlyList<EventSum
             return new RecordSummaries(stored.At, stored.Events);
         }
 
-        return new RecordSummaries(parts[0].At, [.. parts.SelectMany(SummariesIn)]);
+        var entries = parts.SelectMany(HistoryEntry.In)
+            .Where(entry => entry is { Step: HistoryStep.Accepted or HistoryStep.Delivered, Event.Number: > 0 });
+        return new RecordSummaries(parts[0].At, [.. entries.Select(Summarize)]);
 
-        IEnumerable<EventSummary> SummariesIn(SubscriptionEvent part) => part switch
-        {
-            EventAccepted { Number: > 0 } e =>
-            [
-                Redact(
-                    new EventSummary(e.Number, e.EventId).Accepted(e.At, withLearners ? e.Payload : default), row.SequenceNumber),
-            ],
+        EventSummary Summarize(HistoryEntry entry) =>
             // An attempt in flight during an erasure is recorded after the erasure, but must still be redacted. So decide by when
             // the event's payload was recorded, not the attempt.
-            EventsDelivered delivered => delivered.Deliveries.Where(d => d.Attempt.Number > 0)
-                .Select(d => Redact(SummaryOf(d), d.Attempt.PayloadRecord)),
-            _ => [],
-        };
-
-        EventSummary Redact(EventSummary summary, long record) =>
-            erased?.Contains(summary.EventId, summary.AcceptedAt, record) == true ? summary.Erased() : summary;
-    }
-
-    private static EventSummary SummaryOf(EventDelivered delivery)
-    {
-        var summary = new EventSummary(delivery.Attempt.Number, delivery.Attempt.EventId).Delivered(delivery.Attempt.EndedAt);
-        return delivery.Late is { } late ? summary.Accepted(late.AcceptedAt, late.Payload) : summary;
+            erased?.Contains(entry.EventId, entry.Event.AcceptedAt, entry.Attempt?.PayloadRecord ?? row.SequenceNumber) == true
+                ? entry.Event.Erased()
+                : withLearners && !entry.Payload.IsEmpty
+                    ? entry.Event with { Learner = LearnerHash.FromPayload(entry.Payload) }
+                    : entry.Event;
     }
 }

@@ -65,9 +65,9 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
         else
         {
             MarkInRange(number, acceptedAt);
-            if (entry.DeliveredAt is not null)
+            if (entry.Outcome is { } outcome)
             {
-                return new StatementLine(entry, EventFilter.Delivered);
+                return new StatementLine(entry, outcome);
             }
 
             _open[number] = entry;
@@ -91,7 +91,7 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
             {
                 MarkInRange(e.Number, summary.AcceptedAt!.Value);
                 known = _open[e.Number] = known?.With(summary) ?? summary;
-                held.Add(new StatementLine(known, known.DeliveredAt is null ? e.State : EventFilter.Delivered));
+                held.Add(new StatementLine(known, known.Outcome ?? e.State));
             }
         }
 
@@ -101,7 +101,7 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
 
     private StatementLine LineFor(long number) => _open.GetValueOrDefault(number) switch
     {
-        { DeliveredAt: not null } delivered => new StatementLine(delivered, EventFilter.Delivered),
+        { Outcome: { } outcome } ended => new StatementLine(ended, outcome),
         // The event was accepted or delivered while the delivery statement was being read, so report it as undelivered.
         { EventId.Length: > 0 } queued when number > scope.CompleteUntil => new StatementLine(queued, EventFilter.Undelivered),
         _ => new StatementLine(new EventSummary(number, ""), StatementLine.Removed),

@@ -26,15 +26,6 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     /// </summary>
     private const int RecordsAfterRange = 2;
 
-    private static readonly string[] Summaries = [JournalRecords.EventsSummarized];
-
-    private static readonly string[] Replays =
-    [
-        JournalRecords.DeliveredEventReplayed,
-        JournalRecords.NumberedEventReplayed,
-        JournalRecords.ParkedEventReplayed,
-    ];
-
     private string Id => scope.SubscriptionId;
 
     /// <summary>Finds the record at which to start reading.</summary>
@@ -51,7 +42,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             {
                 first = row.SequenceNumber;
             }
-            else if (hasDeliveries && row.Manifest == JournalRecords.EventsSummarized)
+            else if (hasDeliveries && JournalRecords.Summaries.Contains(row.Manifest))
             {
                 // Deliveries are stored in order, so the search ends at summaries whose deliveries all precede the range.
                 (summaries, summarized) = (summaries + 1, summarized + events.Count);
@@ -132,8 +123,11 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
         {
             var earlier = await journal.FirstAsync(
-                new(Id, scope.CreationRecord, first, Summaries) { Descending = true }, cancellation);
-            var query = new JournalQuery(Id, earlier?.SequenceNumber ?? first, last, Summaries) { Paging = Paging.BySize };
+                new(Id, scope.CreationRecord, first, JournalRecords.Summaries) { Descending = true }, cancellation);
+            var query = new JournalQuery(Id, earlier?.SequenceNumber ?? first, last, JournalRecords.Summaries)
+            {
+                Paging = Paging.BySize,
+            };
             await foreach (var row in journal.ReadAsync(query, cancellation))
             {
                 foreach (var line in RecordSummaries.From(row).Events.Select(builder.Add).OfType<StatementLine>())
@@ -156,12 +150,13 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     private async Task<HashSet<long>> MayBeDeliveredLaterAsync(
         List<StatementLine> lines, long first, CancellationToken cancellation)
     {
-        var numbers = lines.Where(line => line.Event.DeliveredAt is null).Select(line => line.Event.Number).ToHashSet();
+        var numbers = lines.Where(line => line.Event.Outcome is null).Select(line => line.Event.Number).ToHashSet();
         var neverReplayed = scope.Held.Values.Where(e => numbers.Contains(e.Number))
             .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
         if (neverReplayed.Count > 0)
         {
-            await foreach (var row in journal.ReadAsync(new(Id, first, long.MaxValue, Replays) { IsSparse = true }, cancellation))
+            var replays = new JournalQuery(Id, first, long.MaxValue, JournalRecords.Replays) { IsSparse = true };
+            await foreach (var row in journal.ReadAsync(replays, cancellation))
             {
                 foreach (var replayed in ReadParts(row).SelectMany(PayloadsIn))
                 {

@@ -6,7 +6,6 @@ using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Domain.Events;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
@@ -62,9 +61,9 @@ internal sealed class LearnerErasure(
         {
             var found = new Findings(id, learner, position.Record);
             await SearchJournalAsync(found, startedAt, cancellation);
-            var isAsked = found.Keys.Count > 0 || withParked.Contains(id);
+            var isAsked = !found.IsEmpty || withParked.Contains(id);
             var progress = isAsked && !await TrySearchHeldAsync(found, startedAt, cancellation) ? Progress.Unanswered
-                : isDryRun || found.Keys.Count == 0 ? Progress.Done
+                : isDryRun || found.IsEmpty ? Progress.Done
                 : await EraseAsync(found, audit, startedAt, cancellation);
             if (progress == Progress.Unanswered || found.HasGaps)
             {
@@ -72,7 +71,7 @@ internal sealed class LearnerErasure(
             }
 
             // Unconfirmed events may have been erased anyway. Report them now, because a later call would not find them.
-            events.AddRange(found.Events.Values);
+            events.AddRange(found.Events);
             position = new ScanPosition(id, found.IsCut ? found.LastRead : 0, Waits: progress == Progress.Deleting ? 1 : 0);
             if (position.Waits > 0 || IsSearchOver(startedAt))
             {
@@ -112,9 +111,9 @@ internal sealed class LearnerErasure(
         }
         finally
         {
-            if (found.HeldNumbers.Count > 0)
+            if (found.HeldNumbers is { Count: > 0 } numbers)
             {
-                await audit(new ErasedBacklog(id, found.HeldNumbers, IsConfirmed: progress != Progress.Unanswered));
+                await audit(new ErasedBacklog(id, numbers, IsConfirmed: progress != Progress.Unanswered));
             }
         }
     }
@@ -160,21 +159,20 @@ internal sealed class LearnerErasure(
             await SearchJournalAsync(found, startedAt, cancellation);
         }
 
-        held.ForEach(found.AddHeld);
+        held.ForEach(found.Trails.AddHeld);
         return true;
     }
 
     /// <summary>Continues the search in a subscription's records, until their end or until time runs out.</summary>
     private async Task SearchJournalAsync(Findings found, long startedAt, CancellationToken cancellation)
     {
-        var filter = RecordFilter.ForLearner(found.Learner);
         await foreach (var row in scan.ReadAsync(found.SubscriptionId, found.LastRead, cancellation))
         {
             try
             {
-                foreach (var part in filter.MayMatch(row) ? ReadParts(row) : [])
+                foreach (var attempt in found.Trails.Add(row).Select(entry => entry.Attempt).OfType<AttemptRecord>())
                 {
-                    await SearchPartAsync(found, part, cancellation);
+                    await SearchResponseAsync(found, attempt, cancellation);
                 }
             }
             catch (SerializationException)
@@ -190,23 +188,18 @@ internal sealed class LearnerErasure(
         }
     }
 
-    private async Task SearchPartAsync(Findings found, SubscriptionEvent part, CancellationToken cancellation)
+    /// <summary>
+    /// A response that mentions the learner may belong to another learner's event. It matches only if the event was dropped,
+    /// since then no payload is left to check.
+    /// </summary>
+    private async Task SearchResponseAsync(Findings found, AttemptRecord attempt, CancellationToken cancellation)
     {
-        var learner = found.Learner;
-        foreach (var e in LearnerScan.MatchesIn(part, learner))
+        if ((found.Learner.IsMentioned(attempt.Excerpt) || found.Learner.IsMentioned(attempt.Error))
+            && found.Trails.Find(attempt.EventId) is null
+            && !found.Responses.ContainsKey(attempt.EventId)
+            && await IsDroppedAsync(found, attempt, cancellation))
         {
-            found.Add(e.EventId, part is EventDropped ? EventStates.Dropped : EventFilter.Delivered, e.At);
-        }
-
-        foreach (var attempt in AttemptsIn(part).Where(a =>
-            (learner.IsMentioned(a.Excerpt) || learner.IsMentioned(a.Error)) && !found.Events.ContainsKey(a.EventId)))
-        {
-            // A response that mentions the learner may belong to another learner's event. Match it only if the event was
-            // dropped, since then no payload is left to check.
-            if (await IsDroppedAsync(found, attempt, cancellation))
-            {
-                found.Add(attempt.EventId, EventStates.Dropped, attempt.StartedAt);
-            }
+            found.Responses[attempt.EventId] = attempt.StartedAt;
         }
     }
 
@@ -245,14 +238,28 @@ internal sealed class LearnerErasure(
 
         public LearnerKey Learner => learner;
 
-        /// <summary>What to erase. An event's records can give slightly different times, and then it has several keys.</summary>
-        public HashSet<EventKey> Keys { get; } = [];
+        public LearnerTrails Trails { get; } = new(learner, RecordFilter.ForLearner(learner));
 
-        /// <summary>What to report, by event id.</summary>
-        public Dictionary<string, ErasedEvent> Events { get; } = new(StringComparer.Ordinal);
+        /// <summary>The dropped events whose responses mention the learner, each with the time of its attempt.</summary>
+        public Dictionary<string, DateTimeOffset> Responses { get; } = new(StringComparer.Ordinal);
+
+        public bool IsEmpty => Trails.Matches.Count == 0 && Responses.Count == 0;
+
+        /// <summary>What to erase.</summary>
+        public IEnumerable<EventKey> Keys =>
+            Trails.Matches.SelectMany(match => match.Keys).Union(Responses.Select(r => new EventKey(r.Key, r.Value)));
+
+        /// <summary>What to report.</summary>
+        public IEnumerable<ErasedEvent> Events =>
+            Trails.Matches
+                .Select(match => new ErasedEvent(
+                    subscriptionId, match.Trail.EventId, match.Held?.State ?? match.Trail.Outcome ?? EventFilter.Delivered,
+                    match.At))
+                .Concat(Responses.Where(r => Trails.Find(r.Key) is null)
+                    .Select(r => new ErasedEvent(subscriptionId, r.Key, EventStates.Dropped, r.Value)));
 
         /// <summary>The sequence numbers of the queued and parked events.</summary>
-        public List<long> HeldNumbers { get; } = [];
+        public List<long> HeldNumbers => [.. Trails.Matches.Select(match => match.Held?.Number).OfType<long>()];
 
         public long LastRead { get; set; } = after;
 
@@ -261,19 +268,6 @@ internal sealed class LearnerErasure(
 
         /// <summary>Whether a record that may concern the learner is corrupt or could not be checked.</summary>
         public bool HasGaps { get; set; }
-
-        public void Add(string eventId, string state, DateTimeOffset at)
-        {
-            Keys.Add(new EventKey(eventId, at));
-            Events.TryAdd(eventId, new ErasedEvent(subscriptionId, eventId, state, at));
-        }
-
-        public void AddHeld(EventView held)
-        {
-            Keys.Add(new EventKey(held.EventId, held.AcceptedAt));
-            Events[held.EventId] = new ErasedEvent(subscriptionId, held.EventId, held.State, held.AcceptedAt!.Value);
-            HeldNumbers.Add(held.Number);
-        }
     }
 }
 

@@ -81,7 +81,7 @@ internal sealed class LearnerFinder(
     private async Task<(IEnumerable<LearnerEvent> Events, long? Reached, bool IsAnswered)> SearchSubscriptionAsync(
         Search search, string id, long after, CancellationToken cancellation)
     {
-        var trails = new LearnerTrails(id, search.Query.Learner, search.Filter);
+        var trails = new LearnerTrails(search.Query.Learner, search.Filter);
         var rejected = after == 0 ? search.Rejected[id] : [];
         // Any later record may have accepted an event that was rejected in the time range.
         var last = search.Query.Until is { } until && !rejected.Any()
@@ -94,17 +94,17 @@ internal sealed class LearnerFinder(
         var readBeforeAsking = read;
         SubscriptionView? subscription = null;
         GenerationStart? start = null;
-        if (!trails.IsEmpty || search.WithParked.Contains(id))
+        if (trails.Matches.Count > 0 || search.WithParked.Contains(id))
         {
             var held = await scan.HeldAsync(id, search.Query.Learner, cancellation);
             held?.ForEach(trails.AddHeld);
-            if (held is not null && !trails.IsEmpty)
+            if (held is not null && trails.Matches.Count > 0)
             {
                 subscription = (await client.AskAsync(new GetSubscription(id), cancellation)).Value;
                 start = (await client.AskAsync(new GetGenerationStart(id), cancellation)).Value;
             }
 
-            isAnswered &= held is not null && (trails.IsEmpty || (subscription is not null && start is not null));
+            isAnswered &= held is not null && (trails.Matches.Count == 0 || (subscription is not null && start is not null));
         }
 
         if (trails.HasOpenEvents && isAnswered && !isCut)
@@ -113,8 +113,9 @@ internal sealed class LearnerFinder(
             await ReadAsync();
         }
 
-        var events = trails.Describe(subscription, start?.Sequence ?? 1, isAnswered && !isCut ? readBeforeAsking : 0);
-        return (events.Concat(trails.Describe(rejected)), isCut ? read : null, isAnswered);
+        var results = new LearnerResults(id, trails);
+        var events = results.Describe(subscription, start?.Sequence ?? 1, isAnswered && !isCut ? readBeforeAsking : 0);
+        return (events.Concat(results.Describe(rejected)), isCut ? read : null, isAnswered);
 
         async Task ReadAsync()
         {

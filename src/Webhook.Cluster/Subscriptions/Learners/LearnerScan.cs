@@ -4,7 +4,6 @@ using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
-using Webhook.Domain.Events;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
 
@@ -12,23 +11,6 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 internal sealed class LearnerScan(JournalReader journal, SubscriptionListSearch list, SubscriptionClient client)
 {
     private const int PageSize = 1_000;
-
-    /// <summary>
-    /// Returns the learner's events in a record. Summaries and drops have no payload and are matched by a 32-bit hash, so a rare
-    /// collision also yields another learner's event.
-    /// </summary>
-    public static IEnumerable<LearnerMatch> MatchesIn(SubscriptionEvent part, LearnerKey learner)
-    {
-        var hash = part is EventsSummarized or EventDropped ? LearnerHash.From(learner) : default;
-        return part switch
-        {
-            EventsSummarized summary => summary.Events.Where(e => e.Learner.Matches(hash))
-                .Select(e => new LearnerMatch(e.EventId, e.Number, e.AcceptedAt ?? part.At, default)),
-            EventDropped dropped => dropped.Learner?.Matches(hash) == true ? [new(dropped.EventId, 0, part.At, default)] : [],
-            _ => HistoryRecords.PayloadsIn(part).Where(e => learner.IsIn(e.Payload))
-                .Select(e => new LearnerMatch(e.EventId, e.Number, e.At == default ? part.At : e.At, e.Payload)),
-        };
-    }
 
     /// <summary>Returns the subscription to scan from <paramref name="position"/> on; null at the end.</summary>
     public async Task<string?> SubscriptionAtAsync(ScanPosition position, CancellationToken cancellation) =>
@@ -76,13 +58,6 @@ internal sealed class LearnerScan(JournalReader journal, SubscriptionListSearch 
         return ids;
     }
 }
-
-/// <summary>A learner's event in one journal record.</summary>
-/// <param name="EventId">The event id.</param>
-/// <param name="Number">The sequence number; 0 if this record does not have it.</param>
-/// <param name="At">When the event was accepted or, if the record does not say, when the record was written.</param>
-/// <param name="Payload">Empty if only hashes matched.</param>
-internal sealed record LearnerMatch(string EventId, long Number, DateTimeOffset At, ReadOnlyMemory<byte> Payload);
 
 /// <summary>The cursor of a lookup or an erasure that ran out of time.</summary>
 /// <param name="SubscriptionId">The last subscription scanned.</param>

@@ -41,7 +41,7 @@ internal sealed class EventSummarizer(
         var times = new List<DateTimeOffset>();
         await foreach (var row in journal.ReadAsync(new(id, records[0], records[^1], JournalRecords.WithSummaries)))
         {
-            if (row.Manifest != JournalRecords.EventsSummarized)
+            if (!JournalRecords.Summaries.Contains(row.Manifest))
             {
                 var record = RecordSummaries.From(row, erased);
                 var staying = held[row.SequenceNumber].Select(e => e.Number).ToHashSet();
@@ -67,7 +67,7 @@ internal sealed class EventSummarizer(
         }
 
         var previous = await journal.FirstAsync(
-            new(id, deletion.CreationRecord, records[0] - 1, [JournalRecords.EventsSummarized]) { Descending = true });
+            new(id, deletion.CreationRecord, records[0] - 1, JournalRecords.Summaries) { Descending = true });
         if (previous is not null && ReadParts(previous) is [EventsSummarized earlier])
         {
             var merged = EventSummary.Merge(earlier.Events.Concat(entries));

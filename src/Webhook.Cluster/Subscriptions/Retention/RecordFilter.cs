@@ -28,7 +28,7 @@ internal sealed class RecordFilter(SearchValues<string> texts)
     /// <summary>Whether the record needs a closer look. Summaries and drops always do, because they hold hashes.</summary>
     public bool MayMatch(JournalRow row)
     {
-        if (row.Manifest is JournalRecords.EventsSummarized or JournalRecords.EventDropped)
+        if (row.Manifest == JournalRecords.EventDropped || JournalRecords.Summaries.Contains(row.Manifest))
         {
             return true;
         }

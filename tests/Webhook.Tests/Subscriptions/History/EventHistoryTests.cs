@@ -166,7 +166,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     public async Task Event_details_include_acceptance_and_delivery_times(string eventId, long payloadRecord, int acceptedSecond, int deliveredSecond)
     {
         var trail = await ReadTrailAsync(eventId, payloadRecord);
-        Assert.Equal((At.AddSeconds(acceptedSecond), At.AddSeconds(deliveredSecond)), (trail.Accepted!.At, trail.Delivery!.Value.Attempt.EndedAt));
+        Assert.Equal((At.AddSeconds(acceptedSecond), At.AddSeconds(deliveredSecond)), (trail.At, trail.Delivery!.Value.Attempt.EndedAt));
         Assert.Equal(eventId, Assert.Single(trail.Attempts).EventId);
     }
 
@@ -176,13 +176,13 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
         var dropped = await _history.DroppedAsync("a", 1, CancellationToken.None);
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 11, 14], Enumerable.Range(1, 9).Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
         Assert.Empty(await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
-        Assert.Null((await ReadTrailAsync("event-8", 1)).Accepted);
+        Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);
     }
 
     private async Task<EventTrail> ReadTrailAsync(string eventId, long payloadRecord)
     {
         var lookup = await _history.LookupAsync("a", new GenerationStart(1), CancellationToken.None);
-        return await lookup.ReadTrailAsync(new EventLocation(eventId, 0, payloadRecord, payloadRecord), isHeld: false, CancellationToken.None);
+        return (await lookup.ReadTrailAsync(new EventLocation(eventId, 0, payloadRecord, payloadRecord), isHeld: false, CancellationToken.None))!;
     }
 
     private static EventAccepted Accepted(string eventId, int second) => new(eventId, At.AddSeconds(second), System.Text.Encoding.UTF8.GetBytes(eventId[^1..]));

@@ -113,7 +113,7 @@ public sealed class EventLookupTests : IDisposable
         {
             var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt };
             var lookup = await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
-            Assert.NotNull((await ReadTrailAsync(lookup, "#1")).Accepted);
+            Assert.False((await ReadTrailAsync(lookup, "#1")).Payload.IsEmpty);
         }
     }
 
@@ -128,7 +128,7 @@ public sealed class EventLookupTests : IDisposable
         journal.Write(new EventsErased(["e2"], journal.Now));
         Assert.Equal("e3 #3", await ReadAsync(journal, "#1", "#2", "#3"));
         Assert.Equal("e3 #3", await ReadAsync(journal, "e1", "e2", "e3"));
-        Assert.Null((await ReadTrailAsync(await LookupAsync(journal), "#2")).Accepted);
+        Assert.True((await ReadTrailAsync(await LookupAsync(journal), "#2")).Payload.IsEmpty);
     }
 
     [Fact]
@@ -178,7 +178,7 @@ public sealed class EventLookupTests : IDisposable
     }
 
     private static async Task<EventTrail> ReadTrailAsync(EventLookup lookup, string reference) =>
-        await lookup.ReadTrailAsync((await lookup.FindAsync([reference], CancellationToken.None))[reference], isHeld: false, CancellationToken.None);
+        (await lookup.ReadTrailAsync((await lookup.FindAsync([reference], CancellationToken.None))[reference], isHeld: false, CancellationToken.None))!;
 
     private async Task<SimulatedJournal> OpenAsync(string provider)
     {

@@ -73,7 +73,7 @@ public sealed class PayloadRemovalTests
         Assert.All(records, record =>
         {
             var left = PayloadRemoval.Erase(record, e => e.EventId == "a")!;
-            Assert.All(left.Parts.SelectMany(HistoryRecords.AttemptsIn), a => Assert.Equal(a.EventId == "a" ? null : "Ben", a.Excerpt));
+            Assert.All(left.Parts.SelectMany(HistoryEntry.In).Select(entry => entry.Attempt).OfType<AttemptRecord>(), a => Assert.Equal(a.EventId == "a" ? null : "Ben", a.Excerpt));
             Assert.DoesNotContain(left.Parts.SelectMany(HistoryRecords.PayloadsIn), e => e.EventId == "a");
             Assert.Same(left, PayloadRemoval.Erase(left, e => e.EventId == "a"));
             Assert.Same(record, PayloadRemoval.Erase(record, e => e.EventId == "c"));

@@ -1,0 +1,62 @@
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+
+namespace Webhook.Cluster.Subscriptions.Learners;
+
+/// <summary>Turns what a search found in one subscription into results, each with a reason and a link.</summary>
+internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails)
+{
+    private string SubscriptionPath => $"/subscriptions/{subscriptionId}";
+
+    private string AuditPath => $"/audit?subscription={subscriptionId}";
+
+    /// <summary>Describes the accepted events.</summary>
+    /// <param name="subscription">Null if the subscription did not reply.</param>
+    /// <param name="start">The first record of the current generation. Earlier events cannot be opened.</param>
+    /// <param name="checkedUntil">Events up to this record were checked against held events and all later records.</param>
+    public IEnumerable<LearnerEvent> Describe(SubscriptionView? subscription, long start, long checkedUntil) =>
+        trails.Matches.Select(match =>
+        {
+            var trail = match.Trail;
+            var attempt = trail.Attempts is [.., var latest] ? latest : null;
+            var path = $"{SubscriptionPath}?event={Uri.EscapeDataString(trail.EventId)}"
+                + (trail.Number > 0 ? $"&number={trail.Number}" : "");
+            var (state, reason, page) = (match.Held, trail.Outcome) switch
+            {
+                ({ } held, _) when subscription is not null => (held.State, EventReasons.Held(held, attempt, subscription), path),
+                (_, EventStates.Dropped) => (EventStates.Dropped, EventReasons.Dropped, AuditPath),
+                (_, EventFilter.Delivered) => (
+                    EventFilter.Delivered,
+                    EventReasons.Delivered(attempt is { Problem: null } ? attempt.Status : null, trail.PayloadRecord > 0),
+                    trail.PayloadRecord >= start ? path : SubscriptionPath),
+                _ when checkedUntil > 0 && trail.PayloadRecord <= checkedUntil =>
+                    (EventStates.Removed, EventReasons.Removed, AuditPath),
+                _ => (EventStates.Unknown, EventReasons.Unknown, path),
+            };
+            return new LearnerEvent(subscriptionId, trail.EventId, state, reason, match.At, page)
+            {
+                Number = trail.Number > 0 ? trail.Number : null,
+                DeliveredAt = trail.DeliveredAt,
+                Lesson = match.Lesson,
+            };
+        });
+
+    /// <summary>Describes the learner's rejected events, except those that were accepted when they were sent again.</summary>
+    public IEnumerable<LearnerEvent> Describe(IEnumerable<RejectedEvent> rejections) =>
+        rejections.Where(r => r.Reason == RejectReason.Conflict || !IsAcceptedSince(r))
+            .Select(r =>
+                new LearnerEvent(subscriptionId, r.EventId, EventStates.Rejected, EventReasons.Rejected(r), r.At, PathOf(r))
+                {
+                    Rejection = r,
+                });
+
+    /// <summary>Summaries truncate times, and the node that rejected the event may have another clock.</summary>
+    private bool IsAcceptedSince(RejectedEvent rejected) =>
+        trails.Find(rejected.EventId ?? "")?.At >= rejected.At - TimeSpan.FromSeconds(1);
+
+    /// <summary>After a conflict, the event's own URL shows the other event, while a search shows both.</summary>
+    private string PathOf(RejectedEvent rejected) =>
+        rejected.EventId is not { } id ? SubscriptionPath
+        : $"{SubscriptionPath}?{(rejected.Reason == RejectReason.Conflict ? "search" : "event")}={Uri.EscapeDataString(id)}";
+}

@@ -1,0 +1,67 @@
+using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
+using Webhook.Domain.Events;
+
+namespace Webhook.Tests.Subscriptions.History;
+
+public sealed class EventTrailsTests
+{
+    private static readonly DateTimeOffset At = SimulatedJournal.Start;
+    private static readonly byte[] Payload = "{}"u8.ToArray();
+    private static readonly EventDropped Dropped = new("x", At.AddDays(1));
+
+    [Fact]
+    public void Events_that_reuse_an_id_keep_their_own_outcomes() =>
+        Assert.Equal(["#1 delivered", "#2 dropped", "#3 Queue"], Fold(Accepted(1), Delivered(1, 1), Accepted(2), Dropped, Accepted(3)));
+
+    [Fact]
+    public void A_drop_does_not_remove_an_earlier_event_with_that_id() =>
+        Assert.False(Assert.Single(Trails(Accepted(1), Delivered(1, 1), Dropped)).IsRemoved);
+
+    [Fact]
+    public void An_erasure_removes_only_the_event_that_was_accepted_at_its_time()
+    {
+        var erased = new EventsErased([], At.AddDays(1)) { Events = [new("x", Accepted(1).At)] };
+        Assert.Equal([true, false], Trails(Accepted(1), Delivered(1, 1), Accepted(2), erased).Select(trail => trail.IsRemoved));
+    }
+
+    [Fact]
+    public void A_replay_without_a_sequence_number_continues_the_parked_event()
+    {
+        var parked = new EventRefused(Attempt(2, 3, Outcome.Refused), Deferral: null, RestoresBudget: false, At);
+        SubscriptionEvent[] records = [Accepted(1), Delivered(1, 1), Accepted(2), parked, new ParkedEventReplayed("x", At.AddDays(1), Payload)];
+        Assert.Equal(["#1 delivered", "#2 Parked"], Fold(records[..^1]));
+        Assert.Equal(["#1 delivered", "#2 Queue"], Fold(records));
+    }
+
+    [Fact]
+    public void An_event_of_an_older_version_gets_its_sequence_number_from_a_later_record() =>
+        Assert.Equal(["#7 delivered"], Fold(Accepted(0), Delivered(7, 1)));
+
+    [Fact]
+    public void An_attempt_in_flight_during_a_drop_does_not_deliver_the_next_event_with_that_id() =>
+        Assert.Equal(["#0 dropped", "#0 Queue"], Fold(Accepted(0), Dropped, Accepted(0) with { At = At.AddDays(2) }, Delivered(0, 1)));
+
+    [Fact]
+    public void A_summarized_acceptance_is_completed_by_its_delivery()
+    {
+        var summary = new EventsSummarized([new EventSummary(1, "x").Accepted(At, Payload)], At);
+        Assert.Equal(["#1 delivered"], Fold(summary, Delivered(1, 1)));
+    }
+
+    private static EventAccepted Accepted(long number) => new("x", At.AddHours(number), Payload) { Number = number };
+
+    private static EventsDelivered Delivered(long number, long payloadRecord) => new([new(Attempt(number, payloadRecord, Outcome.Delivered), false)], At);
+
+    private static AttemptRecord Attempt(long number, long payloadRecord, Outcome outcome) =>
+        new("x", payloadRecord, At, 0, outcome, outcome == Outcome.Delivered ? 200 : 422, null, null, false) { Number = number };
+
+    private static IEnumerable<string> Fold(params SubscriptionEvent[] records) =>
+        Trails(records).Select(trail => $"#{trail.Number} {trail.Outcome ?? trail.Place.ToString()}");
+
+    private static List<EventTrail> Trails(params SubscriptionEvent[] records)
+    {
+        var trails = new EventTrails();
+        return [.. records.SelectMany((record, i) => HistoryEntry.In(record).Select(entry => trails.Add(entry, i + 1))).OfType<EventTrail>().Distinct()];
+    }
+}

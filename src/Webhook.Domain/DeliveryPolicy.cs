@@ -1,3 +1,5 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Domain;
 
 /// <summary>The configurable limits and timings of the delivery rules.</summary>
@@ -26,6 +28,9 @@ public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLim
 
     /// <summary>If false, no attempt or test starts, so the retry state never changes by itself.</summary>
     public bool IsDeliveryEnabled { get; init; } = true;
+
+    /// <summary>Whether a filter expression is false for an event. The node supplies the JMESPath implementation.</summary>
+    public Func<string, AcceptEvent, bool> LeavesOut { get; init; } = static (_, _) => false;
 
     /// <summary>The cutoff for deleting summaries, given the cutoff for deleting records.</summary>
     public DateTimeOffset SummariesBefore(DateTimeOffset recordsBefore) =>

@@ -460,7 +460,7 @@ public sealed partial class SubscriptionMachine
         SubscriptionViews.View(_policy, Durable, _id, _node, InFlight.Attempts.Length, now);
 
     /// <summary>
-    /// Whether the node lacks memory for a command's event. A duplicate needs none, and a full queue must get
+    /// Whether the node lacks memory for a command's event. A duplicate or filtered event needs none, and a full queue must get
     /// <c>OutboxFull</c>, because senders retry <c>Overloaded</c> indefinitely.
     /// </summary>
     private bool LacksMemoryFor(SubscriptionCommand command) =>
@@ -468,7 +468,9 @@ public sealed partial class SubscriptionMachine
         && !_memory.AdmitsEvents
         && Ahead.IsActive
         && !(command is AcceptEvent e
-            && (AcceptanceRules.IsKnown(Ahead, e.EventId) || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)));
+            && (AcceptanceRules.IsKnown(Ahead, e.EventId)
+                || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)
+                || AcceptanceRules.IsFiltered(_policy, Ahead, e)));
 
     /// <summary>Sends the oldest durable notification to the operators' subscription, one at a time.</summary>
     private void SendNextNotification()

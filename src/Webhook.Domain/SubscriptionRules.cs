@@ -59,6 +59,7 @@ public static class SubscriptionRules
         {
             // The tombstone of a dropped or erased event. Only a recovery without a snapshot reads it.
             EventAccepted { EventId: "" } e => next with { LastNumber = Math.Max(next.LastNumber, e.Number) },
+            EventAccepted { IsFiltered: true } e => Filtered(next, e),
             EventAccepted e => Accepted(next, e),
             EventsDelivered e => Delivered(next, e),
             OperatorsNotified or EventsSummarized => next,
@@ -107,6 +108,15 @@ public static class SubscriptionRules
         };
         return next.IsSuspended ? WithNewControlVersion(EndSuspension(accepted, e.At)) : accepted;
     }
+
+    /// <summary>A filtered event is not new data, so it does not end a suspension.</summary>
+    private static SubscriptionState Filtered(SubscriptionState next, EventAccepted e) => next with
+    {
+        LastNumber = Math.Max(next.LastNumber, e.Number),
+        Filtered = next.Filtered + 1,
+        Deduplication = next.Deduplication.Add(
+            new DeduplicationEntry(e.EventId, PayloadHash.Compute(e.Payload.Span), e.At, next.Sequence)),
+    };
 
     private static QueuedEvent CreateQueuedEvent(
         SubscriptionState next,

@@ -25,8 +25,8 @@ public sealed record SubscriptionState
     public long LastNumber { get; init; }
 
     /// <summary>
-    /// The highest sequence number up to which every event has been delivered, parked, dropped or erased at least once. It never
-    /// decreases, even after a replay.
+    /// The highest sequence number up to which every event has been delivered, parked, dropped, erased or filtered at least once.
+    /// It never decreases, even after a replay.
     /// </summary>
     public long CompleteUntil => (Held.FirstPending ?? LastNumber + 1) - 1;
 
@@ -98,6 +98,9 @@ public sealed record SubscriptionState
 
     /// <summary>The number of deliveries since <see cref="CreationRecord"/>, including replays.</summary>
     public long Delivered { get; init; }
+
+    /// <summary>The number of events that a filter has left out since <see cref="CreationRecord"/>.</summary>
+    public long Filtered { get; init; }
 
     /// <summary>When the last delivery was recorded; null if there was none.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }

@@ -147,6 +147,7 @@ public static class SubscriptionViews
             HeadersSet = settings.Headers?.Names.ToList(),
             Transformation = settings.Transformation,
             Filter = settings.Filter,
+            Filtered = state.Filtered,
             ContactEmail = settings.ContactEmail,
             OAuth = settings.OAuth?.View,
             PreviousSecretUntil = settings.OverlapAt(now),

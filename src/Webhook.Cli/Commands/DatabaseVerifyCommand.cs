@@ -127,6 +127,7 @@ internal static class DatabaseVerifyCommand
             ("  Delivered", events.Delivered),
             ("  Queued", events.Queued),
             ("  Parked", events.Parked),
+            ("  Filtered", events.Filtered),
             ("  Dropped or discarded", events.Removed),
             ("  History expired", events.Expired),
             ("  Unaccounted for", events.Unaccounted),

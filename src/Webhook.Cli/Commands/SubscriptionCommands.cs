@@ -104,8 +104,12 @@ internal static class SubscriptionCommands
     {
         var events = new Option<string[]>("--event") { Description = "Event id, or a sequence number as '#17'; can be repeated" };
         var all = new Option<bool>("--all") { Description = "All parked events" };
-        var since = TimeOption.Create("--since", "Parked and delivered events at or after this time");
+        var since = TimeOption.Create("--since", "Events at or after this time that pass the current filter");
         var until = TimeOption.Create("--until", "Only events before this time");
+        var onlyFiltered = new Option<bool>("--only-filtered")
+        {
+            Description = "With --since: only events that a filter left out, and no delivered or parked events",
+        };
         var dryRun = new Option<bool>("--dry-run")
         {
             Description = "Count the events that --since selects, without replaying them",
@@ -117,6 +121,7 @@ internal static class SubscriptionCommands
             all,
             since,
             until,
+            onlyFiltered,
             dryRun,
             Confirmation.Yes,
         };
@@ -145,6 +150,7 @@ internal static class SubscriptionCommands
             all = parsed.GetValue(all) ? true : (bool?)null,
             since = parsed.GetValue(since),
             until = parsed.GetValue(until),
+            only_filtered = parsed.GetValue(onlyFiltered) ? true : (bool?)null,
             dry_run = isDryRun ? true : (bool?)null,
         };
     }

@@ -50,7 +50,7 @@ public sealed class LostRecords(Database database, KeyRing keys, TimeProvider cl
                 decision = Decide(await ReadAsync(connection, id, sequence));
                 if (decision.Repair == Repair.Restore)
                 {
-                    await WriteAsync(connection, id, known, decision.LastRecord);
+                    await WriteAsync(connection, id, known.WithoutLostFilteredEvents(decision.LastRecord), decision.LastRecord);
                 }
             });
             return decision;

@@ -22,6 +22,7 @@ internal static class ReaderView
                 HeadersSet = view.HeadersSet,
                 Transformation = view.Transformation,
                 Filter = view.Filter,
+                Filtered = view.Filtered,
                 ContactEmail = view.ContactEmail,
                 OAuth = view.OAuth,
                 PreviousSecretUntil = view.PreviousSecretUntil,

@@ -21,6 +21,7 @@ using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
 using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Persistence;
 
@@ -100,6 +101,8 @@ internal static class ServiceSetup
                 {
                     Statement = options.Persistence.Statement,
                     IsDeliveryEnabled = options.Delivery.Enabled,
+                    LeavesOut = static (filter, e) =>
+                        PayloadFilter.Evaluate(filter, e.Payload, e.EventId, e.SubscriptionId).LeavesOut,
                 })
             .AddSingleton(MemoryBudget.ForProcess(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes))
             .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
@@ -111,7 +114,7 @@ internal static class ServiceSetup
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<RejectionSearch>()
             .AddSingleton<LearnerScan>().AddSingleton<LearnerFinder>().AddSingleton<LearnerErasure>()
-            .AddSingleton<RefusedEvents>().AddSingleton<StatementReader>()
+            .AddSingleton<RefusedEvents>().AddSingleton<RecentEvents>().AddSingleton<StatementReader>()
             .AddSingleton<OperationRunner>().AddSingleton<SubscriptionOperations>().AddSingleton<EventOperations>()
             .AddSingleton<CustomerOperations>().AddSingleton<ClusterOperations>()
             .AddHostedService<SubscriptionListBackfill>().AddHostedService<SubscriptionListGauges>();

@@ -11,7 +11,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's events. A reference is an event id, or a sequence number such as <c>#17</c>.</summary>
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
-    Replayer replayer, RejectionSearch rejections)
+    Replayer replayer, RejectionSearch rejections, RecentEvents recent)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -40,6 +40,11 @@ internal sealed class EventOperations(
         Caller caller, OperationTarget target, int limit, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => refused.NewestAsync(target.Id, limit, cancellation));
 
+    /// <summary>Returns the latest events with their payloads, to try a filter on them.</summary>
+    public Task<Result<IReadOnlyList<RecentEvent>>> ListRecentAsync(
+        Caller caller, OperationTarget target, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => recent.ReadAsync(target.Id, cancellation));
+
     public Task<Result<IAsyncEnumerable<StatementLine>>> OpenStatementAsync(
         Caller caller, OperationTarget target, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => statements.OpenAsync(target.Id, since, until, cancellation));
@@ -63,16 +68,15 @@ internal sealed class EventOperations(
         RunReplayAsync(caller, target, "replay of all parked", () => replayer.AllParkedAsync(target.Id, cancellation));
 
     public Task<Result<Replayed>> ReplayBetweenAsync(
-        Caller caller, OperationTarget target, DateTimeOffset since, DateTimeOffset until,
-        CancellationToken cancellation = default) =>
+        Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation = default) =>
         RunReplayAsync(
-            caller, target, "replay of a time range", () => replayer.BetweenAsync(target.Id, since, until, cancellation));
+            caller, target, "replay of a time range", () => replayer.BetweenAsync(target.Id, range, cancellation));
 
     /// <summary>A dry run of <see cref="ReplayBetweenAsync"/>.</summary>
     public Task<Result<Replayed>> CountBetweenAsync(
-        Caller caller, OperationTarget target, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
+        Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation) =>
         runner.RunAsync(
-            caller, Operation.Replay.AsDryRun(), target, () => replayer.CountBetweenAsync(target.Id, since, until, cancellation));
+            caller, Operation.Replay.AsDryRun(), target, () => replayer.CountBetweenAsync(target.Id, range, cancellation));
 
     public Task<Result<EventView>> DropAsync(Caller caller, string id, string reference, CancellationToken cancellation)
     {

@@ -25,6 +25,7 @@ public sealed class WebhookMeter
     private static readonly KeyValuePair<string, object?> Repeated = new("first", "false");
 
     private readonly Counter<long> _accepted;
+    private readonly Counter<long> _filtered;
     private readonly Counter<long> _duplicate;
     private readonly Counter<long> _rejected;
     private readonly Counter<long> _final;
@@ -42,6 +43,8 @@ public sealed class WebhookMeter
     {
         var meter = meters.Create(Name);
         _accepted = meter.CreateCounter<long>("webhook.events.accepted", "{event}", "Events accepted and stored durably");
+        _filtered = meter.CreateCounter<long>(
+            "webhook.events.filtered", "{event}", "Accepted events that a subscription's filter left out");
         _duplicate = meter.CreateCounter<long>("webhook.events.duplicate", "{event}", "Duplicates of events already accepted");
         _rejected = meter.CreateCounter<long>(
             "webhook.events.rejected", "{event}", "Events rejected, by reason; senders retry events rejected as overloaded");
@@ -74,7 +77,7 @@ public sealed class WebhookMeter
     /// </summary>
     public void InitializeCounters()
     {
-        Array.ForEach([_accepted, _duplicate, _relayed, _parked, _woken, _journalFailures], counter => counter.Add(0));
+        Array.ForEach([_accepted, _filtered, _duplicate, _relayed, _parked, _woken, _journalFailures], counter => counter.Add(0));
         Array.ForEach([First, Repeated], first => _suspended.Add(0, first));
         Array.ForEach(Reasons, reason => _rejected.Add(0, reason));
         Array.ForEach(Reasons, reason => _final.Add(0, reason));
@@ -126,13 +129,16 @@ public sealed class WebhookMeter
         }
     }
 
-    /// <summary>Counts the attempts in an event that has been persisted.</summary>
+    /// <summary>Counts the attempts and filtered events in a record that has been persisted.</summary>
     /// <param name="persisted">The persisted event.</param>
     /// <param name="after">The subscription's state after the event.</param>
     public void Recorded(SubscriptionEvent persisted, SubscriptionState after)
     {
         switch (persisted)
         {
+            case EventAccepted { IsFiltered: true }:
+                _filtered.Add(1);
+                break;
             case EventsDelivered { Deliveries: var deliveries }:
                 foreach (var delivery in deliveries)
                 {

@@ -23,11 +23,14 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     /// <summary>Delivered events that are still in the journal.</summary>
     public const string Delivered = "delivered";
 
-    /// <summary>Queued, parked and delivered events, in that order.</summary>
+    /// <summary>Events that the subscription's filter left out, that are still in the journal and were not replayed.</summary>
+    public const string Filtered = "filtered";
+
+    /// <summary>Queued events, then parked events, then delivered and filtered events.</summary>
     public const string All = "all";
 
     /// <summary>The valid values of <see cref="State"/>.</summary>
-    public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, All];
+    public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, Filtered, All];
 
     internal bool Includes(DateTimeOffset time) => !(time < Since) && !(time >= Until);
 }

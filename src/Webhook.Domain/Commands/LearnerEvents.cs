@@ -40,8 +40,8 @@ public sealed record LearnerEvents(
 /// <param name="Subscription">The subscription id.</param>
 /// <param name="EventId">The event id; null if the event was rejected for an invalid id.</param>
 /// <param name="State">
-/// <c>delivered</c>, <c>undelivered</c> (queued), <c>parked</c>, <c>rejected</c>, <c>dropped</c>, <c>removed</c> (with its
-/// cancelled subscription) or <c>unknown</c> (not checked).
+/// <c>delivered</c>, <c>undelivered</c> (queued), <c>parked</c>, <c>filtered</c>, <c>rejected</c>, <c>dropped</c>,
+/// <c>removed</c> (with its cancelled subscription) or <c>unknown</c> (not checked).
 /// </param>
 /// <param name="Reason">Why the event is in this state. The wording may change.</param>
 /// <param name="At">When the event was accepted, rejected or dropped, in UTC.</param>

@@ -28,6 +28,10 @@ public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISub
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int Expired { get; init; }
 
+    /// <summary>How many events of the time range the current filter left out. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int Filtered { get; init; }
+
     /// <summary>Events delivered before this time may have expired without being counted. Omitted if all were counted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? UncountedUntil { get; init; }

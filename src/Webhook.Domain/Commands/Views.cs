@@ -47,6 +47,10 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Filter { get; init; }
 
+    /// <summary>How many events a filter has left out, including those that were replayed later. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Filtered { get; init; }
+
     /// <summary>The email address that is notified of outages and recoveries. Omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ContactEmail { get; init; }
@@ -140,9 +144,9 @@ public sealed record RetryView(int Number, int Of, DateTimeOffset? DueAt, string
     public ErrorKind ErrorKind { get; init; }
 }
 
-/// <summary>A queued, parked or delivered event in a list.</summary>
+/// <summary>An event in a list.</summary>
 /// <param name="EventId">The event's id.</param>
-/// <param name="State"><c>undelivered</c> (queued), <c>parked</c> or <c>delivered</c>.</param>
+/// <param name="State"><c>undelivered</c> (queued), <c>parked</c>, <c>delivered</c> or <c>filtered</c>.</param>
 /// <param name="AcceptedAt">
 /// When the event was first accepted, in UTC. Null if only the record of its delivery is available, or if version 0.3.0 replayed
 /// it.

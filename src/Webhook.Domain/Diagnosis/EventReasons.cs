@@ -14,6 +14,10 @@ internal static class EventReasons
 
     public const string Unknown = "Accepted, but the search could not check what happened next. Open the event, or search again.";
 
+    public static string Filtered(bool hasPayload) =>
+        "The subscription's filter left the event out, so it was not sent. "
+        + (hasPayload ? "Replay the event to send it anyway." : "Its payload has been deleted.");
+
     public static string Delivered(int? status, bool hasPayload) =>
         $"The endpoint accepted this event{(status is { } code ? $" with HTTP {code}" : "")}."
         + (hasPayload ? "" : " Its payload has expired, so it cannot be replayed.");

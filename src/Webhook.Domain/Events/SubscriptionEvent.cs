@@ -56,6 +56,9 @@ public sealed record EventAccepted(string EventId, DateTimeOffset At, ReadOnlyMe
     /// <summary>The event's sequence number; 0 in records of older versions.</summary>
     public long Number { get; init; }
 
+    /// <summary>Whether the subscription's filter left the event out, so that it was not queued.</summary>
+    public bool IsFiltered { get; init; }
+
     /// <summary>The <c>traceparent</c> of the span that accepted the event; null if it was not traced.</summary>
     public string? TraceParent { get; init; }
 

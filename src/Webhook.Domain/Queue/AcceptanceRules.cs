@@ -44,7 +44,8 @@ internal static class AcceptanceRules
                 $"The payload is {command.Payload.Length} bytes; the limit is {Limits.PayloadBytes}.");
         }
 
-        if (IsFull(policy, state.Held, command.Payload.Length))
+        var isFiltered = IsFiltered(policy, state, command);
+        if (!isFiltered && IsFull(policy, state.Held, command.Payload.Length))
         {
             return new Decision(
                 ResumeAfterRejection(state, "the queue is full", now),
@@ -57,7 +58,8 @@ internal static class AcceptanceRules
                 {
                     Number = state.LastNumber + 1,
                     TraceParent = command.TraceParent,
-                    NearlyFullOf = NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
+                    IsFiltered = isFiltered,
+                    NearlyFullOf = isFiltered ? null : NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                 },
             ],
             new CommandReply.Direct(new Accepted(command.SubscriptionId, command.EventId)));
@@ -69,6 +71,9 @@ internal static class AcceptanceRules
         state.IsSuspended && !state.IsPaused
             ? [new SubscriptionResumed($"new event, rejected because {cause}", now) { IsNewData = true }]
             : [];
+
+    public static bool IsFiltered(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command) =>
+        state.Settings?.Filter is { } filter && policy.LeavesOut(filter, command);
 
     /// <summary>Whether the event id is queued, parked or in the deduplication window.</summary>
     public static bool IsKnown(SubscriptionState state, string eventId) => KnownHash(state, eventId) is not null;

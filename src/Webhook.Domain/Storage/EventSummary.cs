@@ -16,8 +16,11 @@ public sealed record EventSummary(long Number, string EventId)
     /// <summary>Hashes that identify the learner for erasure requests.</summary>
     public LearnerHash Learner { get; init; }
 
+    /// <summary>Whether a filter left the event out. A replay may have delivered it later.</summary>
+    public bool IsFiltered { get; init; }
+
     /// <summary>The state in which the event ended; null if it has not ended, or if another record says so.</summary>
-    internal string? Outcome => DeliveredAt is null ? null : EventFilter.Delivered;
+    internal string? Outcome => DeliveredAt is not null ? EventFilter.Delivered : IsFiltered ? EventFilter.Filtered : null;
 
     /// <summary>Combines the entries of each event into one, and keeps the order of first deliveries.</summary>
     public static IReadOnlyList<EventSummary> Merge(IEnumerable<EventSummary> entries)
@@ -51,6 +54,7 @@ public sealed record EventSummary(long Number, string EventId)
         return (AcceptedAt is null && other.AcceptedAt is not null ? other : this) with
         {
             DeliveredAt = DeliveredAt ?? other.DeliveredAt,
+            IsFiltered = IsFiltered || other.IsFiltered,
         };
     }
 

@@ -265,6 +265,20 @@ public sealed record PayloadDeletion(
 public sealed record SubscriptionSnapshot(SubscriptionState State, IReadOnlyList<StoredPayload> Discarded)
 {
     /// <summary>
+    /// The snapshot to store if the records after <paramref name="highest"/> are lost. A filtered event's payload was only in its
+    /// record, so its id is forgotten: a resend must store the event again, not be a duplicate. The window does not say which
+    /// events were filtered, so resent events that were already delivered arrive twice.
+    /// </summary>
+    public SubscriptionSnapshot WithoutLostFilteredEvents(long highest) => State.Filtered == 0 ? this : this with
+    {
+        State = State with
+        {
+            Deduplication = DeduplicationWindow.Restore(
+                [.. State.Deduplication.ByAge.Where(e => e.PayloadRecord <= highest || State.Held.Find(e.EventId) is not null)]),
+        },
+    };
+
+    /// <summary>
     /// Rebuilds the records after <paramref name="highest"/> that the database has lost, ordered by record number. The snapshot
     /// already has the state, so these records only restore the payloads for the event history and the journal's last sequence
     /// number. The record right after <paramref name="highest"/> is always among them, so that the journal's unique key rejects

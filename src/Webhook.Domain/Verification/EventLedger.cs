@@ -16,6 +16,7 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
 
     private readonly NumberSet _seen = new();
     private readonly NumberSet _delivered = new();
+    private readonly NumberSet _filtered = new();
     private readonly NumberSet _reused = new();
 
     /// <summary>Numbers whose acceptance records a failover may have lost.</summary>
@@ -95,11 +96,15 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
                 foreach (var e in summary.Events)
                 {
                     See(e.Number, e.AcceptedAt, e.DeliveredAt is not null);
+                    if (e.IsFiltered)
+                    {
+                        _filtered.Add(e.Number);
+                    }
                 }
 
                 break;
             case DeliveredEventReplayed replayed:
-                See(replayed.Number, acceptedAt: null, isDelivered: true);
+                See(replayed.Number, acceptedAt: null, isDelivered: !_filtered.Contains(replayed.Number));
                 break;
             case EventDropped dropped:
                 Drop([dropped.EventId]);
@@ -131,11 +136,13 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
             _inFailover.Add(_seen.Max + 1, state.LastNumber);
         }
 
-        var (heldNumbered, heldAfterDelivery) = (0, 0);
+        var undelivered = _filtered.Except(_delivered);
+        var (heldNumbered, heldAfterDelivery, filtered) = (0, 0, undelivered.Count);
         foreach (var held in state.Held.Queued.Values.Concat(state.Held.Parked.Values))
         {
             _open.Remove(held.EventId);
             heldAfterDelivery += _delivered.Contains(held.Number) ? 1 : 0;
+            filtered -= undelivered.Contains(held.Number) ? 1 : 0;
             heldNumbered += held.Number > 0 ? 1 : 0;
             See(held.Number, acceptedAt: null, isDelivered: false);
         }
@@ -180,9 +187,12 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
             delivered + _unnumbered.Delivered,
             state.Held.Queued.Count,
             state.Held.Parked.Count,
-            _seen.Count - delivered - heldNumbered - withoutOutcome.Count + dropped + _unnumbered.Removed,
+            _seen.Count - delivered - filtered - heldNumbered - withoutOutcome.Count + dropped + _unnumbered.Removed,
             _seen.GapsIn(1, state.LastNumber).Count - withoutRecord.Count,
-            missing.Count + uncertain.Count + withoutOutcome.Count + vanishedUnnumbered);
+            missing.Count + uncertain.Count + withoutOutcome.Count + vanishedUnnumbered)
+        {
+            Filtered = filtered,
+        };
     }
 
     private static void Note(List<string> findings, NumberSet numbers, string problem)
@@ -227,11 +237,16 @@ internal sealed class EventLedger(DateTimeOffset retainedSince)
 
         _isAfterFailover &= isRestored;
         See(number, accepted.At, isDelivered: false);
+        if (accepted.IsFiltered)
+        {
+            _filtered.Add(number);
+        }
+
         if (isUnswept && accepted.EventId.Length == 0)
         {
             _dropsWithoutTombstone--;
         }
-        else if (isUnswept && _open.Count < MaxOpenEvents)
+        else if (isUnswept && !accepted.IsFiltered && _open.Count < MaxOpenEvents)
         {
             _open[accepted.EventId] = number;
         }

@@ -28,9 +28,15 @@ public sealed record SubscriptionReport(string Id)
 /// <param name="Unaccounted">Events whose outcome should be stored, but is not.</param>
 public readonly record struct EventBalance(long Delivered, long Queued, long Parked, long Removed, long Expired, long Unaccounted)
 {
-    public long Accepted => Delivered + Queued + Parked + Removed + Expired + Unaccounted;
+    /// <summary>Left out by a filter, and neither delivered, queued nor parked after a replay.</summary>
+    public long Filtered { get; init; }
+
+    public long Accepted => Delivered + Filtered + Queued + Parked + Removed + Expired + Unaccounted;
 
     public EventBalance Add(EventBalance other) => new(
         Delivered + other.Delivered, Queued + other.Queued, Parked + other.Parked, Removed + other.Removed,
-        Expired + other.Expired, Unaccounted + other.Unaccounted);
+        Expired + other.Expired, Unaccounted + other.Unaccounted)
+    {
+        Filtered = Filtered + other.Filtered,
+    };
 }

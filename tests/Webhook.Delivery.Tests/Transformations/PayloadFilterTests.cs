@@ -20,6 +20,11 @@ public class PayloadFilterTests
         Assert.Equal(leavesOut, PayloadFilter.Evaluate(expression, SampleLesson.Payload, "event-1").LeavesOut);
 
     [Fact]
+    public void The_guide_for_receivers_shows_conditions_that_work() => Assert.All(
+        GuideText.Section("Filter events").Code.SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)),
+        condition => Assert.NotNull(PayloadFilter.Evaluate(condition, SampleLesson.Payload).Value));
+
+    [Fact]
     public void An_unscored_lesson_is_neither_passed_nor_failed() =>
         Assert.Equal(default, PayloadFilter.Evaluate("score_percent >= lesson.retake_score", SampleLesson.Shortest));
 

@@ -69,6 +69,14 @@ public class PayloadTransformerTests
         Assert.Equal(expected, PayloadTransformer.ActsAsFilter(expression));
 
     [Fact]
+    public void The_recipe_in_the_guide_leaves_out_personal_data()
+    {
+        var body = TextOf(PayloadTransformer.Transform(GuideText.Section("Leave out personal data").Code[0].Trim(), SampleLesson.Payload));
+        Assert.DoesNotMatch("Sampleson|sample@|Custom Field|report_card", body);
+        Assert.Contains("87.5", body, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Receivers_that_see_no_headers_get_the_id_and_whether_it_is_a_test()
     {
         const string expression = "{id: event_id(), learner: user.id, test: is_test()}";

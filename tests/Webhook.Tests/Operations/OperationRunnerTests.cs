@@ -30,8 +30,8 @@ public sealed class OperationRunnerTests
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/a", """{"max_in_flight":2}""");
         await events.ReplayParkedAsync(Operator, "a");
         await events.ReplayParkedAsync(Operator, view);
-        await events.CountBetweenAsync(Operator, view, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue, default);
-        await events.ReplayBetweenAsync(CustomerOf(view), view, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue);
+        await events.CountBetweenAsync(Operator, view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue), default);
+        await events.ReplayBetweenAsync(CustomerOf(view), view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue));
         await subscriptions.PauseAsync(CustomerOf(view), view);
         await subscriptions.AcceptInvitationAsync(invited, "b", SettingsChange.None with { CallbackUrl = Url });
         await Assert.ThrowsAsync<TaskCanceledException>(
@@ -121,7 +121,7 @@ public sealed class OperationRunnerTests
         Assert.Contains("operator", (await subscriptions.ResumeAsync(helpdesk, view)).Rejection?.Detail, StringComparison.Ordinal);
         Assert.Null((await events.ReplayParkedAsync(helpdesk, view)).Rejection);
         Assert.Null((await events.ReplayAsync(helpdesk, view, ["event-1"])).Rejection);
-        Assert.Null((await events.ReplayBetweenAsync(helpdesk, view, DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue)).Rejection);
+        Assert.Null((await events.ReplayBetweenAsync(helpdesk, view, new(DateTimeOffset.UnixEpoch, DateTimeOffset.MaxValue))).Rejection);
         var withLink = new ClaimsPrincipal([.. (await helpdesk.GetUserAsync()).Identities, .. (await CustomerOf(view).GetUserAsync()).Identities]);
         Assert.Null((await subscriptions.TestAsync(new Caller(Via.Dashboard, () => Task.FromResult(withLink)), view)).Rejection);
 

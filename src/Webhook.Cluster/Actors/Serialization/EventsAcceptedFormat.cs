@@ -32,6 +32,7 @@ internal static class EventsAcceptedFormat
             accepted[i] = new EventAccepted(e.EventId, header.At, payloads.Slice(at, e.Bytes).ToArray())
             {
                 Number = number,
+                IsFiltered = e.Filtered == true,
                 TraceParent = e.TraceParent,
                 NearlyFullOf = e.NearlyFullOf,
             };
@@ -39,6 +40,20 @@ internal static class EventsAcceptedFormat
         }
 
         return new EventsAccepted(header.Delivered, accepted);
+    }
+
+    /// <summary>Runs for every batch that is written, so it does not allocate.</summary>
+    public static bool HasFiltered(EventsAccepted record)
+    {
+        for (var i = 0; i < record.Accepted.Count; i++)
+        {
+            if (record.Accepted[i].IsFiltered)
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     private static AcceptedHeader[] CreateHeaders(IReadOnlyList<EventAccepted> accepted)
@@ -49,7 +64,8 @@ internal static class EventsAcceptedFormat
         {
             var e = accepted[i];
             headers[i] = new AcceptedHeader(
-                e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number);
+                e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number,
+                e.IsFiltered ? true : null);
             number = e.Number;
         }
 

@@ -7,11 +7,14 @@ namespace Webhook.Cluster.Actors.Serialization;
 /// <summary>Delta-encodes the sequence numbers and times of summaries, in about 15 bytes each plus the event id.</summary>
 internal static class EventsSummarizedFormat
 {
+    public static bool HasFiltered(EventsSummarized record) => record.Events.Any(e => e.IsFiltered);
+
     public static (EventsSummarizedHeader Header, ReadOnlyMemory<byte> Block) Split(EventsSummarized record)
     {
         using var block = new MemoryStream();
         using var writer = new BinaryWriter(block);
         var (number, time) = (0L, record.At.ToUnixTimeMilliseconds());
+        var hasFiltered = HasFiltered(record);
         foreach (var e in record.Events)
         {
             writer.Write7BitEncodedInt64(e.Number - number);
@@ -21,9 +24,13 @@ internal static class EventsSummarizedFormat
             number = e.Number;
             WriteTime(e.AcceptedAt);
             WriteTime(e.DeliveredAt);
+            if (hasFiltered)
+            {
+                writer.Write(e.IsFiltered);
+            }
         }
 
-        return (new EventsSummarizedHeader(record.Events.Count, record.At), block.ToArray());
+        return (new EventsSummarizedHeader(record.Events.Count, record.At, hasFiltered ? true : null), block.ToArray());
 
         // Zigzag encoding keeps small negative deltas short. 0 means null.
         void WriteTime(DateTimeOffset? at)
@@ -56,6 +63,7 @@ internal static class EventsSummarizedFormat
                         Learner = new LearnerHash(reader.ReadUInt32(), reader.ReadUInt32()),
                         AcceptedAt = ReadTime(),
                         DeliveredAt = ReadTime(),
+                        IsFiltered = header.HasFiltered == true && reader.ReadBoolean(),
                     });
             }
 

@@ -17,7 +17,10 @@ internal sealed record EventsAcceptedHeader(
     IReadOnlyList<AcceptedHeader> Events, DateTimeOffset At, EventsDelivered? Delivered = null);
 
 /// <summary>The JSON header of a record of summaries. The encoded summaries follow it.</summary>
-internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At);
+/// <param name="Count">The number of summaries.</param>
+/// <param name="At">The time of the first record that the summaries replace.</param>
+/// <param name="HasFiltered">True if each summary ends with a byte that says whether its event was filtered.</param>
+internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At, bool? HasFiltered = null);
 
 /// <summary>One event in an <see cref="EventsAcceptedHeader"/>.</summary>
 /// <param name="EventId">The event id.</param>
@@ -25,8 +28,9 @@ internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At);
 /// <param name="TraceParent">The span that accepted the event, if it was traced.</param>
 /// <param name="NearlyFullOf">The queue limit, if this event made the queue nearly full.</param>
 /// <param name="Number">The sequence number; null if it directly follows that of the previous event.</param>
+/// <param name="Filtered">True if a filter left the event out; otherwise null.</param>
 internal sealed record AcceptedHeader(
-    string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null);
+    string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null, bool? Filtered = null);
 
 /// <summary>Source-generated JSON for journal records, so that no type name is ever read from stored bytes.</summary>
 [JsonSourceGenerationOptions(

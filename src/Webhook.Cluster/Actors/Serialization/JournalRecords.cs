@@ -24,7 +24,15 @@ public static class JournalRecords
     /// <summary>A batch of accepted events with their payloads.</summary>
     public const string EventsAccepted = "ea3";
 
-    /// <summary>A delivered event that was replayed, with its payload.</summary>
+    // compat: 0.7
+    /// <summary>An event that a filter left out. It has its own manifest because 0.7.0 would deliver the event.</summary>
+    public const string EventFiltered = "ea5";
+
+    // compat: 0.7
+    /// <summary>A batch of accepted events, at least one of which a filter left out.</summary>
+    public const string EventsAcceptedWithFiltered = "ea6";
+
+    /// <summary>A delivered or filtered event that was replayed, with its payload.</summary>
     public const string DeliveredEventReplayed = "dr1";
 
     /// <summary>A replayed event with a sequence number. It has its own manifest because 0.4.0 would drop the number.</summary>
@@ -46,6 +54,10 @@ public static class JournalRecords
     public const string AttemptFailed = "af1";
 
     public const string EventsSummarized = "es1";
+
+    // compat: 0.7
+    /// <summary>A summary with a filtered event, which 0.7.0 would report as removed.</summary>
+    public const string EventsSummarizedWithFiltered = "es2";
 
     /// <summary>
     /// The tombstone that replaces the last record before a snapshot when its content is deleted. It preserves the sequence
@@ -70,7 +82,11 @@ public static class JournalRecords
     public const string SnapshotWithNumbers = "st6";
 
     /// <summary>Records that summarize expired records.</summary>
-    public static readonly IReadOnlyList<string> Summaries = [EventsSummarized];
+    public static readonly IReadOnlyList<string> Summaries = [EventsSummarized, EventsSummarizedWithFiltered];
+
+    /// <summary>Records that accept events with sequence numbers.</summary>
+    public static readonly IReadOnlyList<string> Acceptances =
+        [NumberedEventAccepted, EventsAccepted, EventFiltered, EventsAcceptedWithFiltered];
 
     /// <summary>Records that queue an event again.</summary>
     public static readonly IReadOnlyList<string> Replays = [DeliveredEventReplayed, NumberedEventReplayed, ParkedEventReplayed];
@@ -79,9 +95,8 @@ public static class JournalRecords
     public static readonly IReadOnlyList<string> WithPayloads =
     [
         EventAccepted,
-        NumberedEventAccepted,
         EventAcceptedAfterDeliveries,
-        EventsAccepted,
+        .. Acceptances,
         DeliveredEventReplayed,
         NumberedEventReplayed,
         ParkedEventReplayed,
@@ -102,8 +117,7 @@ public static class JournalRecords
     /// <summary>Records with the acceptance and delivery times that delivery statements need.</summary>
     public static readonly IReadOnlyList<string> WithSummaries =
     [
-        NumberedEventAccepted,
-        EventsAccepted,
+        .. Acceptances,
         EventsDelivered,
         .. Summaries,
     ];
@@ -142,6 +156,7 @@ public static class JournalRecords
         RecordFormat.Of("sr1", JournalJson.Default.SubscriptionResumed),
         Accepted(EventAccepted),
         Accepted(NumberedEventAccepted).OnlyIf<EventAccepted>(e => e.Number > 0),
+        Accepted(EventFiltered).OnlyIf<EventAccepted>(e => e.IsFiltered),
         RecordFormat.Of<EventsAccepted, EventAfterDeliveriesHeader>(
             EventAcceptedAfterDeliveries,
             JournalJson.Default.EventAfterDeliveriesHeader,
@@ -156,8 +171,8 @@ public static class JournalRecords
                             NearlyFullOf = header.NearlyFullOf,
                         },
                     ])),
-        RecordFormat.Of<EventsAccepted, EventsAcceptedHeader>(
-            EventsAccepted, JournalJson.Default.EventsAcceptedHeader, EventsAcceptedFormat.Split, EventsAcceptedFormat.Join),
+        Batch(EventsAccepted),
+        Batch(EventsAcceptedWithFiltered).OnlyIf<EventsAccepted>(EventsAcceptedFormat.HasFiltered),
         RecordFormat.Of(EventsDelivered, JournalJson.Default.EventsDelivered),
         RecordFormat.Of(EventRefused, JournalJson.Default.EventRefused),
         RecordFormat.Of(TransformationFailed, JournalJson.Default.TransformationFailed),
@@ -172,9 +187,8 @@ public static class JournalRecords
         RecordFormat.Of(EventDropped, JournalJson.Default.EventDropped),
         RecordFormat.Of(EventsErased, JournalJson.Default.EventsErased),
         RecordFormat.Of("en1", JournalJson.Default.EventsNumbered),
-        RecordFormat.Of<EventsSummarized, EventsSummarizedHeader>(
-            EventsSummarized, JournalJson.Default.EventsSummarizedHeader, EventsSummarizedFormat.Split,
-            EventsSummarizedFormat.Join),
+        Summary(EventsSummarized),
+        Summary(EventsSummarizedWithFiltered).OnlyIf<EventsSummarized>(EventsSummarizedFormat.HasFiltered),
         RecordFormat.Of("an1", JournalJson.Default.OperatorsNotified),
         SnapshotAs(Snapshot),
         SnapshotAs(SnapshotWithHeaders).OnlyIf<SubscriptionSnapshot>(snapshot =>
@@ -186,7 +200,8 @@ public static class JournalRecords
         // compat: 0.5
         SnapshotAs("st7").OnlyIf<SubscriptionSnapshot>(snapshot => HasAudience(snapshot.State.Settings)),
         // compat: 0.7
-        SnapshotAs("st8").OnlyIf<SubscriptionSnapshot>(snapshot => SettingsAddedIn080.AreUsedBy(snapshot.State.Settings)));
+        SnapshotAs("st8").OnlyIf<SubscriptionSnapshot>(snapshot =>
+            SettingsAddedIn080.AreUsedBy(snapshot.State.Settings) || snapshot.State.Filtered > 0));
 
     private static RecordFormat Accepted(string manifest) => RecordFormat.Of<EventAccepted, EventHeader>(
         manifest,
@@ -196,9 +211,16 @@ public static class JournalRecords
             new EventAccepted(header.EventId, header.At, payload)
             {
                 Number = header.Number ?? 0,
+                IsFiltered = manifest == EventFiltered,
                 TraceParent = header.TraceParent,
                 NearlyFullOf = header.NearlyFullOf,
             });
+
+    private static RecordFormat Batch(string manifest) => RecordFormat.Of<EventsAccepted, EventsAcceptedHeader>(
+        manifest, JournalJson.Default.EventsAcceptedHeader, EventsAcceptedFormat.Split, EventsAcceptedFormat.Join);
+
+    private static RecordFormat Summary(string manifest) => RecordFormat.Of<EventsSummarized, EventsSummarizedHeader>(
+        manifest, JournalJson.Default.EventsSummarizedHeader, EventsSummarizedFormat.Split, EventsSummarizedFormat.Join);
 
     private static RecordFormat Replayed(string manifest) => RecordFormat.Of<DeliveredEventReplayed, EventHeader>(
         manifest,

@@ -61,7 +61,8 @@ internal sealed record SnapshotHeader(
     long? ErasedAt = null,
     IReadOnlyList<RecordRange>? FollowUps = null,
     long? FollowUpsFrom = null,
-    long? LastNumber = null)
+    long? LastNumber = null,
+    long? Filtered = null)
 {
     public static (SnapshotHeader Header, ReadOnlyMemory<byte> Payload) Split(SubscriptionSnapshot snapshot)
     {
@@ -104,7 +105,8 @@ internal sealed record SnapshotHeader(
             FollowUps: state.FollowUps.IsEmpty ? null : [.. state.FollowUps],
             FollowUpsFrom: state.FollowUpsFrom,
             ErasedAt: state.ErasureRecord == 0 ? null : state.ErasureRecord,
-            LastNumber: state.LastNumber == 0 ? null : state.LastNumber);
+            LastNumber: state.LastNumber == 0 ? null : state.LastNumber,
+            Filtered: state.Filtered == 0 ? null : state.Filtered);
         return (header, payloads);
     }
 
@@ -141,6 +143,7 @@ internal sealed record SnapshotHeader(
             Deduplication = DeduplicationWindow.Restore(DeduplicationBlock.Read(ids, payloads.Span[heldBytes..])),
             ConsecutiveRefusals = header.RefusedInARow.ToImmutableHashSet(StringComparer.Ordinal),
             Delivered = header.Delivered,
+            Filtered = header.Filtered ?? 0,
             DeliveredAt = header.DeliveredAt,
             Attempts = [.. header.Attempts],
             LastError = header.LastError,

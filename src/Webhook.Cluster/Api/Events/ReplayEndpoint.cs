@@ -2,6 +2,7 @@ using System.Text.Json;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain.Commands;
 using static Webhook.Cluster.Api.Events.EventSelection;
 
@@ -16,14 +17,16 @@ internal static class ReplayEndpoint
             .WithSummary("Replay events")
             .WithDescription(
                 "Queues events again. Select them by id or sequence number (`#17`) with `events`, all parked events with "
-                    + "`\"all\": true`, or a time range with `since` and `until`. A time range includes delivered events; add "
-                    + "`dry_run` to only count them.")
+                    + "`\"all\": true`, or a time range with `since` and `until`. A time range includes delivered and "
+                    + "filtered events, and applies the current filter. Add `only_filtered` to replay only the events that a "
+                    + "filter left out, or `dry_run` to only count them.")
             .Accepts<ReplayBody>("application/json").Produces<Replayed>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
 
     private static async Task<IResult> ReplayAsync(string id, HttpContext context, Caller caller, EventOperations operations)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, "events", "all", "since", "until", "dry_run");
+        var (body, problem) = await JsonBody.ReadObjectAsync(
+            context, "events", "all", "since", "until", "only_filtered", "dry_run");
         if (problem is not null)
         {
             return problem;
@@ -34,7 +37,17 @@ internal static class ReplayEndpoint
             return Problem.Invalid("dry_run", "Expected true or false.");
         }
 
+        if (!JsonBody.TryReadFlag(body, "only_filtered", out var onlyFiltered))
+        {
+            return Problem.Invalid("only_filtered", "Expected true or false.");
+        }
+
         var (since, until) = (GetField(body, "since"), GetField(body, "until"));
+        if (onlyFiltered && since is null)
+        {
+            return Problem.Invalid("only_filtered", "This option requires a time range. Add since, or remove only_filtered.");
+        }
+
         if (isDryRun && since is null)
         {
             return Problem.Invalid("dry_run", "A dry run requires a time range. Add since, or remove dry_run.");
@@ -50,8 +63,9 @@ internal static class ReplayEndpoint
                 "all", "Expected true. To replay specific events, list their ids in events."),
             (null, null, { } from, _) => await ReplayRangeAsync(
                 from, until, (start, end) => isDryRun
-                    ? operations.CountBetweenAsync(caller, id, start, end, context.RequestAborted)
-                    : operations.ReplayBetweenAsync(caller, id, start, end, context.RequestAborted)),
+                    ? operations.CountBetweenAsync(caller, id, new ReplayRange(start, end, onlyFiltered), context.RequestAborted)
+                    : operations.ReplayBetweenAsync(
+                        caller, id, new ReplayRange(start, end, onlyFiltered), context.RequestAborted)),
             (null, null, null, not null) => Problem.Invalid("since", "Required when until is given."),
             _ => Problem.Invalid("events", "Expected exactly one of events, all, or a time range (since and until)."),
         };
@@ -77,5 +91,5 @@ internal static class ReplayEndpoint
     /// <summary>Selects the events to replay. Give exactly one of <c>events</c>, <c>all</c> or a time range.</summary>
     private sealed record ReplayBody(
         IReadOnlyList<string>? Events = null, bool? All = null, DateTimeOffset? Since = null, DateTimeOffset? Until = null,
-        bool? DryRun = null);
+        bool? DryRun = null, bool? OnlyFiltered = null);
 }

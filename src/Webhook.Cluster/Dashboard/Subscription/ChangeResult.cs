@@ -71,7 +71,8 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             + (replayed.HasMore
                 ? " so far; the rest will follow in the background. If any are still missing later, replay again."
                 : ".")
-            + $" {expired}".TrimEnd());
+            + $" {expired}".TrimEnd()
+            + $" {ReplayProgress.DescribeFiltered(replayed)}".TrimEnd());
 
     private static string StatusOf(PostResult result) =>
         result.Status is { } status ? HttpStatusText.Describe(status) : "No response";
@@ -89,6 +90,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "oauth.audience" => "Audience",
         "headers" => "Custom headers",
         "transformation" => "Transformation",
+        "filter" => "Filter",
         "contact_email" => "Contact email",
         "max_in_flight" => "Max concurrent requests",
         _ => field,

@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>An event with its payload and delivery attempts.</summary>
 /// <param name="EventId">The event id.</param>
-/// <param name="State"><c>undelivered</c>, <c>parked</c> or <c>delivered</c>.</param>
+/// <param name="State"><c>undelivered</c>, <c>parked</c>, <c>delivered</c> or <c>filtered</c>.</param>
 /// <param name="AcceptedAt">When the event was accepted (UTC).</param>
 /// <param name="DeliveredAt">When the event was delivered (UTC), or null.</param>
 /// <param name="Refusals">How many times the endpoint has refused the event since it was queued.</param>

@@ -24,11 +24,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// <summary>Limits concurrent searches per node, so that journal writes keep priority.</summary>
     private static readonly SemaphoreSlim Searches = new(2);
 
-    internal static readonly string[] Deliveries =
+    /// <summary>Records that can contain a delivery or a filtered event.</summary>
+    internal static readonly string[] Outcomes =
     [
         JournalRecords.EventsDelivered,
         JournalRecords.EventAcceptedAfterDeliveries,
         JournalRecords.EventsAccepted,
+        JournalRecords.EventFiltered,
+        JournalRecords.EventsAcceptedWithFiltered,
     ];
     private static readonly string[] Drops = [JournalRecords.EventDropped, JournalRecords.EventsErased];
 
@@ -38,7 +41,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     internal TimeSpan SearchTimeout { get; set; } = TimeSpan.FromSeconds(2);
 
     /// <summary>
-    /// Lists delivered events by their latest delivery, newest first. A replayed event is omitted until it is delivered again.
+    /// Lists delivered events by their latest delivery and filtered events by their acceptance, newest first, as far as the
+    /// filter's state includes them. A replayed event is omitted until it is delivered again.
     /// Reads only records below <paramref name="before"/>. A page may exceed <paramref name="limit"/>, because events in
     /// one record stay together.
     /// </summary>
@@ -58,23 +62,41 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns the events delivered at or after <paramref name="since"/> and before <paramref name="until"/>, oldest first. An
-    /// event's payload is empty if it has expired.
+    /// Returns the events that were delivered in a time range, or filtered in it and not replayed since, oldest first. An event's
+    /// payload is empty if it has expired.
     /// </summary>
-    public IAsyncEnumerable<EventAccepted> DeliveredBetweenAsync(
-        string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
-        DeliveriesAsync(
-            subscriptionId, start, since, until, (_, a) => a.EndedAt >= since && a.EndedAt < until, cancellation);
+    public async IAsyncEnumerable<EventAccepted> ReplayableAsync(
+        string subscriptionId, GenerationStart start, ReplayRange range, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        IReadOnlyDictionary<string, long>? replayed = null;
+        await foreach (var (record, e) in OutcomesAsync(
+            subscriptionId, start.Sequence, range.Since, range.Until, (_, a) => !range.OnlyFiltered && range.Includes(a.EndedAt),
+            filtered => range.Includes(filtered.At), cancellation))
+        {
+            if (e.IsFiltered)
+            {
+                replayed ??= await _replays.SinceAsync(subscriptionId, record, start, cancellation);
+                if (replayed.GetValueOrDefault(e.EventId) > record)
+                {
+                    continue;
+                }
+            }
+
+            yield return e;
+        }
+    }
 
     /// <summary>
-    /// Returns the ids of the events in a time range whose deliveries retention has summarized. Erased events are omitted.
+    /// Returns the ids of the delivered and filtered events in a time range that retention has summarized.
+    /// Erased events are omitted.
     /// <paramref name="start"/> is the generation's first record. Only records older than <paramref name="writtenBefore"/>
     /// can have been summarized.
     /// </summary>
     public async IAsyncEnumerable<string> SummarizedBetweenAsync(
-        string subscriptionId, long start, DateTimeOffset since, DateTimeOffset until, DateTimeOffset writtenBefore,
+        string subscriptionId, long start, ReplayRange range, DateTimeOffset writtenBefore,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var (since, until) = (range.Since, range.Until);
         // A summary has the time of its first record.
         var earliest = since.ToUniversalTime().AddTicks(-Math.Min(since.UtcTicks, DeliveryPolicy.MaxSummarySpan.Ticks));
         var query = new JournalQuery(
@@ -85,7 +107,10 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         {
             foreach (var e in RecordSummaries.From(row).Events)
             {
-                if (e.EventId.Length > 0 && e.DeliveredAt >= since && e.DeliveredAt < until)
+                if (e.EventId.Length > 0
+                    && (e.Outcome == EventFilter.Filtered
+                        ? range.Includes(e.AcceptedAt)
+                        : !range.OnlyFiltered && range.Includes(e.DeliveredAt)))
                 {
                     yield return e.EventId;
                 }
@@ -111,9 +136,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var from = events.Values.Min();
         var missing = events.ToDictionary(StringComparer.Ordinal);
-        await foreach (var delivered in DeliveriesAsync(
+        await foreach (var (_, delivered) in OutcomesAsync(
                 subscriptionId, from, since: null, until: DateTimeOffset.MaxValue,
-                (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), cancellation))
+                (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), _ => false, cancellation))
         {
             if (delivered.Payload.IsEmpty)
             {
@@ -167,19 +192,19 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns matching deliveries, oldest first, except for events that were dropped later. A deleted payload is empty. The scan
-    /// starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
+    /// Returns matching deliveries and filtered events, oldest first, except for events that were dropped later. A deleted payload
+    /// is empty. The scan starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
-    private async IAsyncEnumerable<EventAccepted> DeliveriesAsync(
+    private async IAsyncEnumerable<(long Record, EventAccepted Event)> OutcomesAsync(
         string subscriptionId, long start, DateTimeOffset? since, DateTimeOffset until, Func<long, AttemptRecord, bool> matches,
-        [EnumeratorCancellation] CancellationToken cancellation)
+        Func<EventAccepted, bool> matchesFiltered, [EnumeratorCancellation] CancellationToken cancellation)
     {
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
         var dropped = await DroppedAsync(subscriptionId, start, cancellation);
         var first = since is { } time ? await journal.FindFirstSinceAsync(subscriptionId, start, time, cancellation) : start;
         // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
         (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
-        await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Deliveries), cancellation))
+        await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))
         {
             var parts = ReadParts(row);
             if (parts[0].At - JournalReader.ClockMargin >= until)
@@ -203,8 +228,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                     ?? new EventAccepted(delivery.Attempt.EventId, default, default);
                 if (!dropped.Contains(found.EventId, found.At, at))
                 {
-                    yield return found with { Number = delivery.Attempt.Number };
+                    yield return (row.SequenceNumber, found with { Number = delivery.Attempt.Number });
                 }
+            }
+
+            foreach (var e in FilteredIn(parts).Where(matchesFiltered)
+                .Where(e => !dropped.Contains(e.EventId, e.At, row.SequenceNumber)))
+            {
+                yield return (row.SequenceNumber, e);
             }
         }
     }
@@ -221,11 +252,16 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
         // Records that do not match tend to come in runs (after a large replay, for example), so later pages are full size.
         var paging = new Paging(filter.Search is null ? Math.Min(limit, PageSize) : PageSize, PageSize);
-        var query = new JournalQuery(subscriptionId, start.Sequence, to, Deliveries) { Descending = true, Paging = paging };
+        var query = new JournalQuery(subscriptionId, start.Sequence, to, Outcomes) { Descending = true, Paging = paging };
         var read = 0;
         await foreach (var (page, isFull) in journal.PagesAsync(query, cancellation))
         {
-            var matches = await MatchAsync(subscriptionId, page, filter, cancellation);
+            var matches = filter.State == EventFilter.Filtered ? [] : await MatchAsync(subscriptionId, page, filter, cancellation);
+            if (filter.State != EventFilter.Delivered)
+            {
+                matches = [.. MatchFiltered(page, filter).Concat(matches).OrderByDescending(e => e.Place)];
+            }
+
             if (matches.Count > 0)
             {
                 var replayed = await _replays.SinceAsync(subscriptionId, page[^1].SequenceNumber, start, cancellation);
@@ -253,6 +289,24 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         }
 
         return new EventList(events, null);
+    }
+
+    /// <summary>Returns the filtered events in a page that match <paramref name="filter"/>, newest first.</summary>
+    private static IEnumerable<EventView> MatchFiltered(IReadOnlyList<JournalRow> page, EventFilter filter)
+    {
+        var search = new SearchQuery(filter.Search);
+        return from row in page
+            where row.Manifest is JournalRecords.EventFiltered or JournalRecords.EventsAcceptedWithFiltered
+            from e in FilteredIn(ReadParts(row)).Reverse()
+            where filter.Includes(e.At)
+            let fields = EventFields.FromPayload(e.Payload)
+            where search.Matches(e.EventId, e.Number, fields)
+            select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.SequenceNumber)
+            {
+                Learner = fields.Learner?.ForList(),
+                Lesson = fields.Lesson?.ForList(),
+                Number = e.Number,
+            };
     }
 
     /// <summary>Returns the deliveries in a page that match <paramref name="filter"/>, newest first.</summary>

@@ -75,7 +75,7 @@ internal sealed class EventLookup
         _followUps = GetFollowUps(_start, _all.Last);
     }
 
-    /// <summary>Maps each <see cref="EventReference"/> that was found to its event. Ids find only delivered events.</summary>
+    /// <summary>Maps each <see cref="EventReference"/> that was found to its event. Ids find no held events.</summary>
     public async Task<Dictionary<string, EventLocation>> FindAsync(
         IReadOnlyCollection<string> references, CancellationToken cancellation)
     {
@@ -166,15 +166,17 @@ internal sealed class EventLookup
     private static byte[] Quote(string eventId) => Encoding.UTF8.GetBytes($"\"{eventId}\"");
 
     private static IEnumerable<EventLocation> LocationsIn(JournalRow row) =>
-        ReadParts(row)[0] switch
+        ReadParts(row).Reverse().SelectMany(part => part switch
         {
+            EventAccepted { IsFiltered: true, Payload.IsEmpty: false } e =>
+                [new EventLocation(e.EventId, e.Number, row.SequenceNumber, row.SequenceNumber) { IsAcceptance = true }],
             EventsDelivered e => e.Deliveries.Reverse().Select(d =>
                 new EventLocation(d.Attempt.EventId, d.Attempt.Number, d.Attempt.PayloadRecord, row.SequenceNumber)),
             DeliveredEventReplayed e => [new EventLocation(e.EventId, e.Number, row.SequenceNumber, row.SequenceNumber)],
             _ => [],
-        };
+        });
 
-    /// <summary>Finds the newest delivery or replay for each key in <paramref name="missing"/>, and removes that key.</summary>
+    /// <summary>Finds the newest outcome or replay for each key in <paramref name="missing"/>, and removes that key.</summary>
     private async Task ScanAsync<TKey>(
         IEnumerable<RecordRange> ranges, byte[]? bytes, HashSet<TKey> missing, Func<EventLocation, TKey> key,
         Action<EventLocation> found, CancellationToken cancellation)
@@ -184,7 +186,7 @@ internal sealed class EventLookup
             return;
         }
 
-        string[] manifests = [.. EventHistory.Deliveries, JournalRecords.NumberedEventReplayed];
+        string[] manifests = [.. EventHistory.Outcomes, JournalRecords.NumberedEventReplayed];
         await foreach (var row in _scan.ReadBackwardsAsync(ranges, manifests, bytes, cancellation))
         {
             foreach (var location in LocationsIn(row).Where(location => missing.Remove(key(location))))

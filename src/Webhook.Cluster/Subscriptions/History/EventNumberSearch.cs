@@ -9,8 +9,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 internal sealed class EventNumberSearch(JournalReader journal, JournalScan scan, string subscriptionId, RecordRange records)
 {
     /// <summary>Summaries are included so that a probe among expired records does not have to skip them all.</summary>
-    private static readonly string[] Numbered =
-        [JournalRecords.NumberedEventAccepted, JournalRecords.EventsAccepted, .. JournalRecords.Summaries];
+    private static readonly string[] Numbered = [.. JournalRecords.Acceptances, .. JournalRecords.Summaries];
 
     /// <summary>Searches for several numbers share most of their probes.</summary>
     private readonly Dictionary<RecordRange, Probe?> _probes = [];

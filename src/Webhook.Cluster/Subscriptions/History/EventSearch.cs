@@ -9,7 +9,7 @@ using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Searches a subscription's events: queued and parked events in the actor, delivered events in the journal.</summary>
+/// <summary>Searches a subscription's events: queued and parked events in the actor, all others in the journal.</summary>
 public sealed class EventSearch(SubscriptionClient client, EventHistory history, SecretVault vault, TimeProvider clock)
 {
     private const string UnknownId =
@@ -23,8 +23,8 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         WasDropped = true,
     };
 
-    /// <summary>The sections of an unfiltered list, in order.</summary>
-    private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.Delivered];
+    /// <summary>The sections of an unfiltered list, in order. The last has both delivered and filtered events.</summary>
+    private static readonly string[] Sections = [EventFilter.Undelivered, EventFilter.Parked, EventFilter.All];
 
     /// <summary>Returns a page of events. Delivered events may exceed <paramref name="limit"/> slightly.</summary>
     public async Task<Result<EventList>> PageAsync(
@@ -145,16 +145,17 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             return new StoredEvent(held, found.Payload, trail?.Attempts ?? [], lookup.StoppedEarly, found);
         }
 
-        if (trail is not { Payload: { IsEmpty: false } payload, Delivery: var (attempt, record) })
+        if (trail is not { Payload: { IsEmpty: false } payload } || trail is { Delivery: null, Outcome: not EventFilter.Filtered })
         {
             return await NotFoundAsync(eventId);
         }
 
         var fields = EventFields.FromPayload(payload);
         var view = new EventView(
-            eventId, EventFilter.Delivered, trail.At, attempt.EndedAt, payload.Length, 0, null, record)
+            eventId, trail.Outcome!, trail.At, trail.Delivery?.Attempt.EndedAt, payload.Length, 0, null,
+            trail.Delivery?.Record ?? trail.PayloadRecord)
         {
-            Number = attempt.Number,
+            Number = trail.Delivery?.Attempt.Number ?? trail.Number,
             Learner = fields.Learner?.ForList(),
             Lesson = fields.Lesson?.ForList(),
         };
@@ -217,7 +218,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
     private async Task<Result<EventList>> ReadSectionAsync(
         string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
     {
-        if (filter.State == EventFilter.Delivered)
+        if (filter.State is EventFilter.Delivered or EventFilter.Filtered or EventFilter.All)
         {
             if (after is null
                 && EventReference.ParseNumber(filter.Search) is not null
@@ -248,7 +249,9 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         string id, EventFilter filter, CancellationToken cancellation) =>
         await ReadEventAsync(id, filter.Search!, cancellation) switch
         {
-            { Value.View: { DeliveredAt: { } at } view } when filter.Includes(at) => new EventList([view], null),
+            { Value.View: { State: EventFilter.Delivered or EventFilter.Filtered } view }
+                when (filter.State == EventFilter.All || filter.State == view.State)
+                    && filter.Includes(view.DeliveredAt ?? view.AcceptedAt!.Value) => new EventList([view], null),
             { Rejection: { Reason: CommandError.Conflict, Field: "event" } } => default(Result<EventList>),
             { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,
             _ => new EventList([], null),

@@ -30,6 +30,13 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
 
     public static IEnumerable<HistoryEntry> In(SubscriptionEvent part) => part switch
     {
+        EventAccepted { IsFiltered: true } e =>
+        [
+            Queued(HistoryStep.Accepted, new(e.Number, e.EventId) { IsFiltered = true }, e.At, e.At, e.Payload) with
+            {
+                Place = EventPlace.Gone,
+            },
+        ],
         EventAccepted e => [Queued(HistoryStep.Accepted, new(e.Number, e.EventId), e.At, e.At, e.Payload)],
         DeliveredEventReplayed e => [Queued(HistoryStep.Replayed, new(e.Number, e.EventId), e.At, e.AcceptedAt, e.Payload)],
         ParkedEventReplayed e => [Queued(HistoryStep.Replayed, new(0, e.EventId), e.At, e.AcceptedAt, e.Payload)],

@@ -43,6 +43,10 @@ internal static class HistoryRecords
     public static IReadOnlyList<SubscriptionEvent> ReadParts(JournalRow row) =>
         ((SubscriptionEvent)JournalRecords.Table.Read(row.Message, row.Manifest)).Parts;
 
+    /// <summary>Returns the events that a filter left out, except for those that have been erased.</summary>
+    public static IEnumerable<EventAccepted> FilteredIn(IReadOnlyList<SubscriptionEvent> parts) =>
+        parts.OfType<EventAccepted>().Where(e => e.IsFiltered && !e.Payload.IsEmpty);
+
     public static IReadOnlyList<EventDelivered> ReadDeliveries(JournalRow row) =>
         ReadParts(row)[0] is EventsDelivered delivered ? delivered.Deliveries : [];
 }

@@ -10,7 +10,18 @@ internal sealed class ReplayProgress
 
     public int Queued { get; set; }
 
+    /// <summary>How many events the current filter has left out.</summary>
+    public int Filtered { get; set; }
+
     public DateTimeOffset? UncountedUntil { get; set; }
+
+    /// <summary>Says what the current filter left out of a replay; null if nothing.</summary>
+    public static string? DescribeFiltered(Replayed replayed) => replayed.Filtered switch
+    {
+        0 => null,
+        1 => "The current filter leaves out 1 event in this range.",
+        var count => $"The current filter leaves out {count:N0} events in this range.",
+    };
 
     /// <summary>Says what a replay left out; null if nothing expired.</summary>
     public static string? DescribeExpired(Replayed replayed)
@@ -43,9 +54,11 @@ internal sealed class ReplayProgress
         var reply = new Replayed(Queued, [])
         {
             Expired = _expired.Count,
+            Filtered = Filtered,
             UncountedUntil = UncountedUntil,
             HasMore = more is not null,
         };
-        return reply with { Detail = $"{DescribeExpired(reply)} {more}".Trim() is { Length: > 0 } detail ? detail : null };
+        var detail = string.Join(' ', new[] { DescribeExpired(reply), DescribeFiltered(reply), more }.OfType<string>());
+        return reply with { Detail = detail.Length > 0 ? detail : null };
     }
 }

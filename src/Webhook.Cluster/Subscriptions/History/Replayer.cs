@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Webhook.Cluster.Clustering;
+using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
@@ -8,7 +9,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>Replays events: parked events from the actor's state, delivered events from the journal.</summary>
+/// <summary>Replays events: parked events from the actor's state, delivered and filtered events from the journal.</summary>
 public sealed class Replayer(
     SubscriptionClient client, EventHistory history, DeliveryPolicy policy, NodeShutdown shutdown, TimeProvider clock,
     ILogger<Replayer> log)
@@ -31,7 +32,7 @@ public sealed class Replayer(
         client.AskAsync(new ReplayParkedEvents(id, null), cancellation);
 
     /// <summary>
-    /// Replays parked or delivered events by id or sequence number. Unknown events are listed in
+    /// Replays events by id or sequence number, whatever the filter says. Unknown events are listed in
     /// <see cref="Replayed.NotFound"/>. Nothing is replayed if the search for an event stops early.
     /// </summary>
     public async Task<Result<Replayed>> ByIdAsync(string id, IReadOnlyList<string> references, CancellationToken cancellation)
@@ -84,12 +85,10 @@ public sealed class Replayer(
     }
 
     /// <summary>
-    /// Replays the parked events that were accepted in a time range, and the events that were delivered in that range.
-    /// <paramref name="until"/> is exclusive. A slow replay returns the count so far, and continues in the background for as long
-    /// as this node runs.
+    /// Replays the events of a time range that pass the current filter. A slow replay returns the count so far, and continues in
+    /// the background for as long as this node runs.
     /// </summary>
-    public async Task<Result<Replayed>> BetweenAsync(
-        string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
+    public async Task<Result<Replayed>> BetweenAsync(string id, ReplayRange range, CancellationToken cancellation)
     {
         var progress = new ReplayProgress();
         if (_running.GetOrAdd(id, progress) is var other && !ReferenceEquals(other, progress))
@@ -102,12 +101,15 @@ public sealed class Replayer(
         var continuesInBackground = false;
         try
         {
-            // Cap the range at now, so that the replay does not pick up its own deliveries.
-            until = Earlier(until, clock.GetUtcNow());
-            var parked = await ReplayParkedAsync(id, since, until, progress, cancellation);
-            if (parked.IsRejected)
+            var selection = await SelectAsync(id, range, progress, cancellation);
+            if (selection.IsRejected)
             {
-                return parked.Rejection;
+                return selection.Rejection;
+            }
+
+            if (await ReplayParkedAsync(selection.Value, progress, cancellation) is { } rejection)
+            {
+                return rejection;
             }
 
             if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not { Value: { } start })
@@ -115,12 +117,12 @@ public sealed class Replayer(
                 return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
-            await FindExpiredAsync(id, start.Sequence, since, until, progress, cancellation);
+            await FindExpiredAsync(id, start.Sequence, selection.Value.Range, progress, cancellation);
             var delivered = Task.Run(
                 () =>
                     _sender.QueueAsync(
                         id,
-                        DistinctDeliveredAsync(id, start.Sequence, since, until, parked.Value, progress, shutdown.Begun),
+                        DistinctPastAsync(selection.Value, start, progress, shutdown.Begun),
                         start.Latest,
                         isBackground: true,
                         _ => progress.Queued++),
@@ -146,14 +148,13 @@ public sealed class Replayer(
     }
 
     /// <summary>Dry run of <see cref="BetweenAsync"/>: counts up to <see cref="MaxCount"/> events.</summary>
-    public async Task<Result<Replayed>> CountBetweenAsync(
-        string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
+    public async Task<Result<Replayed>> CountBetweenAsync(string id, ReplayRange range, CancellationToken cancellation)
     {
-        until = Earlier(until, clock.GetUtcNow());
-        var parked = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (parked.IsRejected)
+        var progress = new ReplayProgress();
+        var selection = await SelectAsync(id, range, progress, cancellation);
+        if (selection.IsRejected)
         {
-            return parked.Rejection;
+            return selection.Rejection;
         }
 
         var start = await client.AskAsync(new GetGenerationStart(id), cancellation);
@@ -162,9 +163,9 @@ public sealed class Replayer(
             return start.Rejection;
         }
 
-        var (first, progress) = (start.Value.Sequence, new ReplayProgress { Queued = parked.Value.Count });
-        await FindExpiredAsync(id, first, since, until, progress, cancellation);
-        await foreach (var _ in DistinctDeliveredAsync(id, first, since, until, parked.Value, progress, cancellation))
+        progress.Queued = selection.Value.Parked.Count;
+        await FindExpiredAsync(id, start.Value.Sequence, selection.Value.Range, progress, cancellation);
+        await foreach (var _ in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
         {
             if (++progress.Queued >= MaxCount)
             {
@@ -177,37 +178,75 @@ public sealed class Replayer(
 
     /// <summary>Notes the events of a range that retention has already removed.</summary>
     private async Task FindExpiredAsync(
-        string id, long start, DateTimeOffset since, DateTimeOffset until, ReplayProgress progress,
-        CancellationToken cancellation)
+        string id, long start, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
     {
         var expiredBefore = clock.GetUtcNow() - policy.Retention;
         await foreach (var eventId in
-            history.SummarizedBetweenAsync(id, start, since, until, expiredBefore, cancellation).Take(MaxCount))
+            history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation).Take(MaxCount))
         {
             progress.AddExpired(eventId);
         }
 
-        if (since < expiredBefore && !await history.ReachesBackToAsync(id, start, since, cancellation))
+        if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start, range.Since, cancellation))
         {
-            progress.UncountedUntil = Earlier(until, expiredBefore);
+            progress.UncountedUntil = Earlier(range.Until, expiredBefore);
         }
     }
 
     private static DateTimeOffset Earlier(DateTimeOffset a, DateTimeOffset b) => a < b ? a : b;
 
-    private async Task<Result<HashSet<string>>> ReplayParkedAsync(
-        string id, DateTimeOffset since, DateTimeOffset until, ReplayProgress progress, CancellationToken cancellation)
+    /// <summary>Reads what the subscription knows about a range: its filter, and the parked events that pass it.</summary>
+    private async Task<Result<Selection>> SelectAsync(
+        string id, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
     {
-        var parked = await ParkedBetweenAsync(id, since, until, cancellation);
-        if (parked.IsRejected)
+        var view = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (view.IsRejected)
         {
-            return parked;
+            return view.Rejection;
         }
 
-        // Send the command even for an empty list, because a replay ends a suspension.
-        foreach (var ids in parked.Value.Count == 0 ? [[]] : parked.Value.Chunk(ParkedBatchSize))
+        // Cap the range at now, so that the replay does not pick up its own deliveries.
+        var selection = new Selection(id, range with { Until = Earlier(range.Until, clock.GetUtcNow()) }, view.Value.Filter);
+        if (range.OnlyFiltered)
         {
-            var reply = await client.AskAsync(new ReplayParkedEvents(id, ids), cancellation);
+            return selection;
+        }
+
+        var parked = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
+        if (parked.IsRejected)
+        {
+            return parked.Rejection;
+        }
+
+        foreach (var eventId in parked.Value.Events.Where(e => selection.Range.Includes(e.AcceptedAt)).Select(e => e.EventId))
+        {
+            var found = selection.Filter is null ? null : await client.AskAsync(new GetEvent(id, eventId), cancellation);
+            if (found?.Rejection is { } rejection)
+            {
+                return rejection;
+            }
+
+            selection.Seen.Add(eventId);
+            if (found?.Value is { } e && selection.LeavesOut(eventId, e.Payload))
+            {
+                progress.Filtered++;
+            }
+            else
+            {
+                selection.Parked.Add(eventId);
+            }
+        }
+
+        return selection;
+    }
+
+    private async Task<CommandRejected?> ReplayParkedAsync(
+        Selection selection, ReplayProgress progress, CancellationToken cancellation)
+    {
+        // Send the command even for an empty list, because a replay ends a suspension.
+        foreach (var ids in selection.Parked.Count == 0 ? [[]] : selection.Parked.Chunk(ParkedBatchSize))
+        {
+            var reply = await client.AskAsync(new ReplayParkedEvents(selection.Id, ids), cancellation);
             if (reply.IsRejected)
             {
                 return reply.Rejection;
@@ -216,39 +255,32 @@ public sealed class Replayer(
             progress.Queued += reply.Value.Queued;
         }
 
-        return parked;
+        return null;
     }
 
-    private async Task<Result<HashSet<string>>> ParkedBetweenAsync(
-        string id, DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation)
-    {
-        var reply = await client.GetHeldEventsAsync(new GetHeldEvents(id, Parked: true, After: 0, int.MaxValue), cancellation);
-        return reply.Map(held =>
-            held.Events.Where(e => e.AcceptedAt >= since && e.AcceptedAt < until).Select(e => e.EventId).ToHashSet());
-    }
-
-    /// <summary>Returns each event delivered in the range once, except for expired and parked events.</summary>
-    private async IAsyncEnumerable<EventAccepted> DistinctDeliveredAsync(
-        string id,
-        long start,
-        DateTimeOffset since,
-        DateTimeOffset until,
-        IReadOnlyCollection<string> parked,
-        ReplayProgress progress,
+    /// <summary>Returns each delivered or filtered event once, unless it has expired, is parked or fails the filter.</summary>
+    private async IAsyncEnumerable<EventAccepted> DistinctPastAsync(
+        Selection selection, GenerationStart start, ReplayProgress progress,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var seen = new HashSet<string>(parked, StringComparer.Ordinal);
-        await foreach (var delivered in history.DeliveredBetweenAsync(id, start, since, until, cancellation))
+        await foreach (var e in history.ReplayableAsync(selection.Id, start, selection.Range, cancellation))
         {
-            if (delivered.Payload.IsEmpty)
+            if (e.Payload.IsEmpty)
             {
-                progress.AddExpired(delivered.EventId);
+                progress.AddExpired(e.EventId);
             }
-            else if (seen.Add(delivered.EventId))
+            else if (selection.Seen.Add(e.EventId))
             {
                 // An earlier replay has kept this event's payload, although its first delivery has expired.
-                progress.RemoveExpired(delivered.EventId);
-                yield return delivered;
+                progress.RemoveExpired(e.EventId);
+                if (selection.LeavesOut(e.EventId, e.Payload))
+                {
+                    progress.Filtered++;
+                }
+                else
+                {
+                    yield return e;
+                }
             }
         }
     }
@@ -282,5 +314,17 @@ public sealed class Replayer(
                 "Subscription {Id}: time range replay stopped after {Events} events; repeat it to queue the rest: {Fault}",
                 id, progress.Queued, error);
         }
+    }
+
+    private sealed record Selection(string Id, ReplayRange Range, string? Filter)
+    {
+        /// <summary>The parked events to replay.</summary>
+        public List<string> Parked { get; } = [];
+
+        /// <summary>The events that have been selected or left out.</summary>
+        public HashSet<string> Seen { get; } = new(StringComparer.Ordinal);
+
+        public bool LeavesOut(string eventId, ReadOnlyMemory<byte> payload) =>
+            Filter is not null && PayloadFilter.Evaluate(Filter, payload, eventId, Id).LeavesOut;
     }
 }

@@ -65,7 +65,8 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
         else
         {
             MarkInRange(number, acceptedAt);
-            if (entry.Outcome is { } outcome)
+            // A filtered event that has been replayed is queued or parked until it is delivered.
+            if (entry.Outcome is { } outcome && (entry.DeliveredAt is not null || !scope.Held.ContainsKey(number)))
             {
                 return new StatementLine(entry, outcome);
             }
@@ -91,7 +92,7 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
             {
                 MarkInRange(e.Number, summary.AcceptedAt!.Value);
                 known = _open[e.Number] = known?.With(summary) ?? summary;
-                held.Add(new StatementLine(known, known.Outcome ?? e.State));
+                held.Add(new StatementLine(known, known.DeliveredAt is null ? e.State : EventFilter.Delivered));
             }
         }
 

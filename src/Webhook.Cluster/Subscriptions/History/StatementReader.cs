@@ -83,7 +83,7 @@ public sealed class StatementReader(
 
 /// <summary>One event in a delivery statement.</summary>
 /// <param name="Event">The sequence number, id and times.</param>
-/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c> or <see cref="Removed"/>.</param>
+/// <param name="State"><c>delivered</c>, <c>undelivered</c>, <c>parked</c>, <c>filtered</c> or <see cref="Removed"/>.</param>
 public sealed record StatementLine(EventSummary Event, string State)
 {
     /// <summary>Dropped, erased, expired after a cancellation, or lost in a database failover.</summary>

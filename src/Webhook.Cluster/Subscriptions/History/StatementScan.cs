@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Domain.Verification;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 
 namespace Webhook.Cluster.Subscriptions.History;
@@ -37,7 +39,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         await foreach (var row in RecordsAsync(scope.CreationRecord, first - 1, descending: true, cancellation))
         {
             var (at, events) = RecordSummaries.From(row, withLearners: false);
-            var hasDeliveries = row.Manifest == JournalRecords.EventsDelivered || events.Any(e => e.DeliveredAt is not null);
+            var hasDeliveries = row.Manifest == JournalRecords.EventsDelivered || events.Any(e => e.Outcome is not null);
             if (events.Any(e => e.AcceptedAt >= scope.Since || e.DeliveredAt >= scope.Since))
             {
                 first = row.SequenceNumber;
@@ -77,7 +79,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     }
 
     /// <summary>
-    /// Streams the lines: delivered events in delivery order, then removed events, then queued and parked events.
+    /// Streams the lines: delivered and filtered events as they ended, then removed events, then queued and parked events.
     /// </summary>
     public async IAsyncEnumerable<StatementLine> ReadAsync(long first, [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -94,13 +96,20 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         var erased = await history.DroppedAsync(Id, first, cancellation);
         var (last, recordsAfter) = (first, 0);
         HashSet<long>? awaited = null;
+        Dictionary<long, DateTimeOffset>? replayed = null;
         await foreach (var row in RecordsAsync(first, long.MaxValue, descending: false, cancellation))
         {
             last = row.SequenceNumber;
             var record = RecordSummaries.From(row, erased, withLearners: false);
+            if (replayed is null && record.Events.Any(IsFilteredInRange))
+            {
+                replayed = await FindDeliveriesOfFilteredAsync(row.SequenceNumber, cancellation);
+            }
+
             foreach (var entry in record.Events)
             {
-                if (builder.Add(entry) is { } line)
+                var isReplayed = entry.Outcome == EventFilter.Filtered && replayed?.ContainsKey(entry.Number) == true;
+                if (builder.Add(isReplayed ? entry.Delivered(replayed![entry.Number]) : entry) is { } line)
                 {
                     awaited?.Remove(entry.Number);
                     yield return line;
@@ -143,6 +152,34 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         }
     }
 
+    private bool IsFilteredInRange(EventSummary e) =>
+        e.Outcome == EventFilter.Filtered && e.AcceptedAt >= scope.Since && e.AcceptedAt < scope.Until;
+
+    /// <summary>
+    /// Finds when replays delivered the range's filtered events, by sequence number. Reading ahead lets their lines be streamed;
+    /// otherwise every filtered event would stay in memory until the end of the journal.
+    /// </summary>
+    private async Task<Dictionary<long, DateTimeOffset>> FindDeliveriesOfFilteredAsync(long from, CancellationToken cancellation)
+    {
+        var (filtered, deliveries) = (new NumberSet(), new Dictionary<long, DateTimeOffset>());
+        await foreach (var row in RecordsAsync(from, long.MaxValue, descending: false, cancellation))
+        {
+            foreach (var e in RecordSummaries.From(row, withLearners: false).Events)
+            {
+                if (IsFilteredInRange(e))
+                {
+                    filtered.Add(e.Number);
+                }
+                else if (e.DeliveredAt is { } at && filtered.Contains(e.Number))
+                {
+                    deliveries.TryAdd(e.Number, at);
+                }
+            }
+        }
+
+        return deliveries;
+    }
+
     /// <summary>
     /// Returns the undelivered lines for which a later record may contain a delivery. For a queued or parked event, that is
     /// possible only if the event was replayed.
@@ -150,7 +187,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     private async Task<HashSet<long>> MayBeDeliveredLaterAsync(
         List<StatementLine> lines, long first, CancellationToken cancellation)
     {
-        var numbers = lines.Where(line => line.Event.Outcome is null).Select(line => line.Event.Number).ToHashSet();
+        var numbers = lines.Where(line => line.Event.DeliveredAt is null).Select(line => line.Event.Number).ToHashSet();
         var neverReplayed = scope.Held.Values.Where(e => numbers.Contains(e.Number))
             .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
         if (neverReplayed.Count > 0)

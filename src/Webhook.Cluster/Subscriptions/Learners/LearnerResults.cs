@@ -30,6 +30,9 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
                     EventFilter.Delivered,
                     EventReasons.Delivered(attempt is { Problem: null } ? attempt.Status : null, trail.PayloadRecord > 0),
                     trail.PayloadRecord >= start ? path : SubscriptionPath),
+                (_, EventFilter.Filtered) => (
+                    EventFilter.Filtered, EventReasons.Filtered(hasPayload: trail.PayloadRecord > 0),
+                    trail.PayloadRecord >= start ? path : SubscriptionPath),
                 _ when checkedUntil > 0 && trail.PayloadRecord <= checkedUntil =>
                     (EventStates.Removed, EventReasons.Removed, AuditPath),
                 _ => (EventStates.Unknown, EventReasons.Unknown, path),

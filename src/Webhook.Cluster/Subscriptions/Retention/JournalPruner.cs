@@ -150,7 +150,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             .ToListAsync();
         return rows.ConvertAll(r =>
             new RecordHeader(
-                r.SequenceNumber, r.Created, r.Manifest == JournalRecords.EventsSummarized && r.Created >= summariesBefore));
+                r.SequenceNumber, r.Created, JournalRecords.Summaries.Contains(r.Manifest) && r.Created >= summariesBefore));
     }
 
     private static async Task DeleteAsync(
@@ -199,10 +199,11 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     private static async Task StoreAsync(DataConnection connection, string subscriptionId, StoredSummary summary)
     {
         var (created, message) = (summary.Record.At.UtcTicks, JournalRecords.Table.Write(summary.Record));
+        var manifest = JournalRecords.Table.ManifestOf(summary.Record);
         var updated = await JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == summary.Position)
             // Update the timestamp too, because the summary may reuse the row of an older, emptied record.
             .Set(r => r.Created, created)
-            .Set(r => r.Manifest, JournalRecords.EventsSummarized)
+            .Set(r => r.Manifest, manifest)
             .Set(r => r.Message, message)
             .UpdateAsync();
         if (updated == 0)
@@ -214,7 +215,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                     SequenceNumber = summary.Position,
                     Created = created,
                     Message = message,
-                    Manifest = JournalRecords.EventsSummarized,
+                    Manifest = manifest,
                     Identifier = JournalSerializer.Number,
                     Writer = nameof(JournalPruner),
                 });

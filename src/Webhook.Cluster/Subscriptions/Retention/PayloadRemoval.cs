@@ -62,12 +62,16 @@ internal static class PayloadRemoval
             var remaining => remaining,
         };
 
-    /// <summary>Keeps only the sequence number and the time, which place the event in a delivery statement.</summary>
+    /// <summary>Keeps only what places the event in a delivery statement.</summary>
     private static EventAccepted? TombstoneOf(EventAccepted accepted) => accepted switch
     {
         { Number: 0 } => null,
         { EventId: "" } => accepted,
-        _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty) { Number = accepted.Number },
+        _ => new EventAccepted("", accepted.At, ReadOnlyMemory<byte>.Empty)
+        {
+            Number = accepted.Number,
+            IsFiltered = accepted.IsFiltered,
+        },
     };
 
     private static bool HasErasedResponse(AttemptRecord attempt, Func<EventKey, bool> isErased) =>

@@ -46,7 +46,7 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
         await using var connection = database.Connect();
         var page = await connection.GetTable<JournalRecord>()
             .Where(r => r.PersistenceId.CompareTo(after) > 0)
-            .Where(r => r.Manifest != JournalRecords.EventsSummarized || r.Created < summariesBefore)
+            .Where(r => !JournalRecords.Summaries.Contains(r.Manifest) || r.Created < summariesBefore)
             .OrderBy(r => r.PersistenceId)
             .ThenBy(r => r.SequenceNumber)
             .Take(RowsPerQuery)

@@ -255,6 +255,21 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void Filtered_events_are_written_under_manifests_that_version_070_does_not_read()
+    {
+        var filtered = new EventAccepted("event-1", At, Payload) { Number = 7, IsFiltered = true };
+        object[] records =
+        [
+            filtered,
+            new EventsAccepted(null, [filtered, new EventAccepted("event-2", At, Payload) { Number = 8 }]),
+            new EventsSummarized([new EventSummary(7, "event-1") { AcceptedAt = At, IsFiltered = true }, new EventSummary(8, "event-2") { DeliveredAt = At }], At),
+        ];
+        Assert.Equal(["ea5", "ea6", "es2"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record));
+        GoldenFile.Check(JournalRecords.Table, "journal", new SubscriptionSnapshot(Full() with { Filtered = 3 }, []), "filtered");
+    }
+
+    [Fact]
     public void The_kind_of_an_error_is_kept_beside_its_text_and_may_be_one_of_a_newer_node()
     {
         var unresolved = Attempt with { Status = null, Error = "The host name could not be resolved.", ErrorKind = ErrorKind.UnknownHost };

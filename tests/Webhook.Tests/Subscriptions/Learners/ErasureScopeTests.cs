@@ -94,7 +94,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         await journal.DeleteDiscardedAsync();
 
         var replayable = await new EventHistory(new JournalReader(database))
-            .DeliveredBetweenAsync("a", 1, SimulatedJournal.Start, journal.Now.AddHours(1), CancellationToken.None).ToListAsync();
+            .ReplayableAsync("a", new(1), new(SimulatedJournal.Start, journal.Now.AddHours(1)), CancellationToken.None).ToListAsync();
         Assert.Equal(Payload($"learner-{3 - erased}"), Encoding.UTF8.GetString(Assert.Single(replayable).Payload.Span));
         await AssertStatementAsync();
         journal.Now += TimeSpan.FromDays(5);

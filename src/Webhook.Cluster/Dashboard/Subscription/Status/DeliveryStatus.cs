@@ -166,6 +166,12 @@ public sealed record DeliveryStatus(
                 Remedy.Replay, kind),
             { Phase: Phase.Delivering } => new(
                 "good", "Delivering events", "Events are delivered oldest first.", null, Remedy.None),
+            { Delivered: 0, Filtered: > 0, Filter: not null } => new(
+                "info", "All events were filtered", "The filter has left out every event so far. Check that it is correct.",
+                "Filtered events can be replayed for a few days.", Remedy.None),
+            { Delivered: > 0, Filter: not null } => new(
+                "good", "All matching events delivered", "A filter is set, so only the events that pass it are delivered.", null,
+                Remedy.None),
             { Delivered: 0 } => new(
                 "info", "Ready for the first event", "Send a test to check your endpoint.",
                 "Events are delivered as soon as they arrive.", Remedy.SendTest),

@@ -1,0 +1,118 @@
+using System.Globalization;
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Webhook.Domain;
+
+namespace Webhook.Cluster.Dashboard.Subscription;
+
+internal enum FilterKind
+{
+    All,
+    Passed,
+    MinimumScore,
+    Lessons,
+    Expression,
+}
+
+/// <summary>The filter dialog's choices. Only the expression is stored, so the choices are recognized from its text.</summary>
+internal sealed partial class FilterForm
+{
+    private const string PassedExpression = "score_percent >= lesson.retake_score";
+
+    public FilterKind Kind { get; set; }
+
+    public string Score { get; set; } = "80";
+
+    /// <summary>Lesson ids, separated by commas, semicolons, tabs or line breaks.</summary>
+    public string Lessons { get; set; } = "";
+
+    public string Custom { get; set; } = "";
+
+    public IReadOnlyList<string> LessonIds =>
+    [
+        .. Lessons.Split([',', ';', '\t', '\r', '\n']).Select(InvisibleCharacters.Trim).Where(id => id.Length > 0)
+            .Distinct(StringComparer.Ordinal),
+    ];
+
+    /// <summary>What the user must still enter; null if <see cref="Expression"/> is complete.</summary>
+    public string? Problem => Kind switch
+    {
+        FilterKind.MinimumScore when ParseScore() is null => "Enter a score from 0 to 100.",
+        FilterKind.Lessons when LessonIds.Count == 0 => "Enter at least one lesson ID.",
+        FilterKind.Expression when string.IsNullOrWhiteSpace(Custom) => "Enter a condition.",
+        _ => null,
+    };
+
+    /// <summary>Empty for no filter.</summary>
+    public string Expression => Problem is not null ? "" : Kind switch
+    {
+        FilterKind.Passed => PassedExpression,
+        FilterKind.MinimumScore => string.Create(CultureInfo.InvariantCulture, $"score_percent >= `{ParseScore()}`"),
+        // The default encoder escapes backticks, which would end the literal.
+        FilterKind.Lessons => $"contains(`{JsonSerializer.Serialize(LessonIds)}`, lesson.id)",
+        FilterKind.Expression => InvisibleCharacters.Trim(Custom),
+        _ => "",
+    };
+
+    public string Summary => Kind switch
+    {
+        FilterKind.Passed => "Passed and unscored lessons",
+        FilterKind.MinimumScore => $"Score of at least {Score}%, or no score",
+        FilterKind.Lessons => $"{(LessonIds.Count == 1 ? "Lesson" : "Lessons")} {string.Join(", ", LessonIds)}",
+        FilterKind.Expression => Custom,
+        _ => "None (all lessons)",
+    };
+
+    [GeneratedRegex("^score_percent >= `(.+)`$")]
+    private static partial Regex ScorePattern { get; }
+
+    [GeneratedRegex(@"^contains\(`(\[.+\])`, lesson\.id\)$")]
+    private static partial Regex LessonsPattern { get; }
+
+    /// <summary>Selects the choice that produces exactly this expression, so that saving again never changes a filter.</summary>
+    public static FilterForm Parse(string? expression)
+    {
+        expression ??= "";
+        FilterForm[] choices =
+        [
+            new(),
+            new() { Kind = FilterKind.Passed },
+            new() { Kind = FilterKind.MinimumScore, Score = ScorePattern.Match(expression).Groups[1].Value },
+            new() { Kind = FilterKind.Lessons, Lessons = ReadLessons(expression) },
+        ];
+        return Array.Find(choices, form => form.Expression == expression)
+            ?? new FilterForm { Kind = FilterKind.Expression, Custom = expression };
+    }
+
+    /// <summary>Switches to another choice. A custom expression starts from the previous choice.</summary>
+    public void Select(FilterKind kind)
+    {
+        Custom = kind == FilterKind.Expression && Custom.Length == 0 ? Expression : Custom;
+        Kind = kind;
+    }
+
+    public void SetLesson(string id, bool isSelected) =>
+        Lessons = string.Join(", ", isSelected ? LessonIds.Union([id]) : LessonIds.Except([id]));
+
+    private static string ReadLessons(string expression)
+    {
+        try
+        {
+            return LessonsPattern.Match(expression) is { Success: true } list
+                ? string.Join(", ", JsonSerializer.Deserialize<string[]>(list.Groups[1].Value)!)
+                : "";
+        }
+        catch (JsonException)
+        {
+            return "";
+        }
+    }
+
+    private decimal? ParseScore() =>
+        decimal.TryParse(
+            Score.Trim().TrimEnd('%', ' ').Replace(',', '.'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture,
+            out var score)
+        && score <= 100
+            ? score
+            : null;
+}

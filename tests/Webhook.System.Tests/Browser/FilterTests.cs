@@ -1,0 +1,49 @@
+using Microsoft.Playwright;
+using Webhook.Messages;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+[Collection(nameof(Browsers))]
+public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : OnCluster(cluster, chromium)
+{
+    [Fact]
+    public async Task Customer_sets_a_wrong_filter_corrects_it_and_recovers_the_missed_events()
+    {
+        await Customers.CreateAsync("picky-1", Endpoint.UrlOf("ok"), events: 2);
+        await Window.Page.GotoAsync(await Customers.LinkAsync("picky-1"));
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.OpenDialogAsync("Edit filter");
+        await Window.SaysAsync("2 of the last 2 events would be sent");
+        await Window.Labelled("Events that meet a condition").CheckAsync();
+        await Window.Labelled("Condition").FillAsync("score_percent");
+        await Window.SaysAsync("not true or false");
+        await Window.Labelled("Condition").FillAsync("points > `3`");
+        await Window.SaysAsync("gives null for 2 events");
+        await Window.Labelled("Selected lessons").CheckAsync();
+        await Window.Labelled("Lesson IDs").FillAsync("100");
+        await Window.SaysAsync("leaves out every recent event");
+        await Window.AssertAccessibleAsync();
+        await Window.ShootAsync("Filter", isWhole: false);
+        await Window.LeaveDialogAsync("Save");
+        await Window.SaysAsync("Lesson 100");
+
+        await Customers.SendAsync("picky-1", "missed-1", new User("7", "Ann <b>Archer</b>", "ann@example.com"));
+        await Customers.SendAsync("picky-1", "missed-2");
+        await Window.By(AriaRole.Link, "2 events").ClickAsync();
+        await Expect(Window.By(AriaRole.Table, "Events").GetByText("Filtered", new() { Exact = true })).ToHaveCountAsync(2);
+        await Window.ShootAsync("Filtered");
+
+        await Window.OpenDialogAsync("Edit filter");
+        await Expect(Window.Labelled("Lesson IDs")).ToHaveValueAsync("100");
+        await Window.Labelled("Lessons with a minimum score").CheckAsync();
+        await Window.SaysAsync("Lessons without a score are still sent");
+        await Window.SaysAsync("4 of the last 4 events would be sent");
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.SaysAsync("left out 2 events");
+        await Window.LeaveDialogAsync("Replay 2 events");
+        await Customers.UntilAsync("picky-1", v => v.GetProperty("delivered").GetInt64() == 4, "only the missed events are delivered");
+        await Window.SaysAsync("All matching events delivered");
+        Window.AssertQuiet();
+    }
+}

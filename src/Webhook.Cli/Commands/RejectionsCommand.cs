@@ -9,11 +9,12 @@ internal static class RejectionsCommand
     {
         var id = ApiPath.SubscriptionArgument();
         var limit = new Option<int>("--limit") { Description = "Maximum number of results", DefaultValueFactory = _ => 100 };
-        var command = new Command("rejections", "List the latest events that the cluster rejected") { id, limit };
+        var unresolved = new Option<bool?>("--unresolved") { Description = "Only events that count toward the warning" };
+        var command = new Command("rejections", "List the latest events that the cluster rejected") { id, limit, unresolved };
         command.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             api => api.GetAsync(
-                $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}/rejections{ApiPath.Query(parsed, limit)}"),
+                $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}/rejections{ApiPath.Query(parsed, limit, unresolved)}"),
             ConsoleOutput.Rejections));
         return command;
     }

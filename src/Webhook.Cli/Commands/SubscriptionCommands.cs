@@ -20,6 +20,7 @@ internal static class SubscriptionCommands
         ActionCommand("resume", "Resume delivery now and reset the retry count"),
         Replay(), Test(), Secret(), Preview(), Link(), Unlink(), ContactCommands.Show(), ContactCommands.Verify(),
         RejectionsCommand.Create(),
+        ResolveCommand.Create(),
         CheckCommand.Create(),
         ImportCommand.Create(),
         ExportCommand.Create(),

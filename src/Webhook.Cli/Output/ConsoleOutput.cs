@@ -39,6 +39,16 @@ internal static class ConsoleOutput
         {
             var latest = FormatValue("latest_at", rejected.GetProperty("latest_at"));
             fields.Add(("rejected", $"{CountRejected(rejected)}, latest {latest}: {Column(rejected, "detail")}"));
+            if (rejected.TryGetProperty("first_at", out var first))
+            {
+                var last = rejected.GetProperty("latest_at").GetDateTimeOffset().AddSeconds(1);
+                fields.Add(("resend", $"from {Utc(first.GetDateTimeOffset())} to {Utc(last)}"));
+            }
+
+            if (rejected.TryGetProperty("untracked", out var untracked) && untracked.GetInt32() > 0)
+            {
+                fields.Add(("untracked", $"{untracked}; after resending, run `webhook subscription resolve`"));
+            }
         }
 
         if (subscription.TryGetProperty("oauth", out var client))
@@ -115,8 +125,9 @@ internal static class ConsoleOutput
             && page.GetProperty("next").ValueKind == JsonValueKind.Null)
         {
             Note(
-                "No event matches these filters. Rejections are found only with --state all, by event id, learner id or full "
-                    + "email address. `webhook learner find` also searches expired and dropped events, and lists other causes.");
+                "No event matches these filters. Rejections are found only with --state all, by event id, lesson, learner id "
+                    + "or full email address. `webhook learner find` also searches expired and dropped events, and lists other "
+                    + "causes.");
         }
     }
 
@@ -173,7 +184,9 @@ internal static class ConsoleOutput
     }
 
     public static void Rejections(JsonElement list) =>
-        Rows([.. list.GetProperty("rejections").EnumerateArray()], "at", "event_id", "reason", "detail", "accepted_later");
+        Rows(
+            [.. list.GetProperty("rejections").EnumerateArray()], "at", "event_id", "reason", "detail", "accepted_later",
+            "resolved", "lesson");
 
     public static void AuditList(JsonElement page)
     {

@@ -20,6 +20,8 @@ internal static class HelpExamples
         "webhook subscription show acme",
         "webhook subscription attempts acme --follow",
         "webhook subscription rejections acme",
+        "webhook subscription resolve acme --event attempt-17",
+        "webhook subscription resolve --all-subscriptions --until 2h",
         "webhook subscription cancel acme",
         "webhook subscription pause acme",
         "webhook subscription resume acme",

@@ -218,7 +218,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             _services.Admission.Release();
             _services.Receipts.Record(receipt);
-            message = receipt is Rejected rejected ? rejected with { Learner = null } : receipt;
+            message = receipt is Rejected rejected ? rejected with { Learner = null, Lesson = null } : receipt;
         }
 
         var traced = replyTo as TracedSender;

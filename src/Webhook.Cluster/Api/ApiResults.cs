@@ -1,10 +1,12 @@
 using System.Security.Claims;
 using Webhook.Cluster.Api.Events;
 using Webhook.Cluster.Mail;
+using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Learners;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 
@@ -31,6 +33,10 @@ internal static class ApiResults
     public static IResult From(Result<EventsCompared> result) => Ok(result);
 
     public static IResult From(Result<EventsDropped> result) => Ok(result);
+
+    public static IResult From(Result<RejectionsResolved> result) => Ok(result);
+
+    public static IResult From(Result<AllRejectionsResolved> result) => Ok(result);
 
     public static IResult From(Result<Replayed> result) => Ok(result);
 

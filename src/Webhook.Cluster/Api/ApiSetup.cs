@@ -57,9 +57,9 @@ public static class ApiSetup
         LinkEndpoint.Map(subscriptions);
         ContactEndpoints.Map(subscriptions);
         EventEndpoints.Map(subscriptions);
-        RejectionsEndpoint.Map(subscriptions);
         StatementEndpoint.Map(subscriptions);
         EventBatchEndpoint.Map(api);
+        RejectionEndpoints.Map(subscriptions, api);
         LearnerEndpoints.Map(api);
         ExportEndpoint.Map(api.MapGroup("/export"));
         AuditEndpoint.Map(api.MapGroup("/audit"));

@@ -40,6 +40,9 @@ internal static class ReaderView
     public static SubscriptionListRow Filter(SubscriptionListRow row, ClaimsPrincipal user) =>
         Policies.CanViewAll(user) ? row : row with { LastError = ErrorSummary.From(row.LastError) };
 
+    public static RejectedEvent Filter(RejectedEvent rejected, ClaimsPrincipal user) =>
+        Policies.CanViewAll(user) ? rejected : rejected with { Lesson = null };
+
     public static AttemptList Filter(AttemptList list, ClaimsPrincipal user) =>
         Policies.CanViewAll(user) ? list : new AttemptList([.. list.Attempts.Select(attempt => attempt.WithoutResponse())]);
 

@@ -22,6 +22,7 @@ internal sealed class DatabaseRepair(
     private static readonly (TableDefinition Table, string Column)[] SubscriptionRows =
     [
         (SubscriptionListTable.Definition, "id"),
+        (RejectionCounts.Definition, "subscription"),
         (RejectionTable.Definition, "subscription"),
         (ContactTable.Definition, "id"),
         (CustomerOutageTable.Definition, "id"),

@@ -83,11 +83,11 @@ public static class HealthSetup
     private static HealthCheckResult Memory(MemoryBudget memory) =>
         memory.IsUsedUp
             ? HealthCheckResult.Unhealthy(
-                "Queued events have used up the memory budget; all new events are rejected as Overloaded.")
+                "Queued events have used up the memory budget; all new events are rejected, and senders are asked to retry.")
         : memory.IsScarce
             ? HealthCheckResult.Degraded(
                 "Queued events are using over half of the memory budget; new events for subscriptions with a large backlog "
-                    + "are rejected as Overloaded.")
+                    + "are rejected, and senders are asked to retry.")
         : HealthCheckResult.Healthy();
 
     private static void Map(IEndpointRouteBuilder routes, string tag) =>

@@ -25,6 +25,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
         SubscriptionListTable.Definition,
         SharedTotals.Definition,
         RejectionTable.Definition,
+        RejectionCounts.Definition,
         HashKeys.Definition,
         MemberTable.Definition,
         SweepTable.Definition,

@@ -116,7 +116,7 @@ internal static class ServiceSetup
             .AddSingleton<LearnerScan>().AddSingleton<LearnerFinder>().AddSingleton<LearnerErasure>()
             .AddSingleton<RefusedEvents>().AddSingleton<RecentEvents>().AddSingleton<StatementReader>()
             .AddSingleton<OperationRunner>().AddSingleton<SubscriptionOperations>().AddSingleton<EventOperations>()
-            .AddSingleton<CustomerOperations>().AddSingleton<ClusterOperations>()
+            .AddSingleton<CustomerOperations>().AddSingleton<ClusterOperations>().AddSingleton<RejectionOperations>()
             .AddHostedService<SubscriptionListBackfill>().AddHostedService<SubscriptionListGauges>();
 
     /// <summary>
@@ -160,7 +160,7 @@ internal static class ServiceSetup
     public static void AddWebhookSweeps(this IServiceCollection services, WebhookOptions options)
     {
         services.AddSingleton<RetentionSweep>().AddSingleton<OverdueSearch>().AddHostedService<WakeSweep>()
-            .AddHostedService<FailoverRepair>().AddHostedService<RejectionResolver>();
+            .AddHostedService<FailoverRepair>().AddHostedService<RejectionResolver>().AddHostedService<RejectionReconciler>();
         if (!options.Delivery.Enabled)
         {
             return;

@@ -126,7 +126,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
 
         if (view.Rejected is { } rejected)
         {
-            yield return $"{rejected.Describe()} and never queued. Contact support to have rejected events sent again.";
+            yield return $"{rejected.Describe()} {rejected.DescribePeriod()}. Rejected events are never queued; contact support "
+                + "to have them sent again.";
         }
     }
 

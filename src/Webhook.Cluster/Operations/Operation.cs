@@ -30,6 +30,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Check = new("check", Policies.Troubleshoot);
     public static readonly Operation Replay = new("replay", Policies.Troubleshoot);
     public static readonly Operation Drop = new("drop", Policies.Operate) { AllowsCancelled = true };
+    public static readonly Operation ResolveRejections = new("resolve rejections", Policies.Operate);
 
     public static readonly Operation CreateLink = new("new link", Policies.Operate);
     public static readonly Operation RevokeLinks = new("revoke links", Policies.Operate);

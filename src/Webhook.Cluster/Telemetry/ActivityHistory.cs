@@ -101,6 +101,7 @@ public sealed class ActivityHistory : BackgroundService
         NodeActivity? activity = instrument.Name switch
         {
             "webhook.events.accepted" => NodeActivity.Accepted,
+            "webhook.events.rejected.final" => NodeActivity.Rejected,
             "webhook.attempts" => NodeActivity.Delivered,
             "webhook.attempt.lateness" => NodeActivity.Late,
             "webhook.journal.failures" => NodeActivity.JournalFailures,
@@ -116,6 +117,12 @@ public sealed class ActivityHistory : BackgroundService
 
     private void Add(NodeActivity activity, long count, ReadOnlySpan<KeyValuePair<string, object?>> tags)
     {
+        // Customers without a webhook cause these all day.
+        if (activity == NodeActivity.Rejected && tags is [{ Value: "no_subscription" }, ..])
+        {
+            return;
+        }
+
         if (activity == NodeActivity.Delivered && tags is not [{ Value: "delivered" }, ..])
         {
             activity = NodeActivity.Failed;
@@ -133,4 +140,5 @@ internal enum NodeActivity
     Failed,
     Late,
     JournalFailures,
+    Rejected,
 }

@@ -72,7 +72,12 @@ public sealed partial class RejectionLog(Action<string, RejectedEvent> store, Ti
             if (receipt.Reason != RejectReason.Overloaded)
             {
                 var learner = receipt.Learner ?? RejectedLearner.Read(payload);
-                store(receipt.SubscriptionId, rejected with { Learner = new LearnerKey(learner?.Email, learner?.Id) });
+                var lesson = receipt.Lesson ?? RejectedLesson.Read(payload);
+                store(receipt.SubscriptionId, rejected with
+                {
+                    Learner = new LearnerKey(learner?.Email, learner?.Id),
+                    Lesson = lesson is null ? null : new LessonSummary(lesson.Id ?? "", lesson.Title ?? ""),
+                });
             }
         }
     }

@@ -23,8 +23,9 @@ internal static class EventReasons
         + (hasPayload ? "" : " Its payload has expired, so it cannot be replayed.");
 
     public static string Rejected(RejectedEvent rejected) =>
-        $"Rejected as {rejected.Reason}. {rejected.Detail}" + rejected switch
+        rejected.Detail + rejected switch
         {
+            { Resolved: true } => " An operator marked the rejection as resolved.",
             { Reason: RejectReason.Conflict } => " A different event needs its own id.",
             { AcceptedLater: true } => " An event with this id was accepted later.",
             { Retryable: true } => "",

@@ -117,5 +117,5 @@ internal static class AcceptanceRules
         new([], new CommandReply.Direct(Rejection(command, reason, detail)));
 
     private static Rejected Rejection(AcceptEvent command, RejectReason reason, string detail) =>
-        new Rejected(command.SubscriptionId, command.EventId, reason, null, detail).WithLearnerOf(command.Payload);
+        new Rejected(command.SubscriptionId, command.EventId, reason, null, detail).WithDetailsOf(command.Payload);
 }

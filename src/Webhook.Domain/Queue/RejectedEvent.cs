@@ -24,6 +24,20 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool AcceptedLater { get; init; }
 
+    /// <summary>True if an operator has marked the rejection as resolved. Omitted otherwise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Resolved { get; init; }
+
+    /// <summary>The event's lesson; a value that could not be read is empty. Omitted if neither could, and for readers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LessonSummary? Lesson { get; init; }
+
+    /// <summary>Whether the rejection causes a warning. A cancelled subscription no longer wanted the event.</summary>
+    internal bool IsFinal => !Retryable && Reason != RejectReason.NoSubscription;
+
+    /// <summary>Whether the sender left further rejections unreported. Only counted, never stored with the event.</summary>
+    internal bool HasMore { get; init; }
+
     /// <summary>Known only until the rejection is stored, which replaces it with keyed hashes. Never serialized.</summary>
     internal LearnerKey? Learner { get; init; }
 
@@ -51,6 +65,7 @@ public sealed record RejectedEvent(string? EventId, RejectReason Reason, string?
         now)
     {
         Problem = receipt.Problem,
+        HasMore = receipt.HasMore == true,
     };
 
     private static bool IsFieldCharacter(char c) => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-';

@@ -151,7 +151,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
 
         if (_reports.Create(rejection) is { } report)
         {
-            _transport.Report(report.WithLearnerOf(original.Payload));
+            _transport.Report(report.WithDetailsOf(original.Payload));
         }
 
         return Task.FromResult<Receipt>(rejection);

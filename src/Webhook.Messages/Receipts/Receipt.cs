@@ -53,7 +53,16 @@ public sealed record Rejected(string SubscriptionId, string EventId, RejectReaso
     [JsonInclude]
     internal RejectedLearner? Learner { get; init; }
 
-    internal Rejected WithLearnerOf(ReadOnlyMemory<byte> payload) => this with { Learner = RejectedLearner.Read(payload) };
+    /// <inheritdoc cref="Learner"/>
+    [JsonInclude]
+    internal RejectedLesson? Lesson { get; init; }
+
+    /// <summary>True in a sender's report if the sender is skipping reports for this subscription.</summary>
+    [JsonInclude]
+    internal bool? HasMore { get; init; }
+
+    internal Rejected WithDetailsOf(ReadOnlyMemory<byte> payload) =>
+        this with { Learner = RejectedLearner.Read(payload), Lesson = RejectedLesson.Read(payload) };
 }
 
 /// <summary>Why the cluster rejected an event.</summary>

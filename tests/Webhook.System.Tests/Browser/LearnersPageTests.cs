@@ -35,7 +35,7 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.AssertAccessibleAsync();
 
         await Window.By(AriaRole.Link, "lesson-4").ClickAsync();
-        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("rejected as Invalid", new() { Timeout = 60_000 });
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("was rejected", new() { Timeout = 60_000 });
 
         // The first Back closes the dialog.
         await Window.Page.GoBackAsync();

@@ -44,7 +44,10 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.SaysAsync("rejectde-1");
         await Window.GoAsync("/subscriptions?rejected=true&search=rejected-1");
         await Window.SaysAsync("Events rejected");
-        await Window.GoAsync("/subscriptions/rejected-1");
+        await Window.GoAsync("/subscriptions/rejected-1?tab=rejections");
         await Window.SaysAsync("Idempotency-Key");
+        await Window.By(AriaRole.Button, "Mark all as resolved …").ClickAsync();
+        await Window.By(AriaRole.Button, "Mark as resolved").ClickAsync();
+        await Window.SaysAsync("Ready for the first event");
     }
 }

@@ -30,7 +30,7 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await Task.WhenAll(nodes.Select(database => Task.Run(() => SchemaCreationService.CreateAsync(database, CancellationToken.None))));
         await using var connection = nodes[0].Connect();
         Assert.Equal(
-            ["journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch", "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"],
+            ["journal", "snapshot", "tags", "webhook_audit", "webhook_checkpoints", "webhook_contacts", "webhook_epoch", "webhook_hash_keys", "webhook_links", "webhook_members", "webhook_outages", "webhook_probe", "webhook_rejection_counts", "webhook_rejections", "webhook_subscriptions", "webhook_sweeps", "webhook_totals"],
             (await connection.QueryToListAsync<string>("SHOW TABLES")).Order(StringComparer.Ordinal));
 
         var claims = await Task.WhenAll(nodes.Index().Select(

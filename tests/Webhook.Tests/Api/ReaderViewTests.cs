@@ -13,9 +13,16 @@ public sealed class ReaderViewTests
     [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
     [InlineData(typeof(AttemptRecord), "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
     [InlineData(typeof(SubscriptionListRow), "DueAt FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Rejected SequenceNumber Undelivered")]
-    [InlineData(typeof(RejectionSummary), "Count Detail HasMore LatestAt Reason")]
+    [InlineData(typeof(RejectionSummary), "Count Detail FirstAt HasMore LatestAt Reason Untracked")]
     public void Every_field_that_can_reach_a_reader_is_listed(Type type, string fields) =>
         Assert.Equal(fields.Split(' '), type.GetProperties().Select(property => property.Name).Order(StringComparer.Ordinal));
+
+    [Fact]
+    public void A_reader_does_not_get_a_rejected_event_s_lesson()
+    {
+        var rejected = new RejectedEvent("event-1", Webhook.Messages.RejectReason.TooLarge, null, false, DateTimeOffset.UnixEpoch);
+        Assert.Equal(rejected, ReaderView.Filter(rejected with { Lesson = new("1", "Title") }, new ClaimsPrincipal()));
+    }
 
     [Fact]
     public void A_reader_gets_the_listed_fields_of_a_subscription_and_no_others()

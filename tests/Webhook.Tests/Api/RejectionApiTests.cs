@@ -96,7 +96,7 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
             await httpSender.SendAsync(invalid with { EventId = "by-sender-2" }),
             await node.System.ActorSelection($"/user/{LessonGateway.Name}").Ask<Receipt>(invalid with { EventId = "by-gateway" }, TimeSpan.FromSeconds(30)),
         ];
-        Assert.All(receipts, receipt => Assert.Null(Assert.IsType<Rejected>(receipt).Learner));
+        Assert.All(receipts, receipt => Assert.True(receipt is Rejected { Learner: null, Lesson: null }));
         var payload = Encoding.UTF8.GetString(LessonPayload.Render(invalid));
         await node.CallAsync(HttpMethod.Post, events, payload, "by-http");
         await node.OkAsync(HttpMethod.Post, "/v1/events", $$"""{"events":[{"subscription":"{{id}}","event_id":"by-batch","payload":{{payload}},"typo":1}]}""");
@@ -104,6 +104,7 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
         string[] all = ["by-actor", "by-batch", "by-gateway", "by-http", "by-sender", "by-sender-2"];
         await Eventually.TrueAsync(async () => all.SequenceEqual(await SearchAsync("rejected-7")), "the rejections are stored", seconds: 60);
         Assert.Equal(all, await SearchAsync("Okafor, Ines <ines.okafor@EXAMPLE.com>"));
+        Assert.Equal(all, await SearchAsync(valid.Lesson.Title));
         Assert.Equal(["by-http"], await SearchAsync("BY-HTTP"));
         Assert.Empty(await SearchAsync("okafor@example.com"));
         await sender.SendAsync(valid with { EventId = "accepted" });
@@ -111,7 +112,7 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
 
         var (status, problem) = await node.CallAsync(HttpMethod.Get, $"{events}/by-sender");
         Assert.Equal((HttpStatusCode.NotFound, "lesson.id"), (status, problem.GetProperty("rejection").GetProperty("field").GetString()));
-        Assert.Matches("rejected as Invalid.*lesson.id", (await CommandRunner.RunAsync("event", "show", id, "by-http", "--url", node.Http.BaseAddress!.ToString())).Error);
+        Assert.Matches("was rejected.*lesson.id", (await CommandRunner.RunAsync("event", "show", id, "by-http", "--url", node.Http.BaseAddress!.ToString())).Error);
         (_, problem) = await node.CallAsync(HttpMethod.Get, $"{events}/by");
         Assert.Matches("never sent.*unknown subscription.*older rejections", problem.GetProperty("detail").GetString());
 

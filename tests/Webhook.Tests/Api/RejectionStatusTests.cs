@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 
 namespace Webhook.Tests.Api;
@@ -43,6 +44,43 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
         await Node.AwaitAsync(
             id, v => CountOf(v) == 1 && v.GetProperty("rejected").GetProperty("reason").GetString() == "Conflict", "only the conflict is left");
     }
+
+    [Fact]
+    public async Task An_operator_resolves_rejections_by_id_or_all_at_once_and_is_audited()
+    {
+        const string id = "unresolved-3";
+        await Node.CreateAsync(id, "https://example.com/hook");
+        foreach (var eventId in new[] { "first", "second", "not.valid", "not.valid.either" })
+        {
+            await RejectAsync(id, eventId);
+        }
+
+        await Node.AwaitAsync(id, v => CountOf(v) == 4, "each invalid id is counted");
+        Assert.Matches("(?s)resend +from .* to .*untracked +2", await RunAsync("show", id));
+        Assert.Matches(@"resolved +1\s+remaining +3", await RunAsync("resolve", id, "--event", "first"));
+        Assert.DoesNotContain("first", await RunAsync("rejections", id, "--unresolved"), StringComparison.Ordinal);
+
+        // No rejection on the shared node is this old.
+        await RunAsync("resolve", "--all-subscriptions", "--until", "2020-01-01");
+        Assert.Equal(3, CountOf(await Node.GetAsync($"/v1/subscriptions/{id}")));
+        await RunAsync("resolve", id, "--all");
+        Assert.False(await IsListedAsync(id));
+        await Eventually.TrueAsync(
+            async () => (await Node.GetAsync($"/v1/audit?subscription={id}")).GetProperty("changes").EnumerateArray()
+                .Count(change => change.GetProperty("change").GetString() == "resolve rejections") == 3,
+            "each request is audited");
+    }
+
+    [Theory]
+    [InlineData("subscriptions/nobody/", "{}", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("subscriptions/nobody/", """{"all":false}""", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("subscriptions/nobody/", """{"events":["#1"]}""", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("subscriptions/nobody/", """{"all":true,"until":5}""", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("subscriptions/nobody/", """{"all":true}""", HttpStatusCode.NotFound)]
+    [InlineData("", "{}", HttpStatusCode.UnprocessableEntity)]
+    [InlineData("", """{"all":true,"until":"Friday"}""", HttpStatusCode.UnprocessableEntity)]
+    public async Task An_unclear_selection_resolves_nothing(string path, string body, HttpStatusCode status) =>
+        Assert.Equal(status, (await Node.CallAsync(HttpMethod.Post, $"/v1/{path}rejections/resolve", body)).Status);
 
     private static int CountOf(JsonElement view) => view.TryGetProperty("rejected", out var rejected) ? rejected.GetProperty("count").GetInt32() : 0;
 

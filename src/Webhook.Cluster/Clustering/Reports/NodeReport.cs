@@ -39,6 +39,9 @@ public sealed record NodeReport(
     double SummaryLag,
     IReadOnlyList<string> Faults) : INodeReportMessage
 {
+    /// <summary>Final rejections, except for unknown or cancelled subscriptions; null from a node older than 0.8.0.</summary>
+    public IReadOnlyList<long>? Rejected { get; init; }
+
     /// <summary>Problems that need attention soon, such as an expiring certificate; null if there are none.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 

@@ -33,6 +33,7 @@ internal sealed class NodeState(
             Math.Round(listLag().TotalSeconds, 1),
             health.Faults)
         {
+            Rejected = counts(NodeActivity.Rejected),
             Warnings = certificates.Warnings.Concat(rejections.Warnings).ToList() is { Count: > 0 } warnings ? warnings : null,
             RecordsLostSince = losses.Since,
         };

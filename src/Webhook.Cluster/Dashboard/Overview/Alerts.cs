@@ -139,7 +139,7 @@ internal static class Alerts
                where rejected is not null
                select new Alert(
                    rejected.Count == 0 ? Severity.Warning : Severity.Error,
-                   $"{row.Id}: {rejected.Describe()} and not accepted since. {rejected.Detail}", $"subscriptions/{row.Id}"),
+                   $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}"),
         ];
         return table.Rejected <= table.FirstRejected.Count || alerts.Count == 0
             ? alerts
@@ -147,7 +147,10 @@ internal static class Alerts
             [
                 new Alert(
                     Severity.Error,
-                    $"Events for {DisplayText.Format(table.Rejected)} subscriptions were rejected. For example, {alerts[0].Text}",
+                    $"{DisplayText.Format(table.Rejected)} subscriptions have unresolved rejections. "
+                        + (table.AllRejected is { } all
+                            ? $"{all.Describe()} {all.DescribePeriod()}. Latest reason: {all.Detail}"
+                            : $"For example, {alerts[0].Text}"),
                     "subscriptions?rejected=true"),
             ];
     }

@@ -71,6 +71,7 @@ internal sealed class ClusterOverview(
         return totals with
         {
             Rejected = rejected.Count < MaxRejected ? rejected.Count : await search.CountAsync(WithRejections),
+            AllRejected = rejected.Count < MaxRejected ? null : await rejections.SumAsync(CancellationToken.None),
             FirstRejected = await rejections.AddToAsync(rejected, CancellationToken.None),
             LongestOutages = totals.Failing == 0 ? [] : await search.FailingLongestAsync(MaxRows),
             FurthestBehind = totals.Behind == 0

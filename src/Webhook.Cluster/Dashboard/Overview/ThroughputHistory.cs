@@ -8,6 +8,8 @@ public sealed class ThroughputHistory
 {
     private const int MinuteSlots = 60 / ActivityHistory.SlotSeconds;
 
+    private static readonly int[] AxisSteps = [1, 2, 4, 6, 8, 10];
+
     private readonly IReadOnlyList<NodeReport> _reports;
     private readonly DateTimeOffset _now;
 
@@ -15,6 +17,13 @@ public sealed class ThroughputHistory
     {
         _reports = [.. reports.OfType<NodeReport>()];
         _now = now;
+    }
+
+    /// <summary>The lowest round number for the top of a chart's axis whose half is a whole number too.</summary>
+    public static long AxisTop(long peak)
+    {
+        var unit = (long)Math.Pow(10, Math.Floor(Math.Log10(Math.Max(1, peak))));
+        return AxisSteps.Select(step => step * unit).First(top => top >= peak && top % 2 == 0);
     }
 
     /// <summary>

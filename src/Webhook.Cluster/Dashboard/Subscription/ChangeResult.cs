@@ -3,6 +3,7 @@ using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -52,6 +53,11 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
                 $"{DisplayText.Format(dropped.Dropped, "event")} discarded. "
                     + $"{DisplayText.Format(dropped.NotFound.Count, "event")} had already been delivered or discarded.")
             : new(Severity.Success, $"{DisplayText.Format(dropped.Dropped, "event")} discarded.");
+
+    internal static ChangeResult From(RejectionsResolved done) => new(
+        Severity.Success,
+        $"{DisplayText.Format(done.Resolved, "rejection")} marked as resolved."
+            + (done.Remaining > 0 ? $" {DisplayText.Format(done.Remaining)} still unresolved." : ""));
 
     internal static ChangeResult From(TestSent sent) => sent.Result switch
     {

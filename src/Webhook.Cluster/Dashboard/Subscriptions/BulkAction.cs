@@ -12,27 +12,41 @@ namespace Webhook.Cluster.Dashboard.Subscriptions;
 public sealed record BulkAction(
     string Name, string Verb, string Effect, Func<SubscriptionListFilter, SubscriptionListFilter> NarrowFilter)
 {
-    internal delegate Task<CommandRejected?> Change(
-        SubscriptionOperations subscriptions, EventOperations events, Caller caller, string id, CancellationToken stop);
+    internal delegate Task<CommandRejected?> Change(BulkContext context, string id, CancellationToken stop);
 
     public static IReadOnlyList<BulkAction> All { get; } =
     [
         new("pause", "Pause", "New events are queued, but nothing is delivered until you resume.", filter => filter)
         {
-            Apply = async (subscriptions, _, caller, id, stop) => (await subscriptions.PauseAsync(caller, id, stop)).Rejection,
+            Apply = async (c, id, stop) => (await c.Subscriptions.PauseAsync(c.Caller, id, stop)).Rejection,
         },
         new("resume", "Resume", "Delivery is attempted immediately, and retry counts are reset.", filter => filter)
         {
-            Apply = async (subscriptions, _, caller, id, stop) => (await subscriptions.ResumeAsync(caller, id, stop)).Rejection,
+            Apply = async (c, id, stop) => (await c.Subscriptions.ResumeAsync(c.Caller, id, stop)).Rejection,
         },
         new(
             "replay", "Replay", "Each subscription's parked events are added to the end of its queue and delivered again.",
             filter => filter with { WithParked = true })
         {
-            Apply = async (_, events, caller, id, stop) => (await events.ReplayParkedAsync(caller, id, stop)).Rejection,
+            Apply = async (c, id, stop) => (await c.Events.ReplayParkedAsync(c.Caller, id, stop)).Rejection,
+        },
+        new(
+            "resolve", "Resolve",
+            "Their rejections are marked as resolved, which ends the warnings. Events that were not resent stay undelivered.",
+            filter => filter with { Rejected = true })
+        {
+            MenuText = "Resolve all rejections",
+            Apply = async (c, id, stop) => (await c.Rejections.ResolveAsync(c.Caller, id, null, c.OpenedAt, stop)).Rejection,
         },
     ];
+
+    public string MenuText { get; private init; } = $"{Verb} all";
 
     /// <summary>Applies the action to one subscription, and returns the rejection if there is one.</summary>
     internal Change Apply { get; private init; } = null!;
 }
+
+/// <summary>What a bulk action works with. <paramref name="OpenedAt"/> is when its dialog was opened.</summary>
+internal sealed record BulkContext(
+    SubscriptionOperations Subscriptions, EventOperations Events, RejectionOperations Rejections, Caller Caller,
+    DateTimeOffset OpenedAt);

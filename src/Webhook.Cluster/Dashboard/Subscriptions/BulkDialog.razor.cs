@@ -12,6 +12,7 @@ public sealed partial class BulkDialog
 {
     private static readonly TimeSpan RenderInterval = TimeSpan.FromMilliseconds(250);
 
+    private BulkContext _context = null!;
     private Action? _stop;
     private bool _isStopped;
     private int? _total;
@@ -61,6 +62,7 @@ public sealed partial class BulkDialog
     /// <inheritdoc />
     protected override async Task OnInitializedAsync()
     {
+        _context = new BulkContext(Operations, Events, Rejections, Caller, Clock.GetUtcNow());
         try
         {
             _total = await Search.CountAsync(Filter, Disposed);
@@ -81,7 +83,7 @@ public sealed partial class BulkDialog
         };
         await Dialog.SetOptionsAsync(Dialog.Options with { CloseOnEscapeKey = false });
         // Each subscription also gets its own audit entry, which appears on that subscription's page.
-        _run = new BulkRun(Search, (id, token) => Action.Apply(Operations, Events, Caller, id, token));
+        _run = new BulkRun(Search, (id, token) => Action.Apply(_context, id, token));
         var operation = Operation.Bulk with { Name = $"{Action.Name} all", Detail = FilterText };
         var run = Runner.RunAsync<BulkRun>(Caller, operation, OperationTarget.None, async () =>
         {

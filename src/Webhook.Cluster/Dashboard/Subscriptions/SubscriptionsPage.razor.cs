@@ -13,6 +13,7 @@ public sealed partial class SubscriptionsPage
 
     private List<SubscriptionListRow>? _rows;
     private IReadOnlyDictionary<string, PhaseCount>? _counts;
+    private int? _rejected;
     private Task _counting = Task.CompletedTask;
     private bool _hasBefore;
     private bool _hasAfter;
@@ -169,6 +170,7 @@ public sealed partial class SubscriptionsPage
         try
         {
             _counts = (await Counter.CountAsync(cancellation)).Phases;
+            _rejected = await Rows.CountAsync(new(Rejected: true), cancellation);
             StateHasChanged();
         }
         catch (Exception)
@@ -177,10 +179,11 @@ public sealed partial class SubscriptionsPage
         }
     }
 
-    private string HrefFor(string? phase) => HrefFor(phase, Search, Order);
+    private string HrefFor(string? phase) => HrefFor(phase, Search, Order, rejected: false);
 
     private string HrefFor(
-        string? phase, string? search, SubscriptionListOrder order, string? after = null, string? before = null, int skip = 0)
+        string? phase, string? search, SubscriptionListOrder order, string? after = null, string? before = null, int skip = 0,
+        bool? rejected = null)
     {
         var fields = new Dictionary<string, string?>
         {
@@ -190,7 +193,7 @@ public sealed partial class SubscriptionsPage
             ["failing"] = Failing ? "true" : null,
             ["parked"] = Parked ? "true" : null,
             ["behind"] = Behind ? "true" : null,
-            ["rejected"] = Rejected ? "true" : null,
+            ["rejected"] = (rejected ?? Rejected) ? "true" : null,
             ["sort"] = order.Column == SubscriptionListColumn.Id ? null : NameOf(order.Column),
             ["order"] = order == SubscriptionListOrder.By(order.Column) ? null : order.IsDescending ? "desc" : "asc",
             ["skip"] = skip > 0 ? skip.ToString(CultureInfo.InvariantCulture) : null,

@@ -169,8 +169,8 @@ internal sealed class LearnerFinder(
             query.Learner.Email is null
                 ? "The event has another user.id. Search by email address."
                 : "The event has another email address, or none. Search by the learner's id.",
-            $"The event is among older rejections that are no longer stored. A subscription keeps its last {RejectionTable.Kept} "
-                + "for each reason, and only the latest for each event id.",
+            "The event is among older rejections that are no longer stored, or among untracked ones, which are only counted. "
+                + "Check the subscription's status.",
             "The event is outside the periods that were searched, or was erased. Check the audit log for drops and erasures.",
         ];
         if (unidentified > 0)

@@ -51,6 +51,7 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
             .Select(r =>
                 new LearnerEvent(subscriptionId, r.EventId, EventStates.Rejected, EventReasons.Rejected(r), r.At, PathOf(r))
                 {
+                    Lesson = r.Lesson,
                     Rejection = r,
                 });
 

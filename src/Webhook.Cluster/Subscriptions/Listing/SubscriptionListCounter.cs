@@ -94,6 +94,9 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>The first few of those subscriptions. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FirstRejected { get; init; } = [];
 
+    /// <summary>The unresolved rejections of all subscriptions together. Null unless the caller fills it in.</summary>
+    public RejectionSummary? AllRejected { get; init; }
+
     public DateTimeOffset CountedAt { get; init; }
 
     public long Subscriptions => Phases.Values.Sum(p => (long)p.Subscriptions);

@@ -1,13 +1,12 @@
+using System.Diagnostics;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
 using Webhook.Cluster.Sweeps;
 using Webhook.Cluster.Telemetry;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 using Webhook.Persistence;
-using static Webhook.Cluster.Subscriptions.Rejections.RejectionTable;
 
 namespace Webhook.Cluster.Subscriptions.Rejections;
 
@@ -16,16 +15,28 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// no actor is woken, and nothing is written unless a rejection is resolved. What a crash skips is found after the next event.
 /// </summary>
 public sealed partial class RejectionResolver(
-    Database database, AcceptingSubscriptions accepting, SubscriptionClient client, TimeProvider clock,
+    Database database, RejectionTable table, AcceptingSubscriptions accepting, SubscriptionClient client, TimeProvider clock,
     ILogger<RejectionResolver> log) : SweepService(PollInterval, clock)
 {
-    /// <summary>With more subscriptions than this, one scan of the table replaces the lookups by key.</summary>
+    /// <summary>Subscriptions for one query.</summary>
     private const int MaxLookups = 500;
 
-    /// <summary>More than the table keeps for one subscription, and few enough for one message.</summary>
+    /// <summary>Event ids for one message.</summary>
     private const int MaxEvents = 1_000;
 
+    /// <summary>
+    /// A round that resolves nothing is followed by this multiple of its duration, because busy subscriptions can have thousands
+    /// of unresolved rejections for days.
+    /// </summary>
+    private const int PauseFactor = 19;
+
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>Well within the ten minutes for which a subscription remembers an accepted id.</summary>
+    private static readonly TimeSpan MaxPause = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long a sender that was asked to retry is expected to do so.</summary>
+    private static readonly TimeSpan RetryPeriod = TimeSpan.FromDays(3);
 
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
@@ -34,44 +45,64 @@ public sealed partial class RejectionResolver(
             return;
         }
 
-        await database.EnsureAsync(Definition, cancellationToken);
-        var affected = await database.ReadAsync(
-            connection =>
-                (ids.Count > MaxLookups ? Open(connection) : Open(connection).Where(r => ids.Contains(r.Subscription)))
-                    .Select(r => r.Subscription).Distinct().ToListAsync(cancellationToken),
-            cancellationToken);
-        foreach (var id in affected.Intersect(ids, StringComparer.Ordinal))
+        var (startedAt, hasResolved) = (Stopwatch.GetTimestamp(), false);
+        await table.Ledger.EnsureAsync(cancellationToken);
+        foreach (var chunk in ids.Chunk(MaxLookups))
         {
-            await ResolveAsync(id, cancellationToken);
+            foreach (var id in await FindAffectedAsync([.. chunk], cancellationToken))
+            {
+                hasResolved |= await ResolveAsync(id, cancellationToken);
+            }
         }
 
         accepting.EndRound();
+        if (!hasResolved && (PauseFactor * Stopwatch.GetElapsedTime(startedAt)) - PollInterval is { Ticks: > 0 } pause)
+        {
+            await Task.Delay(pause < MaxPause ? pause : MaxPause, cancellationToken);
+        }
     }
 
     [LoggerMessage(LogLevel.Debug, "Failed to look for rejected events that were accepted later; will retry: {Fault}")]
     protected override partial void LogFailure(string fault);
 
-    private async Task ResolveAsync(string id, CancellationToken cancellationToken)
+    private Task<List<string>> FindAffectedAsync(List<string> ids, CancellationToken cancellationToken) => database.ReadAsync(
+        connection => connection.GetTable<RejectionCounts.CountRecord>()
+            .Where(r => ids.Contains(r.Subscription) && r.Tracked == 1 && r.Events > 0).Select(r => r.Subscription)
+            .Union(Open(connection).Where(r => ids.Contains(r.Subscription) && r.Reason == nameof(RejectReason.OutboxFull))
+                .Select(r => r.Subscription))
+            .ToListAsync(cancellationToken),
+        cancellationToken);
+
+    private async Task<bool> ResolveAsync(string id, CancellationToken cancellationToken)
     {
         var open = await database.ReadAsync(
-            connection => Open(connection).Where(r => r.Subscription == id).Select(r => r.EventId).Take(MaxEvents)
-                .ToListAsync(cancellationToken),
+            connection => Open(connection).Where(r => r.Subscription == id).Select(r => r.EventId).ToListAsync(cancellationToken),
             cancellationToken);
-        var reply = await client.AskAsync(new FindAcceptedEvents(id, open), cancellationToken);
-        if (reply.Value?.EventIds.ToList() is { Count: > 0 } accepted)
+        List<string> accepted = [];
+        foreach (var chunk in open.Chunk(MaxEvents))
         {
-            await database.WriteAsync(
-                connection => Open(connection).Where(r => r.Subscription == id && accepted.Contains(r.EventId))
-                    .Set(r => r.AcceptedLater, 1).UpdateAsync(cancellationToken),
-                cancellationToken);
+            if ((await client.AskAsync(new FindAcceptedEvents(id, chunk), cancellationToken)).Value is not { } reply)
+            {
+                break;
+            }
+
+            accepted.AddRange(reply.EventIds);
         }
+
+        if (accepted.Count > 0)
+        {
+            await table.MarkAcceptedAsync(id, accepted, cancellationToken);
+        }
+
+        return accepted.Count > 0;
     }
 
-    /// <summary>A conflict cannot be resolved: the accepted event with its id is a different event.</summary>
+    /// <summary>A resend cannot resolve a conflict: the accepted event with its id is a different event.</summary>
     private IQueryable<RejectionRecord> Open(DataConnection connection)
     {
-        var since = (Clock.GetUtcNow() - RejectionSummary.Lifetime).UtcTicks;
+        var since = (Clock.GetUtcNow() - RetryPeriod).UtcTicks;
         return connection.GetTable<RejectionRecord>().Where(r =>
-            r.AcceptedLater == null && r.RejectedAt > since && r.EventId != "" && r.Reason != nameof(RejectReason.Conflict));
+            r.EventId != "" && r.Reason != nameof(RejectReason.Conflict)
+            && (r.Status == RejectionRecord.Unresolved || (r.Retryable == 1 && r.AcceptedLater == null && r.RejectedAt > since)));
     }
 }

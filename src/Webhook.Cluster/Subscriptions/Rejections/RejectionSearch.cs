@@ -34,13 +34,13 @@ internal sealed class RejectionSearch(RejectionTable table, DeliveryPolicy polic
     public async Task<CommandRejected> ExplainAsync(
         CommandRejected notFound, string id, int? generation, string eventId, CancellationToken cancellation)
     {
-        var rejections = await table.SearchAsync(id, generation, eventId, [], cancellation);
-        if (rejections.FirstOrDefault(r => r.EventId == eventId) is not { } rejected)
+        if (await table.GetAsync(id, generation, eventId, cancellation) is not { } rejected)
         {
             return notFound;
         }
 
-        var fact = $"The event was rejected as {rejected.Reason} at {TimeText.Utc(rejected.At)}. {rejected.Detail}";
+        var fact = $"The event was rejected at {TimeText.Utc(rejected.At)}. {rejected.Detail}"
+            + (rejected.Resolved ? " An operator marked the rejection as resolved." : "");
         return notFound switch
         {
             { Reason: not CommandError.NotFound } => notFound with { Detail = $"{notFound.Detail} {fact}" },

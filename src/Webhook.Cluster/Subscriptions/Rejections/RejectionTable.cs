@@ -1,54 +1,32 @@
 using System.Linq.Expressions;
 using LinqToDB;
 using LinqToDB.Async;
-using LinqToDB.Data;
-using LinqToDB.Mapping;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
-using Webhook.Messages;
 using Webhook.Persistence;
+using static Webhook.Cluster.Subscriptions.Rejections.RejectionRecord;
 
 namespace Webhook.Cluster.Subscriptions.Rejections;
 
 /// <summary>
-/// Stores each subscription's latest rejected events. The limit applies to each reason separately, so that a full queue cannot
-/// displace the trace of an invalid event. Retries of one event share a row. Learners are stored only as keyed hashes.
+/// Stores each subscription's rejected events. Retries of one event share a row. Learners are stored only as keyed hashes. All
+/// methods throw <see cref="System.Data.Common.DbException"/> if the database is unavailable.
 /// </summary>
 public sealed class RejectionTable(Database database, SubscriptionListTable list, HashKeys keys) : IExpiringTable
 {
     public const string Name = "webhook_rejections";
 
-    /// <summary>How many rejections are kept for each subscription and reason.</summary>
+    /// <summary>How many unresolved rejections a subscription stores. It keeps as many resolved ones.</summary>
+    public const int MaxTracked = 10_000;
+
+    /// <summary>How many rejections that cause no warning, such as retried ones, are kept for each reason.</summary>
     public const int Kept = 100;
 
-    /// <summary>Rows are trimmed only above this count, so that most writes delete nothing.</summary>
-    private const int TrimAbove = 150;
+    public static readonly TableDefinition Definition = Define();
 
-    private const int BatchSize = 200;
-    private const string KeyColumns = "subscription, reason, event_id";
-    private const string ProblemType = "varchar(16) NULL";
-    private const string AcceptedLaterType = "int NULL";
-
-    public static readonly TableDefinition Definition = new(Name, engine => $"""
-        subscription {engine.IdType} NOT NULL,
-        reason varchar(32) NOT NULL,
-        event_id {engine.IdType} NOT NULL,
-        field varchar({RejectedEvent.MaxFieldLength}) NOT NULL,
-        retryable int NOT NULL,
-        generation int NOT NULL,
-        rejected_at bigint NOT NULL,
-        problem {ProblemType},
-        accepted_later {AcceptedLaterType},
-        hash_key varchar({HashKey.IdLength}) NULL,
-        email_hash varchar({HashKey.HashLength}) NULL,
-        id_hash varchar({HashKey.HashLength}) NULL,
-        PRIMARY KEY ({KeyColumns})
-        """, AddColumnsAsync);
-
-    private static readonly string[] UpdatedColumns =
-        ["field", "retryable", "generation", "rejected_at", "problem", "accepted_later", "hash_key", "email_hash", "id_hash"];
+    internal RejectionLedger Ledger { get; init; } = new(database);
 
     /// <summary>Rejections expire once accepted events of the same age have left the history and the statements.</summary>
     public static TimeSpan GetLifetime(DeliveryPolicy policy) =>
@@ -58,34 +36,50 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     /// Returns a subscription's latest rejections, newest first. <paramref name="generation"/>, if given, omits other
     /// generations, which may have belonged to another customer.
     /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<IReadOnlyList<RejectedEvent>> LatestAsync(
+    public Task<IReadOnlyList<RejectedEvent>> LatestAsync(
+        string subscriptionId, int? generation, int limit, CancellationToken cancellationToken) =>
+        ReadEventsAsync(subscriptionId, generation, rows => NewestFirst(rows).Take(limit), cancellationToken);
+
+    /// <summary>Returns the latest rejections that count toward a subscription's warning, newest first.</summary>
+    public async Task<IReadOnlyList<RejectedEvent>> LatestUnresolvedAsync(
         string subscriptionId, int? generation, int limit, CancellationToken cancellationToken)
     {
-        var rows = await ReadAsync(
-            table => table.Where(r => r.Subscription == subscriptionId && (generation == null || r.Generation == generation))
-                .OrderByDescending(r => r.RejectedAt).Take(limit),
+        var active = await list.ReadAsync(
+            connection => connection.GetTable<SubscriptionListRecord>()
+                .Where(r => r.Id == subscriptionId && r.Phase != nameof(Phase.Cancelled)).Select(r => r.Generation)
+                .FirstOrDefaultAsync(cancellationToken),
             cancellationToken);
-        return rows.ConvertAll(r => r.ToEvent());
+        return await ReadEventsAsync(
+            subscriptionId, generation,
+            rows => NewestFirst(rows.Where(r => r.Status == Unresolved && r.Generation == active)).Take(limit),
+            cancellationToken);
     }
 
-    /// <summary>Returns a subscription's rejections of a learner, or with some text in their event id, newest first.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    /// <summary>Returns an event's latest rejection; null if none is stored.</summary>
+    public async Task<RejectedEvent?> GetAsync(
+        string subscriptionId, int? generation, string eventId, CancellationToken cancellationToken) =>
+        await ReadEventsAsync(
+            subscriptionId, generation, rows => NewestFirst(rows.Where(r => r.EventId == eventId)), cancellationToken)
+            is [var latest, ..] ? latest : null;
+
+    /// <summary>Returns a subscription's rejections of a learner, or whose event id or lesson matches, newest first.</summary>
     public async Task<IReadOnlyList<RejectedEvent>> SearchAsync(
-        string subscriptionId, int? generation, string idPart, IReadOnlyCollection<LearnerKey> learners,
+        string subscriptionId, int? generation, string text, IReadOnlyCollection<LearnerKey> learners,
         CancellationToken cancellationToken)
     {
-        var isLearner = IsOneOf(learners, learners.Count == 0 ? [] : await keys.ReadAsync(cancellationToken)).Compile(true);
-        var rows = await ReadAsync(
-            table => table.Where(r => r.Subscription == subscriptionId && (generation == null || r.Generation == generation))
-                .OrderByDescending(r => r.RejectedAt),
-            cancellationToken);
-        return [.. rows.Where(r => r.EventId.Contains(idPart, StringComparison.OrdinalIgnoreCase) || isLearner(r))
-            .Select(r => r.ToEvent())];
+        var isLearner = IsOneOf(learners, learners.Count == 0 ? [] : await keys.ReadAsync(cancellationToken)).Compile();
+        var query = new SearchQuery(text);
+        var rows = await ReadAsync(table => NewestFirst(In(table, subscriptionId, generation)), cancellationToken);
+        return
+        [
+            .. from row in rows
+               let rejected = row.ToEvent()
+               where isLearner(row) || query.Matches(row.EventId, 0, EventFields.None with { Lesson = rejected.Lesson })
+               select rejected,
+        ];
     }
 
-    /// <summary>Returns a learner's rejections by subscription. The table is small enough to need no index for this.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    /// <summary>Returns a learner's rejections by subscription. Scans the table, because an index would slow a flood.</summary>
     public async Task<ILookup<string, RejectedEvent>> FindAsync(LearnerKey learner, CancellationToken cancellationToken)
     {
         var isLearner = IsOneOf([learner], await keys.ReadAsync(cancellationToken));
@@ -94,7 +88,6 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     }
 
     /// <summary>Counts the rejections in a time range that <see cref="FindAsync"/> cannot check for this learner.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<int> CountUnidentifiedAsync(
         LearnerKey learner, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellationToken)
     {
@@ -111,21 +104,15 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     /// <summary>
     /// Deletes a learner's rejections. Hashes whose key this node cannot decrypt are cleared, since they may be the learner's.
     /// </summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task EraseAsync(LearnerKey learner, CancellationToken cancellationToken)
     {
-        await database.EnsureAsync(Definition, cancellationToken);
         var readable = await keys.ReadAsync(cancellationToken);
-        var (ids, isLearner, changed) = (readable.ConvertAll(key => key.Id), IsOneOf([learner], readable), 0);
-        await database.WriteAsync(
-            async connection =>
-            {
-                var table = connection.GetTable<RejectionRecord>();
-                changed += await table.Where(isLearner).DeleteAsync(cancellationToken);
-                changed += await table.Where(r => r.HashKey != null && !ids.Contains(r.HashKey))
-                    .Set(r => r.HashKey, (string?)null).Set(r => r.EmailHash, (string?)null).Set(r => r.IdHash, (string?)null)
-                    .UpdateAsync(cancellationToken);
-            },
+        var (ids, isLearner) = (readable.ConvertAll(key => key.Id), IsOneOf([learner], readable));
+        var changed = await ChangeAllAsync(isLearner, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
+        changed += await ChangeAllAsync(
+            r => r.HashKey != null && !ids.Contains(r.HashKey),
+            rows => rows.Set(r => r.HashKey, (string?)null).Set(r => r.EmailHash, (string?)null).Set(r => r.IdHash, (string?)null)
+                .UpdateAsync(cancellationToken),
             cancellationToken);
         if (changed > 0)
         {
@@ -133,59 +120,77 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         }
     }
 
-    /// <summary>Stores rejections of existing subscriptions, and deletes those that they displace.</summary>
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    /// <summary>Stores and counts rejections of existing subscriptions.</summary>
     public async Task AddAsync(
         IEnumerable<(string Subscription, RejectedEvent Event)> rejections, CancellationToken cancellationToken)
     {
-        await database.EnsureAsync(Definition, cancellationToken);
-        // Sort by key, so that all nodes lock rows in the same order. One statement cannot update a row twice.
-        var sorted = rejections.OrderBy(r => r.Subscription, StringComparer.Ordinal).ThenBy(r => r.Event.Reason)
-            .ThenBy(r => r.Event.EventId, StringComparer.Ordinal).ThenByDescending(r => r.Event.At)
-            .DistinctBy(r => (r.Subscription, r.Event.Reason, r.Event.EventId));
-        foreach (var batch in sorted.Chunk(BatchSize))
+        foreach (var batch in rejections.Chunk(RejectionLedger.BatchSize))
         {
-            var ids = batch.Select(r => r.Subscription).Distinct(StringComparer.Ordinal).ToList();
-            var generations = await GenerationsAsync(ids, cancellationToken);
             var key = batch.Any(r => r.Event.Learner is not null) ? await keys.GetOrCreateAsync(cancellationToken) : null;
-            var (text, values) = SqlRows.Build(batch.Select(r => new object?[]
-            {
-                r.Subscription, r.Event.Reason.ToString(), r.Event.EventId ?? "", r.Event.Field ?? "", r.Event.Retryable ? 1 : 0,
-                generations.GetValueOrDefault(r.Subscription, 1), r.Event.At.UtcTicks, r.Event.Problem ?? "", null,
-                key?.Id, key?.HashEmail(r.Event.Learner), key?.HashId(r.Event.Learner),
-            }));
-            var statement = $"INSERT INTO {Name} ({KeyColumns}, {string.Join(", ", UpdatedColumns)}) VALUES {text} "
-                + database.Engine.OnConflictUpdate(Name, KeyColumns, UpdatedColumns);
-            await database.WriteAsync(
-                async connection =>
-                {
-                    await connection.ExecuteAsync(statement, cancellationToken, values);
-                    await TrimAsync(connection.GetTable<RejectionRecord>(), ids, cancellationToken);
-                },
-                cancellationToken);
+            await Ledger.AddAsync(batch, key, cancellationToken);
         }
     }
 
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    /// <summary>Resolves the rejections of events that the subscription has accepted since.</summary>
+    public Task MarkAcceptedAsync(string subscriptionId, IEnumerable<string> eventIds, CancellationToken cancellationToken) =>
+        Ledger.ChangeAsync(
+            subscriptionId,
+            async (rows, _) =>
+            {
+                foreach (var chunk in eventIds.Chunk(1_000).Select(ids => ids.ToList()))
+                {
+                    await rows.Where(r => RejectionLedger.ResendableReasons.Contains(r.Reason) && chunk.Contains(r.EventId))
+                        .Set(r => r.AcceptedLater, 1).Set(r => r.Status, (int?)null).UpdateAsync(cancellationToken);
+                }
+            },
+            cancellationToken);
+
+    /// <summary>
+    /// Marks rejections up to <paramref name="until"/> as resolved: those of <paramref name="eventIds"/>, or all if null.
+    /// Untracked rejections are resolved only together, once the latest of them is included.
+    /// </summary>
+    public async Task<RejectionsResolved> ResolveAsync(
+        string subscriptionId, IReadOnlyList<string>? eventIds, DateTimeOffset? until, CancellationToken cancellationToken)
+    {
+        var (ticks, resolved) = (until?.UtcTicks ?? long.MaxValue, 0L);
+        List<string> notFound = [];
+        var remaining = await Ledger.ChangeAsync(subscriptionId, ResolveRowsAsync, cancellationToken);
+        return new RejectionsResolved(resolved, remaining.Total, notFound);
+
+        async Task ResolveRowsAsync(IQueryable<RejectionRecord> all, RejectionCounts counts)
+        {
+            var rows = all.Where(r => r.Status == Unresolved && r.RejectedAt <= ticks);
+            var tracked = rows.Where(r => r.EventId != "");
+            if (eventIds is not null)
+            {
+                tracked = tracked.Where(r => eventIds.Contains(r.EventId));
+                notFound = [.. eventIds.Except(await tracked.Select(r => r.EventId).ToListAsync(cancellationToken))];
+            }
+
+            resolved = await tracked.Set(r => r.Status, Resolved).UpdateAsync(cancellationToken);
+            if (eventIds is null && counts.Untracked is { } untracked && untracked.Latest.At.UtcTicks <= ticks)
+            {
+                await rows.Set(r => r.Status, Resolved).UpdateAsync(cancellationToken);
+                (resolved, counts.Untracked) = (resolved + untracked.Count, null);
+            }
+        }
+    }
+
     public async Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
     {
-        await database.EnsureAsync(Definition, cancellationToken);
         var ticks = cutoff.UtcTicks;
+        await ChangeAllAsync(r => r.RejectedAt < ticks, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
         await database.WriteAsync(
-            connection => connection.GetTable<RejectionRecord>().DeleteAsync(r => r.RejectedAt < ticks, cancellationToken),
+            connection => connection.GetTable<RejectionCounts.CountRecord>()
+                .DeleteAsync(r => r.LatestAt < ticks, cancellationToken),
             cancellationToken);
     }
 
-    // compat: 0.6
-    private static async Task AddColumnsAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken)
-    {
-        await TableDefinition.AddColumnAsync(connection, Name, "problem", ProblemType, cancellationToken);
-        await TableDefinition.AddColumnAsync(connection, Name, "accepted_later", AcceptedLaterType, cancellationToken);
-        var (id, hash) = ($"varchar({HashKey.IdLength}) NULL", $"varchar({HashKey.HashLength}) NULL");
-        await TableDefinition.AddColumnAsync(connection, Name, "hash_key", id, cancellationToken);
-        await TableDefinition.AddColumnAsync(connection, Name, "email_hash", hash, cancellationToken);
-        await TableDefinition.AddColumnAsync(connection, Name, "id_hash", hash, cancellationToken);
-    }
+    private static IQueryable<RejectionRecord> In(IQueryable<RejectionRecord> table, string subscriptionId, int? generation) =>
+        table.Where(r => r.Subscription == subscriptionId && (generation == null || r.Generation == generation));
+
+    private static IQueryable<RejectionRecord> NewestFirst(IQueryable<RejectionRecord> rows) =>
+        rows.OrderByDescending(r => r.RejectedAt);
 
     private static Expression<Func<RejectionRecord, bool>> IsOneOf(IReadOnlyCollection<LearnerKey> learners, List<HashKey> keys)
     {
@@ -194,89 +199,36 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         return r => emails.Contains(r.EmailHash!) || ids.Contains(r.IdHash!);
     }
 
-    private async Task<List<RejectionRecord>> ReadAsync(
-        Func<IQueryable<RejectionRecord>, IQueryable<RejectionRecord>> query, CancellationToken cancellationToken)
+    /// <summary>Changes matching rows one subscription at a time, so that no write scans the table. Returns how many.</summary>
+    private async Task<int> ChangeAllAsync(
+        Expression<Func<RejectionRecord, bool>> matches, Func<IQueryable<RejectionRecord>, Task> change,
+        CancellationToken cancellationToken)
     {
-        await database.EnsureAsync(Definition, cancellationToken);
+        var ids = await ReadAsync(table => table.Where(matches).Select(r => r.Subscription).Distinct(), cancellationToken);
+        foreach (var id in ids)
+        {
+            await Ledger.ChangeAsync(id, (rows, _) => change(rows.Where(matches)), cancellationToken);
+        }
+
+        return ids.Count;
+    }
+
+    private async Task<IReadOnlyList<RejectedEvent>> ReadEventsAsync(
+        string subscriptionId, int? generation, Func<IQueryable<RejectionRecord>, IQueryable<RejectionRecord>> query,
+        CancellationToken cancellationToken) =>
+        (await ReadAsync(table => query(In(table, subscriptionId, generation)), cancellationToken)).ConvertAll(r => r.ToEvent());
+
+    private async Task<List<T>> ReadAsync<T>(
+        Func<IQueryable<RejectionRecord>, IQueryable<T>> query, CancellationToken cancellationToken)
+    {
+        await Ledger.EnsureAsync(cancellationToken);
         return await database.ReadAsync(
             connection => query(connection.GetTable<RejectionRecord>()).ToListAsync(cancellationToken), cancellationToken);
     }
-
-    /// <summary>Reads generations from the list, since gateways reject events without asking the subscription.</summary>
-    private async Task<Dictionary<string, int>> GenerationsAsync(List<string> ids, CancellationToken cancellationToken)
-    {
-        var rows = await list.ReadAsync(
-            connection => connection.GetTable<SubscriptionListRecord>().Where(r => ids.Contains(r.Id))
-                .Select(r => new { r.Id, r.Generation }).ToListAsync(cancellationToken),
-            cancellationToken);
-        return rows.ToDictionary(r => r.Id, r => r.Generation, StringComparer.Ordinal);
-    }
-
-    private static async Task TrimAsync(ITable<RejectionRecord> table, List<string> ids, CancellationToken cancellationToken)
-    {
-        var crowded = await table.Where(r => ids.Contains(r.Subscription))
-            .GroupBy(r => new { r.Subscription, r.Reason, r.Retryable })
-            .Where(g => g.Count() > TrimAbove).Select(g => g.Key).ToListAsync(cancellationToken);
-        foreach (var key in crowded)
-        {
-            var rows = table.Where(r =>
-                r.Subscription == key.Subscription && r.Reason == key.Reason && r.Retryable == key.Retryable);
-            var oldestKept = await rows.OrderByDescending(r => r.RejectedAt).Select(r => r.RejectedAt).Skip(Kept - 1)
-                .FirstOrDefaultAsync(cancellationToken);
-            await rows.DeleteAsync(r => r.RejectedAt < oldestKept, cancellationToken);
-        }
-    }
-
-    /// <summary>An empty string means "not set".</summary>
-    [Table(Name)]
-    internal sealed class RejectionRecord
-    {
-        [Column("subscription"), NotNull]
-        public string Subscription { get; set; } = "";
-
-        [Column("reason"), NotNull]
-        public string Reason { get; set; } = "";
-
-        [Column("event_id"), NotNull]
-        public string EventId { get; set; } = "";
-
-        [Column("field"), NotNull]
-        public string Field { get; set; } = "";
-
-        /// <summary>0 or 1, because not every database has a boolean type.</summary>
-        [Column("retryable")]
-        public int Retryable { get; set; }
-
-        [Column("generation")]
-        public int Generation { get; set; }
-
-        /// <summary>UTC ticks.</summary>
-        [Column("rejected_at")]
-        public long RejectedAt { get; set; }
-
-        [Column("problem")]
-        public string? Problem { get; set; }
-
-        /// <summary>1 or null.</summary>
-        [Column("accepted_later")]
-        public int? AcceptedLater { get; set; }
-
-        /// <summary>The id of the key that made the hashes.</summary>
-        [Column("hash_key")]
-        public string? HashKey { get; set; }
-
-        [Column("email_hash")]
-        public string? EmailHash { get; set; }
-
-        [Column("id_hash")]
-        public string? IdHash { get; set; }
-
-        public RejectedEvent ToEvent() => new(
-            EventId.Length == 0 ? null : EventId, Enum.Parse<RejectReason>(Reason), Field.Length == 0 ? null : Field,
-            Retryable == 1, new DateTimeOffset(RejectedAt, TimeSpan.Zero))
-        {
-            Problem = FieldProblem.Parse(Problem),
-            AcceptedLater = AcceptedLater is not null,
-        };
-    }
 }
+
+/// <summary>The result of marking a subscription's rejections as resolved.</summary>
+/// <param name="Resolved">The number of rejections that this request resolved.</param>
+/// <param name="Remaining">The number of rejections that are still unresolved.</param>
+/// <param name="NotFound">The requested event ids that have no unresolved rejection.</param>
+public sealed record RejectionsResolved(long Resolved, long Remaining, IReadOnlyList<string> NotFound);

@@ -1,108 +1,69 @@
+using System.Diagnostics;
 using System.Threading.Channels;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
-using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.Rejections;
 
 /// <summary>
-/// Writes rejected events to <see cref="RejectionTable"/> at most once a second, so that a flood of rejections causes few writes.
-/// Rejections stay buffered while the database is unavailable.
+/// Writes rejected events to <see cref="RejectionTable"/> in the background, and pauses between batches so that a flood of
+/// rejections leaves the database to valid events. Rejections stay buffered while the database is unavailable.
 /// </summary>
 public sealed partial class RejectionWriter(
-    RejectionTable table, SubscriptionDirectory directory, TimeProvider clock, ILogger<RejectionWriter> log) : BackgroundService
+    RejectionTable table, SubscriptionDirectory directory, AcceptingSubscriptions accepting, TimeProvider clock,
+    ILogger<RejectionWriter> log) : BackgroundService
 {
-    /// <summary>
-    /// With this many rejections buffered, a new one replaces the oldest of its kind. This is also the limit on kinds.
-    /// </summary>
-    private const int MaxBuffered = 1_000;
+    /// <summary>After each batch, the writer pauses for this multiple of its duration, up to <see cref="Delay"/>.</summary>
+    private const int PauseFactor = 4;
 
     private static readonly TimeSpan Delay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>How long shutdown waits for the last write.</summary>
-    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
+    /// <summary>After this time, the corrected event may have been accepted too long ago for the resolver to notice.</summary>
+    private static readonly TimeSpan Late = TimeSpan.FromSeconds(10);
 
-    private readonly Lock _gate = new();
+    /// <summary>How long shutdown waits for the rejections, and then for the counts of those that are left.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(3);
 
     /// <summary>Signals that the buffer is not empty, so that an idle node runs no timer.</summary>
     private readonly Channel<bool> _hasWork = Channel.CreateBounded<bool>(1);
 
-    private readonly Dictionary<(string Subscription, RejectReason Reason, bool Retryable), Queue<RejectedEvent>> _buffer = [];
-    private int _buffered;
+    /// <summary>Held during a write, so that an erasure's flush also waits for the batch in flight.</summary>
+    private readonly SemaphoreSlim _writing = new(1);
+
+    /// <summary>The batch in flight, which stays here if its write fails.</summary>
+    private List<(string Subscription, RejectedEvent Event)> _batch = [];
+
+    internal RejectionBuffer Buffer { get; init; } = new();
 
     /// <summary>Buffers a rejection. It is discarded later if the subscription does not exist.</summary>
     public void Add(string subscriptionId, RejectedEvent rejected)
     {
-        lock (_gate)
-        {
-            var kind = (subscriptionId, rejected.Reason, rejected.Retryable);
-            if (!_buffer.TryGetValue(kind, out var events))
-            {
-                if (_buffer.Count >= MaxBuffered)
-                {
-                    return;
-                }
-
-                _buffer[kind] = events = new Queue<RejectedEvent>();
-            }
-            else if (events.Count >= RejectionTable.Kept || _buffered >= MaxBuffered)
-            {
-                events.Dequeue();
-                _buffered--;
-            }
-
-            events.Enqueue(rejected);
-            _buffered++;
-        }
-
+        Buffer.Add(subscriptionId, rejected, directory.IsKnown(subscriptionId));
         _hasWork.Writer.TryWrite(true);
     }
 
-    /// <summary>Writes the buffered rejections.</summary>
-    /// <returns>False if the write failed, in which case the rejections are buffered again.</returns>
-    internal async Task<bool> FlushAsync(CancellationToken cancellationToken)
-    {
-        List<(string Subscription, RejectedEvent Event)> batch;
-        lock (_gate)
-        {
-            batch = [.. _buffer.SelectMany(kind => kind.Value.Select(e => (kind.Key.Subscription, e)))];
-            _buffer.Clear();
-            _buffered = 0;
-        }
-
-        try
-        {
-            // The API validates an event before it looks up the subscription.
-            var unknown = batch.Select(r => r.Subscription).Where(id => !directory.IsKnown(id)).ToHashSet();
-            if (unknown.Count > 0)
-            {
-                unknown.ExceptWith(await directory.FindAsync(unknown, cancellationToken));
-            }
-
-            await table.AddAsync(batch.Where(r => !unknown.Contains(r.Subscription)), cancellationToken);
-            return true;
-        }
-        catch (Exception e)
-        {
-            batch.ForEach(r => Add(r.Subscription, r.Event));
-            if (batch.Count > 0 && !cancellationToken.IsCancellationRequested)
-            {
-                LogFailure(DatabaseFault.Describe(e));
-            }
-
-            return false;
-        }
-    }
+    /// <summary>Writes the rejections that are buffered now.</summary>
+    /// <returns>False if a write failed, in which case the rest stay buffered.</returns>
+    internal Task<bool> FlushAsync(CancellationToken cancellationToken) => FlushAsync(isPaced: false, cancellationToken);
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken);
-        if (Volatile.Read(ref _buffered) > 0)
+        using var timeout = new CancellationTokenSource(StopTimeout);
+        if (!await FlushAsync(timeout.Token))
         {
-            using var timeout = new CancellationTokenSource(StopTimeout);
-            await FlushAsync(timeout.Token);
+            CountOnly([.. Interlocked.Exchange(ref _batch, []), .. Buffer.Take(int.MaxValue)]);
+            using var lastTimeout = new CancellationTokenSource(StopTimeout);
+            await FlushAsync(lastTimeout.Token);
         }
+    }
+
+    public override void Dispose()
+    {
+        _writing.Dispose();
+        base.Dispose();
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -112,10 +73,115 @@ public sealed partial class RejectionWriter(
         {
             await Task.Delay(delay, clock, stoppingToken);
             _hasWork.Reader.TryRead(out _);
-            delay = await FlushAsync(stoppingToken) ? Delay : RetryDelay;
+            delay = await FlushAsync(isPaced: true, stoppingToken) ? Delay : RetryDelay;
         }
+    }
+
+    private async Task<bool> FlushAsync(bool isPaced, CancellationToken cancellationToken)
+    {
+        try
+        {
+            // One more batch may be left from a failed write, or be in flight.
+            for (var left = Buffer.Count + RejectionLedger.BatchSize; left > 0; left -= RejectionLedger.BatchSize)
+            {
+                var startedAt = Stopwatch.GetTimestamp();
+                await WriteBatchAsync(cancellationToken);
+                var pause = PauseFactor * Stopwatch.GetElapsedTime(startedAt);
+                await Task.Delay(!isPaced ? TimeSpan.Zero : pause < Delay ? pause : Delay, cancellationToken);
+            }
+
+            await WriteOverflowAsync(cancellationToken);
+            return true;
+        }
+        catch (Exception e)
+        {
+            _hasWork.Writer.TryWrite(true);
+            if (!cancellationToken.IsCancellationRequested)
+            {
+                LogFailure(DatabaseFault.Describe(e));
+            }
+
+            return false;
+        }
+    }
+
+    private async Task WriteBatchAsync(CancellationToken cancellationToken)
+    {
+        await _writing.WaitAsync(cancellationToken);
+        try
+        {
+            _batch = _batch.Count > 0 ? _batch : Buffer.Take(RejectionLedger.BatchSize);
+            var unknown = await FindUnknownAsync(_batch.Select(r => r.Subscription), cancellationToken);
+            _batch.RemoveAll(r => unknown.Contains(r.Subscription));
+            await table.AddAsync(_batch, cancellationToken);
+            foreach (var (id, _) in _batch.Where(r => clock.GetUtcNow() - r.Event.At > Late))
+            {
+                accepting.Add(id);
+            }
+
+            _batch = [];
+        }
+        catch (Exception e) when (Database.IsCausedByRow(e))
+        {
+            // A value that the database refuses must not block all later rejections.
+            LogCountedOnly(_batch.Count, DatabaseFault.Describe(e));
+            CountOnly(_batch);
+            _batch = [];
+        }
+        finally
+        {
+            _writing.Release();
+        }
+    }
+
+    private async Task WriteOverflowAsync(CancellationToken cancellationToken)
+    {
+        var overflow = Buffer.TakeOverflow();
+        try
+        {
+            foreach (var batch in overflow.ToList().Chunk(RejectionLedger.BatchSize))
+            {
+                var unknown = await FindUnknownAsync(batch.Select(tally => tally.Key), cancellationToken);
+                if (Array.FindAll(batch, tally => !unknown.Contains(tally.Key)) is { Length: > 0 } known)
+                {
+                    await table.Ledger.AddUntrackedAsync(known, cancellationToken);
+                }
+
+                Array.ForEach(batch, tally => overflow.Remove(tally.Key));
+            }
+        }
+        finally
+        {
+            foreach (var (id, tally) in overflow)
+            {
+                Buffer.AddOverflow(id, tally);
+            }
+        }
+    }
+
+    private void CountOnly(List<(string Subscription, RejectedEvent Event)> rejections)
+    {
+        foreach (var (id, rejected) in rejections.Where(r => r.Event.IsFinal))
+        {
+            Buffer.AddOverflow(id, RejectionTally.From(rejected));
+        }
+    }
+
+    /// <summary>The API validates an event before it looks up the subscription.</summary>
+    private async Task<HashSet<string>> FindUnknownAsync(IEnumerable<string> ids, CancellationToken cancellationToken)
+    {
+        var unknown = ids.Where(id => !directory.IsKnown(id)).ToHashSet();
+        if (unknown.Count > 0)
+        {
+            unknown.ExceptWith(await directory.FindAsync(unknown, cancellationToken));
+        }
+
+        return unknown;
     }
 
     [LoggerMessage(LogLevel.Warning, "Failed to store rejected events; will retry: {Fault}")]
     private partial void LogFailure(string fault);
+
+    [LoggerMessage(LogLevel.Warning, "Failed to store {Count} rejected events; they are counted without their ids: {Fault}")]
+    private partial void LogCountedOnly(int count, string fault);
 }

@@ -11,13 +11,14 @@ public sealed class RejectionReportsTests
         var clock = new FakeTimeProvider();
         var reports = new RejectionReports(clock);
         var rejected = new Rejected("customer-1", new string('x', 1_000_000), RejectReason.Invalid, "user.email", "Ann is not an email address.");
-        for (var i = 0; i < RejectionReports.MaxPerSecond; i++)
+        for (var i = 0; i < RejectionReports.MaxBurst; i++)
         {
             Assert.Equal(rejected with { EventId = new string('x', 256), Detail = "" }, reports.Create(rejected));
         }
 
+        Assert.True(reports.Create(rejected)!.HasMore);
         Assert.Null(reports.Create(rejected));
         clock.Advance(TimeSpan.FromSeconds(1));
-        Assert.NotNull(reports.Create(rejected));
+        Assert.Null(reports.Create(rejected)!.HasMore);
     }
 }

@@ -6,6 +6,7 @@ using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Sweeps;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -29,13 +30,13 @@ public sealed class RejectionStorageTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Providers))]
-    public async Task A_flood_keeps_its_newest_rejections_and_displaces_no_other_reason(string provider)
+    public async Task A_backfill_keeps_its_newest_rejections_and_displaces_no_final_one(string provider)
     {
         var table = TableIn(await AnyDatabase.OpenAsync(provider, _folder));
-        await table.AddAsync([(Id, Invalid), .. Enumerable.Range(1, 160).Select(i => (Id, Full(i)))], default);
-        var retried = Full(160) with { At = Now.AddHours(1) };
-        await table.AddAsync([(Id, Full(160)), (Id, retried)], default);
-        Assert.Equal([retried, .. Enumerable.Range(61, 99).Reverse().Select(Full), Invalid], await table.LatestAsync(Id, generation: null, 1_000, default));
+        await table.AddAsync([(Id, Invalid), .. Enumerable.Range(1, 160).Select(i => (Id, Retried(i)))], default);
+        var retried = Retried(160) with { At = Now.AddHours(1) };
+        await table.AddAsync([(Id, Retried(160)), (Id, retried)], default);
+        Assert.Equal([retried, .. Enumerable.Range(61, 99).Reverse().Select(Retried), Invalid], await table.LatestAsync(Id, generation: null, 1_000, default));
     }
 
     [Fact]
@@ -50,12 +51,13 @@ public sealed class RejectionStorageTests : IDisposable
     }
 
     [Fact]
-    public async Task The_writer_keeps_the_newest_rejections_through_an_outage_and_writes_none_for_unknown_subscriptions()
+    public async Task The_writer_stores_or_counts_every_rejection_through_an_outage_and_writes_none_for_unknown_subscriptions()
     {
-        var table = TableIn(await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder));
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        var table = TableIn(database);
         var isDown = true;
         using var directory = new SubscriptionDirectory((_, _) => isDown ? throw new TimeoutException() : Task.FromResult<HashSet<string>>([$"subscription-{Id}"]));
-        using var writer = new RejectionWriter(table, directory, TimeProvider.System, NullLogger<RejectionWriter>.Instance);
+        using var writer = new RejectionWriter(table, directory, new AcceptingSubscriptions(), TimeProvider.System, NullLogger<RejectionWriter>.Instance) { Buffer = new(maxBytes: 100_000) };
         writer.Add("unknown", Invalid);
         for (var i = 1; i <= 5_000; i++)
         {
@@ -64,8 +66,11 @@ public sealed class RejectionStorageTests : IDisposable
 
         Assert.False(await writer.FlushAsync(default));
         isDown = false;
-        await writer.StopAsync(default);
-        Assert.Equal(Enumerable.Range(4_901, 100).Reverse().Select(Full), await table.LatestAsync(Id, generation: null, 1_000, default));
+        Assert.True(await writer.FlushAsync(default));
+        var stored = await table.LatestAsync(Id, generation: null, 1_000, default);
+        var summary = (await new UnresolvedRejections(database).AddToAsync([ListRows.Row(Id, generation: 1, 1, "Idle")], default))[0].Rejected!;
+        Assert.InRange(stored.Count, 101, 999);
+        Assert.Equal((5_000, 5_000 - stored.Count, Full(1).At, Full(5_000).At), (summary.Count, summary.Untracked, summary.FirstAt, summary.LatestAt));
         Assert.Empty(await table.LatestAsync("unknown", generation: null, 10, default));
     }
 
@@ -108,6 +113,7 @@ public sealed class RejectionStorageTests : IDisposable
         Assert.Equal([Full(4), Full(3)], await table.LatestAsync(Id, generation: null, 10, default));
         Assert.Empty(await table.LatestAsync("customer-2", generation: null, 10, default));
         Assert.Single(await FindAsync(table, new(null, "learner-8")));
+        Assert.Equal(2, (await table.ResolveAsync(Id, ["none"], null, default)).Remaining);
     }
 
     [Theory]
@@ -148,6 +154,8 @@ public sealed class RejectionStorageTests : IDisposable
 
     private static RejectionTable TableIn(Database database, SecretVault? vault = null) =>
         new(database, new SubscriptionListTable(database), new HashKeys(database, vault ?? Vaults.Shared));
+
+    private static RejectedEvent Retried(int number) => Full(number) with { Retryable = true };
 
     private static RejectedEvent Full(int number) => new($"event-{number}", RejectReason.OutboxFull, null, Retryable: false, Now.AddSeconds(number));
 }

@@ -76,32 +76,17 @@ public sealed record DeliveryStatus(
     private static DeliveryStatus WithRejections(DeliveryStatus status, SubscriptionView view) =>
         (view, status.Tone) switch
         {
-            ({ Rejected: { Count: 0 } rejected }, "good" or "info") => status with
-            {
-                Tone = "warn",
-                Headline = rejected.Describe(),
-                Explanation = "The rejected events listed below were accepted later, but there were too many to track them all. "
-                    + $"Latest reason: {rejected.Detail}",
-                Next = "Nothing is missing if the platform has resent every event of that period. This warning ends within "
-                    + $"{TimeText.Format(RejectionSummary.Lifetime)}.",
-                Remedy = Remedy.None,
-            },
             ({ Rejected: { } rejected }, "good" or "info") => status with
             {
-                Tone = "bad",
+                Tone = rejected.Count == 0 ? "warn" : "bad",
                 Headline = rejected.Describe(),
                 Explanation = $"Rejected events are not queued or delivered. Latest reason: {rejected.Detail}",
-                Next = (rejected.Reason == RejectReason.Conflict
-                    ? "A different event is delivered only if the platform sends it with a new id. This warning ends after "
-                    : rejected.HasMore
-                    ? "The platform must resend every event of that period. This warning ends after "
-                    : "The platform must send these events again. This warning ends then, or after ")
-                    + $"{TimeText.Format(RejectionSummary.Lifetime)}.",
+                Next = AdviceFor(rejected),
                 Remedy = Remedy.None,
             },
             ({ Rejected: { } rejected }, _) => status with
             {
-                Reasons = [.. status.Reasons, $"{rejected.Describe()} and not queued. Latest reason: {rejected.Detail}"],
+                Reasons = [.. status.Reasons, $"{rejected.Describe()}. Latest reason: {rejected.Detail} {AdviceFor(rejected)}"],
             },
             ({ RejectionsUnchecked: true }, "good" or "info") => status with
             {
@@ -111,6 +96,23 @@ public sealed record DeliveryStatus(
             },
             _ => status,
         };
+
+    private static string AdviceFor(RejectionSummary rejected)
+    {
+        const string byOperator = "until an operator marks them as resolved.";
+        var resend = $"The platform must resend the events {rejected.DescribePeriod()}.";
+        return rejected switch
+        {
+            { HasMore: true } =>
+                $"{resend} Some rejections were not counted and may lie outside this period, so the warning stays {byOperator}",
+            { Untracked: > 0 } =>
+                $"{resend} The cluster cannot tell when {DisplayText.Format(rejected.Untracked, "untracked event")} "
+                    + $"{(rejected.Untracked == 1 ? "is" : "are")} resent, so the rejections stay {byOperator}",
+            { Reason: RejectReason.Conflict } =>
+                $"{resend} A different event needs a new id, so conflicts stay {byOperator}",
+            _ => $"{resend} This warning ends once they are accepted.",
+        };
+    }
 
     private static DeliveryStatus Describe(
         SubscriptionView view, AttemptRecord? attempt, DateTimeOffset now, bool isDeliveryEnabled)

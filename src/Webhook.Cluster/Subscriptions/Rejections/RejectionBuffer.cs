@@ -1,0 +1,130 @@
+using Webhook.Domain;
+using Webhook.Messages;
+
+namespace Webhook.Cluster.Subscriptions.Rejections;
+
+/// <summary>
+/// Holds rejections until they are stored. Final rejections that do not fit are still counted. Of the others, which senders
+/// repeat, only the latest are kept. Thread-safe.
+/// </summary>
+internal sealed class RejectionBuffer(long maxBytes = 32 << 20)
+{
+    /// <summary>Limits the rejections that are not final, and their kinds.</summary>
+    private const int MaxOthers = 1_000;
+
+    /// <summary>Limits the subscriptions with an overflow. Only ids that are not known to exist can be turned away.</summary>
+    private const int MaxOverflows = 100_000;
+
+    private readonly Lock _gate = new();
+    private readonly Queue<(string Subscription, RejectedEvent Event)> _final = [];
+    private readonly Dictionary<(string Subscription, RejectReason Reason), Queue<RejectedEvent>> _others = [];
+    private readonly Dictionary<string, RejectionTally> _overflow = new(StringComparer.Ordinal);
+    private long _bytes;
+    private int _otherCount;
+
+    /// <summary>The number of rejections, without the overflow.</summary>
+    public int Count
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return _final.Count + _otherCount;
+            }
+        }
+    }
+
+    public void Add(string subscriptionId, RejectedEvent rejected, bool isKnown)
+    {
+        lock (_gate)
+        {
+            if (!rejected.IsFinal)
+            {
+                AddOther(subscriptionId, rejected);
+            }
+            else if (_bytes < maxBytes)
+            {
+                _final.Enqueue((subscriptionId, rejected));
+                _bytes += SizeOf(rejected);
+            }
+            else if (isKnown || _overflow.Count < MaxOverflows)
+            {
+                AddOverflow(subscriptionId, RejectionTally.From(rejected));
+            }
+        }
+    }
+
+    public void AddOverflow(string subscriptionId, RejectionTally tally)
+    {
+        lock (_gate)
+        {
+            _overflow[subscriptionId] = RejectionTally.Add(_overflow.GetValueOrDefault(subscriptionId), tally)!;
+        }
+    }
+
+    /// <summary>Removes up to <paramref name="count"/> rejections, final ones first.</summary>
+    public List<(string Subscription, RejectedEvent Event)> Take(int count)
+    {
+        lock (_gate)
+        {
+            List<(string Subscription, RejectedEvent Event)> batch = [];
+            while (batch.Count < count && _final.TryDequeue(out var next))
+            {
+                batch.Add(next);
+                _bytes -= SizeOf(next.Event);
+            }
+
+            foreach (var (kind, events) in _others)
+            {
+                while (batch.Count < count && events.TryDequeue(out var next))
+                {
+                    batch.Add((kind.Subscription, next));
+                    _otherCount--;
+                }
+
+                if (events.Count == 0)
+                {
+                    _others.Remove(kind);
+                }
+            }
+
+            return batch;
+        }
+    }
+
+    /// <summary>Removes the counts of the rejections that did not fit, by subscription.</summary>
+    public Dictionary<string, RejectionTally> TakeOverflow()
+    {
+        lock (_gate)
+        {
+            var taken = new Dictionary<string, RejectionTally>(_overflow, StringComparer.Ordinal);
+            _overflow.Clear();
+            return taken;
+        }
+    }
+
+    /// <summary>An estimate: the objects, plus the texts that a sender controls.</summary>
+    private static int SizeOf(RejectedEvent e) =>
+        400 + (2 * new[] { e.EventId, e.Learner?.Email, e.Learner?.Id, e.Lesson?.Id, e.Lesson?.Title }.Sum(t => t?.Length ?? 0));
+
+    private void AddOther(string subscriptionId, RejectedEvent rejected)
+    {
+        if (!_others.TryGetValue((subscriptionId, rejected.Reason), out var events))
+        {
+            if (_others.Count >= MaxOthers)
+            {
+                return;
+            }
+
+            _others[(subscriptionId, rejected.Reason)] = events = new Queue<RejectedEvent>();
+        }
+        else if (events.Count >= RejectionTable.Kept || _otherCount >= MaxOthers)
+        {
+            events.Dequeue();
+            _otherCount--;
+        }
+
+        events.Enqueue(rejected);
+        _otherCount++;
+    }
+}

@@ -57,7 +57,7 @@ internal sealed class RejectionCounts(string subscription, int generation)
     {
         // All nodes lock in the same order.
         var empty = ids.Order(StringComparer.Ordinal).Select(id => new RejectionCounts(id, 0).ToRow(isTracked: true));
-        await UpsertAsync(connection, engine, empty, ["tracked"], cancellationToken);
+        await SqlRows.UpsertAsync(connection, engine, Name, KeyColumns, UpdatedColumns, ["tracked"], empty, cancellationToken);
         var stored = await connection.GetTable<CountRecord>().Where(r => ids.Contains(r.Subscription))
             .ToListAsync(cancellationToken);
         // Gateways reject events without asking the subscription, so the generation comes from the list.
@@ -89,19 +89,9 @@ internal sealed class RejectionCounts(string subscription, int generation)
     public static Task SaveAsync(
         DataConnection connection, DatabaseEngine engine, IEnumerable<RejectionCounts> counts,
         CancellationToken cancellationToken) =>
-        UpsertAsync(
-            connection, engine, counts.SelectMany(c => new[] { c.ToRow(isTracked: true), c.ToRow(isTracked: false) }),
-            UpdatedColumns, cancellationToken);
-
-    private static Task<int> UpsertAsync(
-        DataConnection connection, DatabaseEngine engine, IEnumerable<object?[]> rows, string[] updated,
-        CancellationToken cancellationToken)
-    {
-        var (text, values) = SqlRows.Build(rows);
-        var statement = $"INSERT INTO {Name} ({KeyColumns}, {string.Join(", ", UpdatedColumns)}) VALUES {text} "
-            + engine.OnConflictUpdate(Name, KeyColumns, updated);
-        return connection.ExecuteAsync(statement, cancellationToken, values);
-    }
+        SqlRows.UpsertAsync(
+            connection, engine, Name, KeyColumns, UpdatedColumns, UpdatedColumns,
+            counts.SelectMany(c => new[] { c.ToRow(isTracked: true), c.ToRow(isTracked: false) }), cancellationToken);
 
     private object?[] ToRow(bool isTracked)
     {

@@ -124,17 +124,16 @@ internal sealed class RejectionRecord
     };
 
     public static Task UpsertAsync(
-        DataConnection connection, DatabaseEngine engine, IEnumerable<RejectionRecord> rows, CancellationToken cancellationToken)
-    {
-        var (text, values) = SqlRows.Build(rows.Select(r => new object?[]
-        {
-            r.Subscription, r.Reason, r.EventId, r.Field, r.Retryable, r.Generation, r.RejectedAt, r.Problem, r.AcceptedLater,
-            r.HashKey, r.EmailHash, r.IdHash, r.LessonId, r.LessonTitle, r.Status, r.StatusAt, r.FirstRejectedAt,
-        }));
-        var statement = $"INSERT INTO {RejectionTable.Name} ({KeyColumns}, {string.Join(", ", UpdatedColumns)}) VALUES {text} "
-            + engine.OnConflictUpdate(RejectionTable.Name, KeyColumns, UpdatedColumns);
-        return values.Length == 0 ? Task.CompletedTask : connection.ExecuteAsync(statement, cancellationToken, values);
-    }
+        DataConnection connection, DatabaseEngine engine, IEnumerable<RejectionRecord> rows,
+        CancellationToken cancellationToken) =>
+        SqlRows.UpsertAsync(
+            connection, engine, RejectionTable.Name, KeyColumns, UpdatedColumns, UpdatedColumns,
+            rows.Select(r => new object?[]
+            {
+                r.Subscription, r.Reason, r.EventId, r.Field, r.Retryable, r.Generation, r.RejectedAt, r.Problem, r.AcceptedLater,
+                r.HashKey, r.EmailHash, r.IdHash, r.LessonId, r.LessonTitle, r.Status, r.StatusAt, r.FirstRejectedAt,
+            }),
+            cancellationToken);
 
     public RejectedEvent ToEvent() => new(
         EventId.Length == 0 ? null : EventId, Enum.Parse<RejectReason>(Reason), Field.Length == 0 ? null : Field,

@@ -68,6 +68,8 @@ internal static class ApiDescription
         ["VerifyContact"] = """{ "email": "webhooks@example.com" }""",
         ["ReplayEvents"] = """{ "events": ["event-1"] }""",
         ["DropEvents"] = """{ "events": ["event-1", "#17"] }""",
+        ["ResolveRejections"] = """{ "events": ["event-1"] }""",
+        ["ResolveAllRejections"] = """{ "all": true, "until": "2026-03-01T12:00:00Z" }""",
         ["FindLearner"] = """{ "email": "ann@example.com", "since": "2026-03-01T00:00:00Z" }""",
         ["EraseLearner"] = """{ "email": "ann@example.com", "dry_run": true }""",
         ["PutCheckpoint"] = """{ "time": "2026-03-01T12:00:00Z", "epoch": "5f0c2a9e81d4b763", "resending": 0 }""",
@@ -241,7 +243,8 @@ internal static class ApiDescription
     /// <summary>Tags a route by its first segment after <c>/v1</c>. Event, replay and learner routes are tagged Events.</summary>
     private static string GetTag(string path) => path.Split('/') switch
     {
-        [_, _, "erasures" or "learners", ..] or [_, _, "subscriptions", _, "events" or "replay" or "drop", ..] => "Events",
+        [_, _, "erasures" or "learners" or "rejections", ..]
+            or [_, _, "subscriptions", _, "events" or "replay" or "drop", ..] => "Events",
         [_, _, "export", ..] => "Subscriptions",
         [_, _, var resource, ..] => Tags.Keys.Single(tag => tag.Equals(resource, StringComparison.OrdinalIgnoreCase)),
         _ => throw new ArgumentException($"{path} has no tag.", nameof(path)),

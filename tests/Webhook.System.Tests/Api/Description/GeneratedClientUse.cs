@@ -46,7 +46,9 @@ public static class GeneratedClientUse
             Events = [.. new[] { Id, "nobody" }.Select(id => new EventToSend { Subscription = id, Event_id = "event-1", Payload = Lesson("A Sample Lesson") })],
         })).Receipts;
         Assert.Equal([("duplicate", null), ("rejected", (RejectReason?)RejectReason.NoSubscription)], receipts.Select(r => (r.Receipt, r.Reason)));
-        Assert.Empty((await client.ListRejectionsAsync(Id, 10)).Rejections);
+        Assert.Empty((await client.ListRejectionsAsync(Id, 10, null)).Rejections);
+        Assert.Equal(0, (await client.ResolveRejectionsAsync(Id, new ResolveBody { All = true })).Resolved);
+        Assert.Equal(0, (await client.ResolveAllRejectionsAsync(new ResolveAllBody { All = true, Until = "2015-04-28T14:36:22Z" })).Resolved);
         // The list is eventually consistent.
         await UntilAsync(async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false)).Subscriptions.Any(s => s.Id == Id), timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);

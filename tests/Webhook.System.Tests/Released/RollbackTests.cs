@@ -124,7 +124,7 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
         await PostAsync(node, "subscriptions/paused/pause");
         await PostAsync(node, "subscriptions/cancelled/pause");
         await node.HandOverUntilAcceptedAsync("paused", "erased");
-        (await node.Api.PostAsJsonAsync("/v1/erasures", new { email = "sample@example.com" })).EnsureSuccessStatusCode().Dispose();
+        (await node.Api.PostAsJsonAsync("/v1/erasures", new { id = "1" })).EnsureSuccessStatusCode().Dispose();
         Assert.Equal(0, (await node.ReadSubscriptionAsync("paused")).GetProperty("undelivered").GetInt32());
         foreach (var id in Resting)
         {

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Delivery;
 
@@ -16,12 +17,6 @@ internal sealed class EndpointConnector(
     EgressPolicy policy, INameResolver names, Func<IPAddress[], int, CancellationToken, Task<Stream>> dial,
     ForwardProxy? proxy = null)
 {
-    /// <summary>
-    /// Happy Eyeballs (RFC 8305): if no address has connected after this delay, the next address is tried in parallel.
-    /// </summary>
-    private static readonly TimeSpan NextAddressDelay = TimeSpan.FromMilliseconds(250);
-
-    private const int MaxParallelDials = 8;
     private const int KeepAliveSeconds = 60;
 
     private readonly EndpointTls _tls = new();
@@ -33,7 +28,7 @@ internal sealed class EndpointConnector(
             names,
             proxy is null
                 ? DialAsync
-                : (addresses, port, cancellation) => RaceAsync(addresses, port, proxy.ConnectAsync, cancellation),
+                : (addresses, port, cancellation) => AddressRace.RunAsync(addresses, port, proxy.ConnectAsync, cancellation),
             proxy)
     {
     }
@@ -108,61 +103,11 @@ internal sealed class EndpointConnector(
         }
     }
 
-    /// <summary>
-    /// Returns the first successful connection to any of <paramref name="addresses"/>. An unresponsive address delays the next by
-    /// only <see cref="NextAddressDelay"/>.
-    /// </summary>
+    /// <summary>Returns the first successful connection to any of <paramref name="addresses"/>.</summary>
     /// <exception cref="SocketException">No address accepted the connection.</exception>
     /// <exception cref="NodeFaultException">This node cannot open any connection.</exception>
     public static Task<Stream> DialAsync(IPAddress[] addresses, int port, CancellationToken cancellation) =>
-        RaceAsync(addresses, port, DialOneAsync, cancellation);
-
-    private static async Task<Stream> RaceAsync(
-        IPAddress[] addresses, int port, Func<IPAddress, int, CancellationToken, Task<Stream>> dialOne,
-        CancellationToken cancellation)
-    {
-        if (addresses.Length == 1)
-        {
-            return await dialOne(addresses[0], port, cancellation);
-        }
-
-        using var race = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var next = new Queue<IPAddress>(InterleaveFamilies(addresses));
-        var attempts = new List<Task<Stream>>();
-        try
-        {
-            while (true)
-            {
-                if (attempts.Count < MaxParallelDials && next.TryDequeue(out var address))
-                {
-                    attempts.Add(dialOne(address, port, race.Token));
-                }
-
-                var ended = Task.WhenAny(attempts);
-                if (attempts.Count < MaxParallelDials
-                    && next.Count > 0
-                    && await Task.WhenAny(ended, Task.Delay(NextAddressDelay, race.Token)) != ended)
-                {
-                    cancellation.ThrowIfCancellationRequested();
-                    continue;
-                }
-
-                var attempt = await ended;
-                if (attempt.IsCompletedSuccessfully || (attempts.Count == 1 && next.Count == 0))
-                {
-                    attempts.Remove(attempt);
-                    return await attempt;
-                }
-
-                attempts.Remove(attempt);
-            }
-        }
-        finally
-        {
-            await race.CancelAsync();
-            attempts.ForEach(Abandon);
-        }
-    }
+        AddressRace.RunAsync(addresses, port, DialOneAsync, cancellation);
 
     private static async Task<Stream> DialOneAsync(IPAddress address, int port, CancellationToken cancellation)
     {
@@ -189,28 +134,6 @@ internal sealed class EndpointConnector(
             throw;
         }
     }
-
-    /// <summary>Alternates IPv6 and IPv4 addresses, since a whole address family is often unreachable.</summary>
-    private static IEnumerable<IPAddress> InterleaveFamilies(IPAddress[] addresses) => addresses
-        .GroupBy(a => a.AddressFamily)
-        .SelectMany(family => family.Select((address, turn) => (address, turn)))
-        .OrderBy(a => a.turn)
-        .Select(a => a.address);
-
-    /// <summary>Closes a losing connection attempt, which may have succeeded at the same time as the winner.</summary>
-    private static void Abandon(Task<Stream> attempt) => attempt.ContinueWith(
-        static ended =>
-        {
-            if (ended.IsCompletedSuccessfully)
-            {
-                ended.Result.Dispose();
-            }
-
-            _ = ended.Exception;
-        },
-        CancellationToken.None,
-        TaskContinuationOptions.ExecuteSynchronously,
-        TaskScheduler.Default);
 }
 
 /// <summary>The egress policy blocks the URL's scheme or one of its IP addresses.</summary>

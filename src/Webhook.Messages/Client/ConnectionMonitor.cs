@@ -5,6 +5,11 @@ namespace Webhook.Messages;
 /// <summary>Logs when the sender connects to the cluster, and when receipts stop arriving, with the likely cause.</summary>
 internal sealed class ConnectionMonitor : IDisposable
 {
+    /// <summary>The likely cause of silence from a cluster that has replied before.</summary>
+    public const string FailoverAdvice =
+        "The cluster replied earlier, so a node or its database has probably failed. A node failover takes about 20 s. If this "
+        + "lasts longer, check the nodes' health and the network.";
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(5);
 

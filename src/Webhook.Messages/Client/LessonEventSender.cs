@@ -200,6 +200,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
         for (var wait = _options.FirstWait; ; wait = NextBackoff(wait))
         {
             await _inFlight.WaitAsync(rendered.SubscriptionId, stopping).ConfigureAwait(false);
+            var sentAt = Stopwatch.GetTimestamp();
             Receipt? receipt;
             try
             {
@@ -220,6 +221,12 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
             if (receipt is not Rejected { IsTemporary: true } rejected)
             {
                 return receipt;
+            }
+
+            if (Stopwatch.GetElapsedTime(sentAt) > 2 * _options.FirstWait)
+            {
+                // A node holds an event while its shard moves. That wait was the backoff; a longer one would miss the recovery.
+                wait = _options.FirstWait;
             }
 
             pending.Renew();

@@ -15,6 +15,7 @@ internal sealed class PendingReceipts : IDisposable
     private int _count;
     private int _hasReceived;
     private volatile bool _hasTimedOut;
+    private volatile bool _hasEverReceived;
 
     /// <summary>
     /// Whether a call was abandoned since the last receipt. If so, <see cref="Silence"/> keeps growing even if briefly no event
@@ -31,6 +32,8 @@ internal sealed class PendingReceipts : IDisposable
 
     /// <summary>Whether any event has timed out since the last receipt.</summary>
     public bool HasTimedOut => _hasTimedOut;
+
+    public bool HasEverReceived => _hasEverReceived;
 
     /// <summary>Returns whether a receipt has arrived since the previous call.</summary>
     public bool TakeReceivedFlag() => Interlocked.Exchange(ref _hasReceived, 0) != 0;
@@ -63,6 +66,7 @@ internal sealed class PendingReceipts : IDisposable
         Volatile.Write(ref _lastReceiptAt, Environment.TickCount64);
         _wasAbandoned = false;
         _hasTimedOut = false;
+        _hasEverReceived = true;
         Volatile.Write(ref _hasReceived, 1);
     }
 

@@ -41,9 +41,14 @@ internal sealed class RemotingTransport : ISenderTransport
 
     public void DiscardCancelled() => _events.Tell(EventSenderActor.Cancellation.Instance);
 
-    public async Task<string> DiagnoseAsync(CancellationToken cancellation) => string.Join(
-        ' ',
-        await Task.WhenAll(_options.ContactPoints.Select(point => DiagnoseAsync(point, cancellation))).ConfigureAwait(false));
+    public async Task<string> DiagnoseAsync(CancellationToken cancellation)
+    {
+        // One receipt proves that the host names and the TLS settings are right.
+        var wasConnected = _receipts.HasEverReceived;
+        var reasons = await Task.WhenAll(_options.ContactPoints.Select(point => DiagnoseAsync(point, wasConnected, cancellation)))
+            .ConfigureAwait(false);
+        return string.Join(' ', wasConnected ? reasons.Prepend(ConnectionMonitor.FailoverAdvice) : reasons);
+    }
 
     public Task<CheckpointState> ReadCheckpointAsync(string outboxId, CancellationToken cancellation) =>
         AskAsync(new CheckpointRequest(outboxId), cancellation);
@@ -138,7 +143,7 @@ internal sealed class RemotingTransport : ISenderTransport
     }
 
     /// <summary>Opens a TCP connection to <paramref name="contactPoint"/> to diagnose why no receipts arrive.</summary>
-    private async Task<string> DiagnoseAsync(string contactPoint, CancellationToken cancellation)
+    private async Task<string> DiagnoseAsync(string contactPoint, bool wasConnected, CancellationToken cancellation)
     {
         var address = contactPoint.Split('@')[^1].TrimEnd('/');
         var colon = address.LastIndexOf(':');
@@ -152,9 +157,11 @@ internal sealed class RemotingTransport : ISenderTransport
                     address[..colon].Trim('[', ']'), int.Parse(address[(colon + 1)..], CultureInfo.InvariantCulture),
                     timeout.Token)
                 .ConfigureAwait(false);
-            return $"{address} is reachable but is not responding. Check that the contact point exactly matches the node's "
-                + "Webhook:Remoting:PublicHostName (or HostName) and Port, that TLS is enabled on both sides or neither, "
-                + $"and that nodes can reach this process at {_options.PublicHostName ?? _options.HostName}.";
+            return wasConnected
+                ? $"{address} accepts connections."
+                : $"{address} is reachable but is not responding. Check that the contact point exactly matches the node's "
+                    + "Webhook:Remoting:PublicHostName (or HostName) and Port, that TLS is enabled on both sides or neither, "
+                    + $"and that nodes can reach this process at {_options.PublicHostName ?? _options.HostName}.";
         }
         catch (SocketException e)
         {

@@ -105,7 +105,8 @@ internal static class SenderSystem
                 establishing-get-contacts-interval = 1s
                 refresh-contacts-interval = 10s
                 heartbeat-interval = 1s
-                acceptable-heartbeat-pause = 5s
+                # Leaves a silent node within five seconds, so that an event's third retry, after seven, reaches another node.
+                acceptable-heartbeat-pause = 3s
                 # Buffers events while no node is reachable. Events that overflow the buffer are retried.
                 buffer-size = {{Math.Clamp(options.MaxInFlight, 1, 10_000)}}
               }

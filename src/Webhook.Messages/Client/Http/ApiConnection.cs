@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -11,8 +10,13 @@ internal sealed class ApiConnection : IDisposable
     /// <summary>Nodes respond within about ten seconds, even if their database does not.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
+    private static readonly string UserAgent =
+        $"Webhook.Messages/{typeof(ApiConnection).Assembly.GetName().Version?.ToString(3)}";
+
     private readonly Uri _url;
-    private readonly HttpClient _http;
+    private readonly string? _authorization;
+    private readonly ConnectionPool _connections;
+    private volatile bool _hasSucceeded;
 
     /// <exception cref="ArgumentException">The URL or the key is invalid. The message quotes neither.</exception>
     public ApiConnection(LessonEventSenderOptions options)
@@ -33,35 +37,17 @@ internal sealed class ApiConnection : IDisposable
         }
 
         ExposesKey = key.Length > 0 && _url is { Scheme: "http", IsLoopback: false };
-        _http = new HttpClient(new SocketsHttpHandler
-        {
-            // A redirect would turn the POST into a GET, and usually leads to a sign-in page.
-            AllowAutoRedirect = false,
-            UseCookies = false,
-            ConnectTimeout = Timeout,
-            // New connections pick up DNS changes and new nodes behind a load balancer.
-            PooledConnectionLifetime = TimeSpan.FromMinutes(2),
-            // A request belongs to no single trace. Each event carries its own context.
-            ActivityHeadersPropagator = null,
-        })
-        {
-            Timeout = Timeout,
-            MaxResponseContentBufferSize = 4 * 1024 * 1024,
-        };
-        var headers = _http.DefaultRequestHeaders;
-        headers.Authorization = key.Length > 0 ? new AuthenticationHeaderValue("Bearer", key) : null;
-        headers.Accept.Add(new MediaTypeWithQualityHeaderValue("application/json"));
-        // Web application firewalls reject requests without a user agent.
-        headers.UserAgent.Add(
-            new ProductInfoHeaderValue("Webhook.Messages", typeof(ApiConnection).Assembly.GetName().Version?.ToString(3)));
-        // A cached checkpoint would hide a restore.
-        headers.CacheControl = new CacheControlHeaderValue { NoCache = true, NoStore = true };
+        _authorization = key.Length > 0 ? $"Bearer {key}" : null;
+        _connections = new ConnectionPool(Timeout, Dns.GetHostAddressesAsync);
     }
 
     /// <summary>Whether the key crosses a network unencrypted.</summary>
     public bool ExposesKey { get; }
 
-    public void Dispose() => _http.Dispose();
+    /// <summary>The likely cause of a missing response. The settings are not suspect once a request has succeeded.</summary>
+    public string SilenceAdvice => _hasSucceeded ? ConnectionMonitor.FailoverAdvice : "Check Url, the proxy and the firewall.";
+
+    public void Dispose() => _connections.Dispose();
 
     /// <summary>Makes one request, and returns the response body.</summary>
     /// <param name="method">The request's method.</param>
@@ -77,6 +63,7 @@ internal sealed class ApiConnection : IDisposable
         where T : class
     {
         using var request = new HttpRequestMessage(method, new Uri(_url, path));
+        AddHeaders(request);
         if (!json.IsEmpty)
         {
             request.Content = new ReadOnlyMemoryContent(json) { Headers = { ContentType = new("application/json") } };
@@ -84,16 +71,20 @@ internal sealed class ApiConnection : IDisposable
 
         try
         {
-            using var response = await _http.SendAsync(request, cancellation).ConfigureAwait(false);
+            using var response = await _connections.SendAsync(request, cancellation).ConfigureAwait(false);
             var body = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
             if (response.StatusCode != HttpStatusCode.OK)
             {
                 throw RequestFailedException.From(request, response, TryRead(body, HttpJson.Default.NodeProblem));
             }
 
-            return TryRead(body, type) is { } value && isExpected(value)
-                ? value
-                : throw RequestFailedException.From(request, response, null);
+            if (TryRead(body, type) is not { } value || !isExpected(value))
+            {
+                throw RequestFailedException.From(request, response, null);
+            }
+
+            _hasSucceeded = true;
+            return value;
         }
         catch (HttpRequestException e)
         {
@@ -101,8 +92,22 @@ internal sealed class ApiConnection : IDisposable
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
-            throw new RequestFailedException($"{method} {request.RequestUri} timed out. Check Url, the proxy and the firewall.");
+            throw new RequestFailedException($"{method} {request.RequestUri} timed out. {SilenceAdvice}") { IsTimeout = true };
         }
+    }
+
+    private void AddHeaders(HttpRequestMessage request)
+    {
+        if (_authorization is not null)
+        {
+            request.Headers.TryAddWithoutValidation("Authorization", _authorization);
+        }
+
+        request.Headers.TryAddWithoutValidation("Accept", "application/json");
+        // Web application firewalls reject requests without a user agent.
+        request.Headers.TryAddWithoutValidation("User-Agent", UserAgent);
+        // A cached checkpoint would hide a restore.
+        request.Headers.TryAddWithoutValidation("Cache-Control", "no-store, no-cache");
     }
 
     private static T? TryRead<T>(Stream body, JsonTypeInfo<T> type)

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using System.Threading.Channels;
@@ -23,16 +24,13 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
     /// <summary>Limits the request rate until a request succeeds again, however many subscriptions are retrying.</summary>
     private static readonly TimeSpan DelayAfterFailure = TimeSpan.FromMilliseconds(20);
 
-    /// <summary>How often the same response status, or a missing response, is logged.</summary>
-    private static readonly TimeSpan LogInterval = TimeSpan.FromMinutes(1);
-
     private readonly LessonEventSenderOptions _options;
     private readonly PendingReceipts _receipts;
-    private readonly ILogger _logger;
+    private readonly FailureLog _log;
     private readonly ApiConnection _api;
     private readonly RequestQueue _queue = new(TimeProvider.System);
     private readonly ConcurrentQueue<Rejected> _reports = new();
-    private readonly Dictionary<HttpStatusCode, long> _loggedAt = [];
+    private readonly RequestSizeLimit _sizeLimit = new(TimeProvider.System);
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
@@ -45,7 +43,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
     /// <exception cref="ArgumentException">The URL or the key is invalid.</exception>
     public HttpTransport(LessonEventSenderOptions options, PendingReceipts receipts, ILogger logger)
     {
-        (_options, _receipts, _logger) = (options, receipts, logger);
+        (_options, _receipts, _log) = (options, receipts, new FailureLog(logger, TimeProvider.System));
         _api = new ApiConnection(options);
         if (_api.ExposesKey)
         {
@@ -76,7 +74,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
     }
 
     public Task<string> DiagnoseAsync(CancellationToken cancellation) =>
-        Task.FromResult(_lastFailure ?? "The request has no response yet. Check Url, the proxy and the nodes' health.");
+        Task.FromResult(_lastFailure ?? $"The request has no response yet. {_api.SilenceAdvice}");
 
     public Task<CheckpointState> ReadCheckpointAsync(string outboxId, CancellationToken cancellation) =>
         AskAsync(outboxId, null, cancellation)!;
@@ -130,7 +128,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
             _work.Reader.TryRead(out _);
             while (Volatile.Read(ref _requests) < MaxRequests && !_stop.IsCancellationRequested)
             {
-                var (batch, reports) = (_queue.Take(), TakeReports());
+                var (batch, reports) = (_queue.Take(_sizeLimit.Bytes), TakeReports());
                 if (batch.Events.Count + reports.Count == 0)
                 {
                     break;
@@ -163,6 +161,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
 
     private async Task PostAsync(RequestQueue.Batch batch, List<Rejected> reports)
     {
+        var startedAt = Stopwatch.GetTimestamp();
         try
         {
             var events = batch.Events.ConvertAll(static pending => pending.Event);
@@ -172,6 +171,7 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
                     body => body.Match(events), _stop.Token)
                 .ConfigureAwait(false);
             _lastFailure = null;
+            _sizeLimit.NoteAccepted(batch.Bytes);
             // Dequeue first, so that a temporary rejection can queue its event again.
             _queue.Complete(batch);
             _receipts.NoteReceipt();
@@ -182,7 +182,8 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
         }
         catch (Exception e)
         {
-            Fail(batch, e as RequestFailedException ?? new RequestFailedException($"The request failed: {e.GetType().Name}."));
+            var failure = e as RequestFailedException ?? new RequestFailedException($"The request failed: {e.GetType().Name}.");
+            Fail(batch, reports.Count > 0, Stopwatch.GetElapsedTime(startedAt), failure);
         }
         finally
         {
@@ -191,32 +192,32 @@ internal sealed class HttpTransport : ISenderTransport, IDisposable
         }
     }
 
-    private void Fail(RequestQueue.Batch batch, RequestFailedException failure)
+    private void Fail(RequestQueue.Batch batch, bool hasReports, TimeSpan duration, RequestFailedException failure)
     {
+        // A timeout usually means a failed node, so it neither lowers the size limit nor blames an event.
+        var mayBeBlocked = failure is { MayConcernBody: true, IsTimeout: false } && !hasReports;
+        var willShrink = mayBeBlocked && batch.Events.Count > 1 && _sizeLimit.NoteBlocked(batch.Bytes);
         // ConnectionMonitor logs an outage, but stays quiet while other requests succeed. So log every wrong response here, and
         // also a split request that gets no response although the previous request succeeded.
-        var shouldLog = failure.Status is not null || (batch.IsSplit && _lastFailure is null && !_stop.IsCancellationRequested);
-        // Without Retry-After, the pause ends before an event's first retry is due.
-        var pause = Math.Clamp(failure.RetryAfter?.Ticks ?? 0, _options.FirstWait.Ticks / 2, _options.LongestWait.Ticks);
-        _queue.Fail(batch, TimeSpan.FromTicks(pause), failure.MayConcernBody);
-        _lastFailure = failure.Message;
-        if (shouldLog && IsLogDue(failure.Status.GetValueOrDefault()))
+        if (!_stop.IsCancellationRequested && (failure.Status is not null || (batch.IsSplit && _lastFailure is null)))
         {
-            _logger.TryLog(log => log.LogWarning("Failed to send events; will retry. {Reason}", failure.Message));
-        }
-    }
-
-    private bool IsLogDue(HttpStatusCode status)
-    {
-        lock (_loggedAt)
-        {
-            if (_loggedAt.TryGetValue(status, out var at) && TimeProvider.System.GetElapsedTime(at) < LogInterval)
+            if (mayBeBlocked && batch.Events is [var blocked])
             {
-                return false;
+                _log.LogBlocked(blocked.Event, failure);
             }
-
-            _loggedAt[status] = TimeProvider.System.GetTimestamp();
-            return true;
+            else
+            {
+                _log.LogFailed(failure);
+            }
         }
+
+        // A smaller request needs no backoff. Neither does one that took so long that its events' retries are overdue.
+        var isDue = failure.RetryAfter is null && (willShrink || failure.IsTimeout || duration >= _options.LongestWait);
+        // Without Retry-After, the pause ends before an event's first retry is due.
+        var pause = isDue
+            ? 0
+            : Math.Clamp(failure.RetryAfter?.Ticks ?? 0, _options.FirstWait.Ticks / 2, _options.LongestWait.Ticks);
+        _lastFailure = failure.Message;
+        _queue.Fail(batch, TimeSpan.FromTicks(pause), failure.MayConcernBody);
     }
 }

@@ -17,6 +17,8 @@ internal sealed class RequestFailedException(string message) : Exception(message
 
     public TimeSpan? RetryAfter { get; private init; }
 
+    public bool IsTimeout { get; init; }
+
     /// <summary>The node's error; null if the response came from another server.</summary>
     public NodeProblem? Problem { get; private init; }
 
@@ -36,6 +38,7 @@ internal sealed class RequestFailedException(string message) : Exception(message
             (_, { Detail: { } detail }) => detail,
             _ when status / 100 == 3 =>
                 "Redirects are not followed. Set Url to the final URL, and exempt /v1 from the proxy's sign-in.",
+            (403, _) => "The response is not from a node. Check the firewall's rules, and its limit on the body size.",
             (413, _) => "Let the proxy accept request bodies of 100 KB.",
             (429 or >= 500, _) => "Check the nodes, and the proxy in front of them.",
             _ => "The response is not from a node. Check Url, and the proxy's routes and firewall rules.",

@@ -48,9 +48,10 @@ internal sealed class RequestQueue(TimeProvider clock)
     /// <summary>
     /// Returns the next request's events, if any. Pass the batch to <see cref="Complete"/> or <see cref="Fail"/>.
     /// </summary>
-    public Batch Take()
+    /// <param name="maxBytes">The limit on the request's size. A single event may exceed it.</param>
+    public Batch Take(int maxBytes = EventBatch.MaxBytes)
     {
-        var batch = new Batch();
+        var batch = new Batch(maxBytes);
         lock (_lock)
         {
             while (!batch.IsFull && _ready.TryPeek(out var backlog))
@@ -94,7 +95,9 @@ internal sealed class RequestQueue(TimeProvider clock)
 
     /// <summary>Keeps the batch's events for a retry.</summary>
     /// <param name="batch">The events of the failed request.</param>
-    /// <param name="pause">The minimum time until the retry. Requests that fail during a pause share its end.</param>
+    /// <param name="pause">
+    /// The minimum time until the retry. Requests that fail during a pause share its end. With zero, the events are ready now.
+    /// </param>
     /// <param name="split">Whether to retry in smaller requests, because the body's size or content may be the cause.</param>
     public void Fail(Batch batch, TimeSpan pause, bool split)
     {
@@ -108,15 +111,22 @@ internal sealed class RequestQueue(TimeProvider clock)
             foreach (var (backlog, _) in batch.Parts)
             {
                 backlog.MaxEvents = split ? Math.Max(1, batch.Events.Count / 4) : backlog.MaxEvents;
-                _failed.Add(backlog);
+                if (pause > TimeSpan.Zero)
+                {
+                    _failed.Add(backlog);
+                }
+                else
+                {
+                    _ready.Enqueue(backlog);
+                }
             }
         }
     }
 
     /// <summary>The events of one request.</summary>
-    internal sealed class Batch
+    internal sealed class Batch(int maxBytes)
     {
-        private int _bytes;
+        public int Bytes { get; private set; }
 
         public List<PendingReceipt> Events { get; } = [];
 
@@ -136,14 +146,15 @@ internal sealed class RequestQueue(TimeProvider clock)
             var before = Events.Count;
             foreach (var pending in backlog.Events)
             {
-                _bytes += EventBatch.SizeOf(pending.Event);
-                IsFull = Events.Count > 0 && (Events.Count >= room || _bytes > EventBatch.MaxBytes);
+                var bytes = Bytes + EventBatch.SizeOf(pending.Event);
+                IsFull = Events.Count > 0 && (Events.Count >= room || bytes > maxBytes);
                 if (IsFull)
                 {
                     break;
                 }
 
                 Events.Add(pending);
+                Bytes = bytes;
             }
 
             if (Events.Count > before)

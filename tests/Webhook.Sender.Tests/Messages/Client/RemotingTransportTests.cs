@@ -89,6 +89,19 @@ public sealed class RemotingTransportTests
         await Assert.ThrowsAsync<ObjectDisposedException>(() => sending);
     }
 
+    [Fact]
+    public async Task Silence_after_a_receipt_is_not_blamed_on_the_settings()
+    {
+        await using var node = await GatewayNode.StartAsync(e => e.EventId == "event-1" ? Accept(e) : null);
+        var (options, log) = (OptionsFor(node), new FakeLogger<LessonEventSender>());
+        options.DisposeTimeout = TimeSpan.Zero;
+        await using var sender = LessonEventSender.Connect(options, log);
+        await SendAsync(sender, "event-1");
+        _ = sender.SendAsync(Lessons.Sample("customer-1", "event-2"));
+        await Eventually.TrueAsync(() => log.Collector.GetSnapshot() is [.., var last] && last.Message.Contains("failover", StringComparison.Ordinal), "the silence is logged", seconds: 30);
+        Assert.DoesNotMatch("TLS|HostName", log.LatestRecord.Message);
+    }
+
     private static async Task SendAsync(LessonEventSender sender, string eventId) =>
         Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample("customer-1", eventId)).WaitAsync(WaitTimeout));
 

@@ -85,6 +85,24 @@ public sealed class HttpTransportTests
         Volatile.Write(ref isOpen, true);
         Assert.All(await Task.WhenAll(others).WaitAsync(WaitTimeout), receipt => Assert.IsType<Accepted>(receipt));
         Assert.False(blocked.IsCompleted);
+        await Eventually.TrueAsync(
+            () => _log.Collector.GetSnapshot().Any(line => line.Message.Contains("event-1 of subscription blocked", StringComparison.Ordinal)), "the log names the event");
+    }
+
+    [Fact]
+    public async Task Request_size_that_a_firewall_blocks_is_not_tried_again()
+    {
+        var blocked = 0;
+        await using var node = await HttpGatewayNode.StartAsync(Accept);
+        node.Intercept = (context, body) => Respond(context, body.Length > 8_192 && Interlocked.Increment(ref blocked) > 0 ? 403 : null);
+        await using var sender = Connect(node);
+        foreach (var subscription in new[] { "customer-1", "customer-2" })
+        {
+            await Task.WhenAll(Enumerable.Range(0, 300).Select(i => sender.SendAsync(Lessons.Sample(subscription, $"event-{i}")))).WaitAsync(WaitTimeout);
+        }
+
+        // Each blocked request halves the limit, which starts at 80 KB.
+        Assert.InRange(blocked, 1, 4);
     }
 
     [Fact]

@@ -39,6 +39,7 @@ internal static class ActorSetup
                     var gateway = system.ActorOf(
                         Props.Create(() => new LessonGateway(region, directory, recorder)), LessonGateway.Name);
                     registry.Register<LessonGateway>(gateway);
+                    system.ActorOf(Props.Create(() => new RetryTrigger(gateway)), "retry-trigger");
                     ClusterClientReceptionist.Get(system).RegisterService(gateway);
                     var checkpoints = services.GetRequiredService<CheckpointService>();
                     ClusterClientReceptionist.Get(system).RegisterService(

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Cluster;
 using Akka.Hosting;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Subscriptions;
@@ -15,6 +16,7 @@ internal sealed class GatewayClient(
     internal const int MaxWaitingBytes = 64 * 1024 * 1024;
 
     private long _waitingBytes;
+    private long _requests;
 
     /// <summary>
     /// Returns one receipt for each event, in order. An event without a timely receipt is <c>Overloaded</c>, although it may
@@ -30,16 +32,19 @@ internal sealed class GatewayClient(
                 return [.. events.Select(rendered => Reject(rendered, "Too many events are pending. Retry the event."))];
             }
 
-            if (events.Count == 0 || shutdown.Begun.IsCancellationRequested)
+            var isLeaving = shutdown.Begun.IsCancellationRequested;
+            if (events.Count == 0 || (isLeaving ? FindPeer() : SendLocally) is not { } send)
             {
                 return [.. events.Select(rendered => Reject(rendered, NodeShutdown.TryAnotherNode))];
             }
 
             var done = new TaskCompletionSource<Receipt?[]>(TaskCreationOptions.RunContinuationsAsynchronously);
             // The overload with an expression would compile code for each request.
-            var collector = system.ActorOf(Props.Create<ReceiptCollector>(gateway.ActorRef, events, done, TimeProvider.System));
+            var collector = system.ActorOf(
+                Props.Create<ReceiptCollector>(send, events, done, TimeProvider.System),
+                $"{ReceiptCollector.NamePrefix}{Interlocked.Increment(ref _requests)}");
             // A stopping shard region drops its buffered messages without replying.
-            await using var stop = shutdown.HandedOff.Register(() => collector.Tell(PoisonPill.Instance));
+            await using var stop = isLeaving ? default : shutdown.HandedOff.Register(() => collector.Tell(PoisonPill.Instance));
             var receipts = await done.Task;
             return [.. events.Select((rendered, i) => receipts[i] ?? Reject(rendered, SubscriptionClient.TimeoutDetail))];
         }
@@ -51,6 +56,39 @@ internal sealed class GatewayClient(
 
     /// <summary>Records an event that the sender rejected itself.</summary>
     public void Report(Rejected report) => gateway.ActorRef.Tell(report);
+
+    private void SendLocally(IReadOnlyList<RenderedEvent> events, IActorRef replyTo) =>
+        gateway.ActorRef.Tell(new LessonGateway.LocalBatch(events), replyTo);
+
+    /// <summary>
+    /// Returns a way to send events through another member; null if there is none. A proxy keeps sending requests to a leaving
+    /// node until its port closes, which takes seconds.
+    /// </summary>
+    private Action<IReadOnlyList<RenderedEvent>, IActorRef>? FindPeer()
+    {
+        var cluster = Akka.Cluster.Cluster.Get(system);
+        if (cluster.IsTerminated || cluster.SelfMember.Status is MemberStatus.Down or MemberStatus.Removed)
+        {
+            return null;
+        }
+
+        var peer = cluster.State.Members.Except(cluster.State.Unreachable)
+            .FirstOrDefault(member => member.Status == MemberStatus.Up && !member.Address.Equals(cluster.SelfAddress));
+        if (peer is null)
+        {
+            return null;
+        }
+
+        var peerGateway = system.ActorSelection(new RootActorPath(peer.Address) / "user" / LessonGateway.Name);
+        return (events, replyTo) =>
+        {
+            // One at a time, because a whole request may not fit into a remoting frame.
+            foreach (var rendered in events)
+            {
+                peerGateway.Tell(rendered, replyTo);
+            }
+        };
+    }
 
     private Rejected Reject(RenderedEvent rendered, string detail)
     {

@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Ingestion;
 /// <summary>
 /// Receives senders' events at <c>/user/lesson-events</c> on every node. <see cref="Admit"/> validates the ids and checks that
 /// the subscription exists, <see cref="ValidatePayload"/> validates the payload, and <see cref="Forward"/> sends the event to its
-/// <c>SubscriptionActor</c>, which replies with the receipt.
+/// <c>SubscriptionActor</c>, which replies with the receipt. <see cref="PendingEvents"/> are forwarded again after a failover.
 /// </summary>
 public sealed class LessonGateway : UntypedActor, IWithTimers
 {
@@ -28,7 +28,9 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     private readonly IActorRef _region;
     private readonly SubscriptionDirectory _directory;
     private readonly ReceiptRecorder _recorder;
-    private readonly ReceiptAggregator _receipts = new(Context);
+    private readonly PendingEvents _pending = new(TimeProvider.System);
+    private readonly ReplyActors _aggregators = new(Context, ReceiptAggregator.For);
+    private readonly ReplyActors _relays;
 
     /// <summary>Events whose subscription is being looked up. Later events queue behind them, to keep the order.</summary>
     private readonly Dictionary<string, Queue<IncomingEvent>> _waiting = new(StringComparer.Ordinal);
@@ -40,7 +42,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     private bool _isClosed;
 
     public LessonGateway(IActorRef region, SubscriptionDirectory directory, ReceiptRecorder recorder) =>
-        (_region, _directory, _recorder) = (region, directory, recorder);
+        (_region, _directory, _recorder, _relays) = (region, directory, recorder, new ReplyActors(Context, _pending.RelayTo));
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -54,7 +56,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     }
 
     protected override void PreStart() =>
-        Timers.StartPeriodicTimer(nameof(StopUnused), StopUnused.Instance, ReceiptAggregator.IdleTimeout);
+        Timers.StartPeriodicTimer(nameof(StopUnused), StopUnused.Instance, ReplyActors.IdleTimeout);
 
     protected override void OnReceive(object message)
     {
@@ -68,16 +70,16 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         switch (message)
         {
             case RenderedEvent rendered:
-                Admit(new IncomingEvent(rendered, Sender));
+                Admit(new IncomingEvent(rendered, Sender, IsAlone: true));
                 break;
             case EventBatch batch:
-                AdmitAll(batch.Events, _receipts.ReceiverFor(Sender));
+                AdmitAll(batch.Events, _aggregators.ReceiverFor(Sender));
                 break;
             case LocalBatch batch:
                 AdmitAll(batch.Events, Sender);
                 break;
             case LessonCompleted lesson:
-                Admit(new IncomingEvent(LessonPayload.ToRendered(lesson), Sender));
+                Admit(new IncomingEvent(LessonPayload.ToRendered(lesson), Sender, IsAlone: true));
                 break;
             case Rejected { Reason: RejectReason.Invalid or RejectReason.TooLarge } reported:
                 // The sender rejected this event itself, and expects no reply.
@@ -86,18 +88,23 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
             case ForwardedEvents { Batch.Events: var forwarded }:
                 // compat: 0.4
                 // Already validated by a 0.4 gateway.
-                var forwarder = forwarded.Count > 1 ? _receipts.ReceiverFor(Sender) : Sender;
+                var forwarder = forwarded.Count > 1 ? _aggregators.ReceiverFor(Sender) : Sender;
                 foreach (var rendered in forwarded)
                 {
-                    Forward(rendered, forwarder);
+                    Forward(new IncomingEvent(rendered, forwarder));
                 }
 
                 break;
             case LookupResult result:
                 OnLookupResult(result);
                 break;
+            case RetryPending:
+                _pending.GetAll().ForEach(pending => _region.Tell(pending.Event, pending.Relay));
+                break;
             case StopUnused:
-                _receipts.StopUnused();
+                _aggregators.StopUnused();
+                _relays.StopUnused();
+                _pending.RemoveExpired();
                 break;
             case Close:
                 _isClosed = true;
@@ -250,17 +257,25 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
         }
         else
         {
-            Forward(canonical, incoming.ReplyTo);
+            Forward(incoming with { Event = canonical });
         }
     }
 
-    private void Forward(RenderedEvent rendered, IActorRef replyTo) =>
-        _region.Tell(
-            new AcceptEvent(rendered.SubscriptionId, rendered.EventId, PayloadCopy(rendered.Payload))
-            {
-                TraceParent = rendered.TraceParent,
-            },
-            replyTo);
+    private void Forward(IncomingEvent incoming)
+    {
+        var (rendered, sender, isAlone) = incoming;
+        var accept = new AcceptEvent(rendered.SubscriptionId, rendered.EventId, PayloadCopy(rendered.Payload))
+        {
+            TraceParent = rendered.TraceParent,
+        };
+        var replyTo = isAlone ? _relays.ReceiverFor(sender) : sender;
+        if (!replyTo.Equals(sender))
+        {
+            _pending.Add(accept, replyTo);
+        }
+
+        _region.Tell(accept, replyTo);
+    }
 
     private void Reject(IncomingEvent incoming, RejectReason reason, string detail) =>
         Reject(incoming, new Rejected(incoming.Event.SubscriptionId, incoming.Event.EventId, reason, null, detail));
@@ -287,7 +302,7 @@ public sealed class LessonGateway : UntypedActor, IWithTimers
     /// <summary>Events from an actor on this node, which needs no batched receipts.</summary>
     internal sealed record LocalBatch(IReadOnlyList<RenderedEvent> Events) : INoSerializationVerificationNeeded;
 
-    private readonly record struct IncomingEvent(RenderedEvent Event, IActorRef ReplyTo);
+    private readonly record struct IncomingEvent(RenderedEvent Event, IActorRef ReplyTo, bool IsAlone = false);
 
     /// <summary>The result of a subscription lookup.</summary>
     /// <param name="Requested">The subscriptions, each with the number of events that were waiting when the query

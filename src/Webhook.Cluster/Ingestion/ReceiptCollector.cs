@@ -6,6 +6,9 @@ namespace Webhook.Cluster.Ingestion;
 /// <summary>Sends one HTTP request's events to the gateway, collects their receipts and stops.</summary>
 internal sealed class ReceiptCollector : UntypedActor, IWithTimers
 {
+    /// <summary>The start of each collector's actor name, by which <see cref="RetryTrigger"/> finds them all.</summary>
+    public const string NamePrefix = "receipt-collector-";
+
     /// <summary>The limit on the whole wait, the same as for a single event.</summary>
     internal static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
@@ -17,7 +20,7 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(500);
 
-    private readonly IActorRef _gateway;
+    private readonly Action<IReadOnlyList<RenderedEvent>, IActorRef> _send;
     private readonly IReadOnlyList<RenderedEvent> _events;
     private readonly TaskCompletionSource<Receipt?[]> _done;
     private readonly TimeProvider _clock;
@@ -36,14 +39,15 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
     private long _lastReceiptAt;
     private bool _hasStored;
 
-    /// <param name="gateway">This node's <see cref="LessonGateway"/>.</param>
+    /// <param name="send">Sends events to a <see cref="LessonGateway"/>, with the actor that gets their receipts.</param>
     /// <param name="events">At least one event.</param>
     /// <param name="done">Gets the receipts in the events' order, with null for each that did not arrive in time.</param>
     /// <param name="clock">Measures the timeouts.</param>
     public ReceiptCollector(
-        IActorRef gateway, IReadOnlyList<RenderedEvent> events, TaskCompletionSource<Receipt?[]> done, TimeProvider clock)
+        Action<IReadOnlyList<RenderedEvent>, IActorRef> send, IReadOnlyList<RenderedEvent> events,
+        TaskCompletionSource<Receipt?[]> done, TimeProvider clock)
     {
-        (_gateway, _events, _done, _clock, _startedAt) = (gateway, events, done, clock, clock.GetTimestamp());
+        (_send, _events, _done, _clock, _startedAt) = (send, events, done, clock, clock.GetTimestamp());
         (_receipts, _next, _awaited) = (new Receipt?[events.Count], new int[events.Count], new(events.Count));
         for (var i = events.Count - 1; i >= 0; i--)
         {
@@ -56,9 +60,7 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
-        _gateway.Tell(
-            new LessonGateway.LocalBatch(
-                _awaited.Count == _events.Count ? _events : [.. _awaited.Values.Order().Select(i => _events[i])]));
+        _send(_awaited.Count == _events.Count ? _events : [.. _awaited.Values.Order().Select(i => _events[i])], Self);
         Timers.StartPeriodicTimer(nameof(CheckTimeouts), CheckTimeouts.Instance, CheckInterval);
     }
 
@@ -70,6 +72,11 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
         {
             case Receipt receipt when _awaited.Remove((receipt.SubscriptionId, receipt.EventId), out var index):
                 Collect(index, receipt);
+                break;
+            case RetryPending:
+                _lastReceiptAt = _clock.GetTimestamp();
+                // A retry can cause a second receipt, which must not be taken for that of the next event with the same ids.
+                _send([.. _awaited.Values.Where(i => _next[i] == 0).Order().Select(i => _events[i])], Self);
                 break;
             case CheckTimeouts:
                 if (_clock.GetElapsedTime(_startedAt) >= Timeout
@@ -95,7 +102,7 @@ internal sealed class ReceiptCollector : UntypedActor, IWithTimers
         if (_next[index] is > 0 and var next)
         {
             _awaited[IdsOf(_events[next])] = next;
-            _gateway.Tell(_events[next]);
+            _send([_events[next]], Self);
         }
         else if (_awaited.Count == 0)
         {

@@ -181,6 +181,19 @@ public sealed class LessonGatewayTests : TestKit
         AssertRejected(RejectReason.Invalid, "");
     }
 
+    [Fact]
+    public void Only_events_without_a_receipt_are_retried_after_a_failover_once_each_and_in_order()
+    {
+        Array.ForEach([3, 1, 3, 2], number => Tell(Event(number)));
+        Assert.Equal(["3", "1", "3", "2"], NextAccepted(4));
+        _region.Reply(new Accepted(Id, "1"));
+        _sender.ExpectMsg(new Accepted(Id, "1"), Timeout);
+
+        Tell(RetryPending.Instance);
+        Tell(Event(4));
+        Assert.Equal(["3", "2", "4"], NextAccepted(3));
+    }
+
     private static RenderedEvent Event(int number, string subscriptionId = Id) => LessonPayload.ToRendered(Lessons.Sample(subscriptionId, $"{number}"));
 
     private void Tell(object message) => _gateway.Tell(message, _sender);

@@ -87,7 +87,7 @@ public sealed class ReceiptAggregatorTests : TestKit
 
     private sealed class Gateway : UntypedActor
     {
-        private readonly ReceiptAggregator _aggregator = new(Context, AtMost);
+        private readonly ReplyActors _aggregator = new(Context, ReceiptAggregator.For, AtMost);
 
         protected override void OnReceive(object message)
         {

@@ -44,6 +44,21 @@ public sealed class ReceiptCollectorTests : TestKit
         Assert.Equal([null, null], await ReceiptsAsync());
     }
 
+    [Fact]
+    public async Task Events_without_a_receipt_are_retried_after_a_failover_and_get_more_time()
+    {
+        var collector = Start();
+        Receipt[] receipts = [new Accepted("silent", "event-1"), new Accepted("healthy", "event-1")];
+        await ReplyAsync(collector, receipts[1]);
+        _clock.Advance(ReceiptCollector.StragglerTimeout / 2);
+        collector.Tell(RetryPending.Instance);
+        Assert.Equal([Silent], ExpectMsg<LessonGateway.LocalBatch>(WaitTimeout).Events);
+        _clock.Advance(ReceiptCollector.StragglerTimeout / 2);
+        collector.Tell(ReceiptCollector.CheckTimeouts.Instance);
+        collector.Tell(receipts[0]);
+        Assert.Equal(receipts, await ReceiptsAsync());
+    }
+
     private static async Task ReplyAsync(IActorRef collector, Receipt receipt)
     {
         collector.Tell(receipt);
@@ -55,7 +70,8 @@ public sealed class ReceiptCollectorTests : TestKit
     private IActorRef Start()
     {
         var events = new[] { Silent, Healthy };
-        var collector = Sys.ActorOf(Props.Create(() => new ReceiptCollector(TestActor, events, _done, _clock)));
+        Action<IReadOnlyList<RenderedEvent>, IActorRef> send = (batch, replyTo) => TestActor.Tell(new LessonGateway.LocalBatch(batch), replyTo);
+        var collector = Sys.ActorOf(Props.Create(() => new ReceiptCollector(send, events, _done, _clock)));
         Assert.Equal(events, ExpectMsg<LessonGateway.LocalBatch>(WaitTimeout).Events);
         return collector;
     }

@@ -4,8 +4,8 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>
 /// Leaves the cluster before the HTTP port closes. A web host normally closes its port first, which would give clients connection
-/// errors during the hand-off. Instead, the node reports "not ready" and returns 503 for events, so that clients move to another
-/// node.
+/// errors during the hand-off. Instead, the node reports "not ready", returns 503 for single events, and passes batches to
+/// another member.
 /// </summary>
 internal sealed class GracefulLeaveService(IServiceProvider services) : IHostedLifecycleService
 {

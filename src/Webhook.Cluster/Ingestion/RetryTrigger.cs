@@ -1,0 +1,41 @@
+using Akka.Actor;
+using Akka.Cluster;
+
+namespace Webhook.Cluster.Ingestion;
+
+/// <summary>
+/// Tells the gateway and the HTTP requests' collectors to retry their pending events when a member's shards have moved. Events
+/// that were sent to that member are lost, and their senders may be backing off for many more seconds.
+/// </summary>
+internal sealed class RetryTrigger : ReceiveActor, IWithTimers
+{
+    private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
+
+    public RetryTrigger(IActorRef gateway)
+    {
+        Receive<ClusterEvent.CurrentClusterState>(_ => { });
+        // A member hands off its shards before it leaves.
+        Receive<ClusterEvent.MemberLeft>(_ => Self.Tell(RetryPending.Instance));
+        // Before the margin has passed, the coordinator may still name the removed member as a shard's home.
+        Receive<ClusterEvent.MemberRemoved>(removed =>
+            Timers.StartSingleTimer(removed.Member, RetryPending.Instance, _cluster.DowningProvider.DownRemovalMargin));
+        Receive<RetryPending>(retry =>
+        {
+            gateway.Tell(retry);
+            Context.ActorSelection($"/user/{ReceiptCollector.NamePrefix}*").Tell(retry);
+        });
+    }
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() =>
+        _cluster.Subscribe(Self, typeof(ClusterEvent.MemberLeft), typeof(ClusterEvent.MemberRemoved));
+
+    protected override void PostStop() => _cluster.Unsubscribe(Self);
+}
+
+/// <summary>Send the events that have no receipt to their subscriptions again.</summary>
+internal sealed record RetryPending : INoSerializationVerificationNeeded
+{
+    public static readonly RetryPending Instance = new();
+}

@@ -21,12 +21,19 @@ internal static class BenchCommand
         var inFlight = new Option<int?>("--in-flight") { Description = "How many events wait for their receipt (many, few, late-database)" }.Within(1, SenderRole.InFlightAtMost);
         var output = new Option<string?>("--output") { Description = "A JSON file for the figures of all rounds" };
         var settings = new Option<string[]>("--setting") { Description = "Further settings of the nodes, as --Webhook:…=…", DefaultValueFactory = _ => [] };
-        var root = new RootCommand("Measures what an event costs, beside plain POSTs in the same run.") { scenario, database, nodes, rounds, events, subscriptions, inFlight, output, settings };
+        var faults = new Option<string[]>("--fault") { Description = "The faults to measure (failover); all by default", AllowMultipleArgumentsPerToken = true };
+        faults.AcceptOnlyFromAmong([.. Failover.FaultNames]);
+        var program = new Option<FileInfo>("--program") { Description = "Another build's Webhook.Cluster.dll, such as a precompiled one" }.AcceptExistingOnly();
+        var root = new RootCommand("Measures what an event costs, beside plain POSTs in the same run.") { scenario, database, nodes, rounds, events, subscriptions, inFlight, output, settings, faults, program };
         root.SetAction((parsed, cancellation) =>
         {
             var chosen = new BenchSettings(
                 parsed.GetRequiredValue(scenario), parsed.GetRequiredValue(database), parsed.GetRequiredValue(nodes), parsed.GetRequiredValue(rounds),
-                parsed.GetValue(events), parsed.GetValue(subscriptions), parsed.GetValue(inFlight), parsed.GetValue(output), parsed.GetRequiredValue(settings));
+                parsed.GetValue(events), parsed.GetValue(subscriptions), parsed.GetValue(inFlight), parsed.GetValue(output), parsed.GetRequiredValue(settings))
+            {
+                Faults = parsed.GetValue(faults) ?? [],
+                Program = parsed.GetValue(program)?.FullName,
+            };
             return BenchRun.RunAsync(AllScenarios.List.Single(s => s.Name == chosen.Scenario), chosen, cancellation);
         });
         return root;

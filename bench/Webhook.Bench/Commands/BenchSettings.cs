@@ -23,4 +23,11 @@ internal enum DatabaseKind
 /// <param name="ReferenceSeconds">How long plain POSTs are made for each measurement of the reference.</param>
 internal sealed record BenchSettings(
     string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight, string? Output, IReadOnlyList<string> Settings,
-    double ReferenceSeconds = 3);
+    double ReferenceSeconds = 3)
+{
+    /// <summary>The faults of the <c>failover</c> scenario; empty for all.</summary>
+    public IReadOnlyList<string> Faults { get; init; } = [];
+
+    /// <summary>The path of the nodes' <c>Webhook.Cluster.dll</c>; null for this build.</summary>
+    public string? Program { get; init; }
+}

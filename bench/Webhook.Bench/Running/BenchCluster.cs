@@ -235,7 +235,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             Settings = [.. scenario.NodeSettings, .. settings.Settings],
         }).ToList();
         string[] seeds = setups.Count == 1 ? [] : [.. setups.Select(s => s.ContactPoint)];
-        _nodes.AddRange(setups.Select(s => new NodeProcess(s with { SeedNodes = seeds })));
+        _nodes.AddRange(setups.Select(s => new NodeProcess(s with { SeedNodes = seeds, Program = settings.Program ?? s.Program })));
         foreach (var node in _nodes)
         {
             await node.StartAsync(cancellation: cancellation);

@@ -25,6 +25,7 @@ internal static class AllScenarios
         new Outage("retries", "50,000 subscriptions of one host, whose retries fall due all at once", 50_000, 50_000, TimeSpan.FromMinutes(3)),
         new Scale(),
         new ScaleOut(),
+        new Failover(),
         new Retention(),
         new Idle(),
         new Memory(),

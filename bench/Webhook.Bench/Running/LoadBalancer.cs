@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Webhook.Harness.Nodes;
+
+namespace Webhook.Bench.Running;
+
+/// <summary>
+/// nginx with the manual's configuration. Sticky sessions send all loopback clients to the same position in the list of nodes,
+/// so there is one port for each rotation of that list. Together, the ports use every node.
+/// </summary>
+internal sealed partial class LoadBalancer : IAsyncDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("webhook-nginx-").FullName;
+    private readonly Process _process;
+
+    public LoadBalancer(IReadOnlyList<NodeProcess> nodes)
+    {
+        using var reader = new StreamReader(typeof(LoadBalancer).Assembly.GetManifestResourceStream("nginx.conf")!);
+        var sample = reader.ReadToEnd();
+        Urls = [.. nodes.Select(_ => new Uri($"http://127.0.0.1:{Ports.Free()}"))];
+        var servers = Urls.Select((url, first) => $$"""
+            upstream nodes-{{first}} { ip_hash; {{string.Concat(nodes.Skip(first).Concat(nodes.Take(first)).Select(node => $"server {node.Setup.Url.Authority}; "))}}}
+            server {
+                listen {{url.Authority}};
+                {{sample.Replace("127.0.0.1:8080", $"nodes-{first}", StringComparison.Ordinal)}}
+            }
+            """);
+        var file = Path.Combine(_folder, "nginx.conf");
+        File.WriteAllText(file, $$"""
+            daemon off;
+            master_process off;
+            pid pid;
+            error_log errors;
+            events { }
+            http {
+                access_log off;
+                client_body_temp_path body;
+                proxy_temp_path proxy;
+                fastcgi_temp_path fastcgi;
+                uwsgi_temp_path uwsgi;
+                scgi_temp_path scgi;
+                {{MapDirective().Match(sample).Value}}
+                {{string.Join('\n', servers)}}
+            }
+            """);
+        _process = Process.Start("nginx", ["-e", "stderr", "-p", _folder, "-c", file]);
+    }
+
+    public IReadOnlyList<Uri> Urls { get; }
+
+    public async ValueTask DisposeAsync()
+    {
+        _process.Kill();
+        await _process.WaitForExitAsync();
+        _process.Dispose();
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    [GeneratedRegex(@"map \$.*")]
+    private static partial Regex MapDirective();
+}

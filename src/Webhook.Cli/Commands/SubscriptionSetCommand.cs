@@ -34,7 +34,8 @@ internal static class SubscriptionSetCommand
         };
         var filter = new Option<string?>("--filter")
         {
-            Description = "Condition (JMESPath) that leaves an event out if false; \"\" removes it, - reads it from standard input",
+            Description =
+                "Condition (JMESPath) that leaves an event out if false; \"\" removes it, - reads it from standard input",
         };
         var contact = new Option<string?>("--contact-email")
         {

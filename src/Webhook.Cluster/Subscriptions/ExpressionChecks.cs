@@ -41,7 +41,8 @@ internal static partial class ExpressionChecks
                 failed.Position is { } position
                     ? $"Character {position}: {error} {LiteralAdvice}"
                     : $"The filter fails on the sample event. {error} Write a condition, such as score_percent >= `80`. Before "
-                        + "passing an optional field to a function, give it a default, as in starts_with(user.ext_uid || '', 'A').")
+                        + "passing an optional field to a function, give it a default, as in "
+                        + "starts_with(user.ext_uid || '', 'A').")
             : null;
     }
 

@@ -6,7 +6,7 @@ using Newtonsoft.Json.Linq;
 
 namespace Webhook.Delivery.Transformations;
 
-/// <summary>A parsed transformation or filter. Its functions share mutable state, so it evaluates one payload at a time.</summary>
+/// <summary>A parsed transformation or filter. Its functions share mutable state, so evaluations run one at a time.</summary>
 /// <param name="expression">The root of the expression tree.</param>
 /// <param name="meter">Limits the work of each evaluation.</param>
 /// <param name="current">Passes the current event to the custom functions.</param>

@@ -116,8 +116,8 @@ internal sealed class TransformationFunctions : IFunctionRepository
     }
 
     /// <summary>
-    /// <c>merge()</c>, in which a later array replaces an earlier one; the library appends it. Unlike in the specification, nested
-    /// objects are merged and null replaces nothing, because stored expressions rely on that.
+    /// <c>merge()</c>, in which a later array replaces an earlier one; the library appends it. Unlike in the specification,
+    /// nested objects are merged and null replaces nothing, because stored expressions rely on that.
     /// </summary>
     private sealed class Merge : MergeFunction
     {

@@ -47,7 +47,7 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Filter { get; init; }
 
-    /// <summary>How many events a filter has left out, including those that were replayed later. Omitted if there are none.</summary>
+    /// <summary>How many events a filter has left out, including those replayed later. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Filtered { get; init; }
 

@@ -13,7 +13,7 @@ public static class SettingsAddedIn080
 
     public static bool AreUsedBy(SubscriptionSettings? settings) => settings is { Filter: not null };
 
-    /// <summary>The API name of the first such setting that the change sets; null if it sets none, or only removes them.</summary>
+    /// <summary>The API name of the first such setting that the change sets; null if none. Removals do not count.</summary>
     public static string? FirstSetBy(SettingsChange change) =>
         !string.IsNullOrWhiteSpace(change.Filter.Value) ? "filter"
         : null;

@@ -192,8 +192,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns matching deliveries and filtered events, oldest first, except for events that were dropped later. A deleted payload
-    /// is empty. The scan starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
+    /// Returns matching deliveries and filtered events, oldest first, except for events that were dropped later. A deleted
+    /// payload is empty. The scan starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is
+    /// later.
     /// </summary>
     private async IAsyncEnumerable<(long Record, EventAccepted Event)> OutcomesAsync(
         string subscriptionId, long start, DateTimeOffset? since, DateTimeOffset until, Func<long, AttemptRecord, bool> matches,
@@ -256,7 +257,9 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var read = 0;
         await foreach (var (page, isFull) in journal.PagesAsync(query, cancellation))
         {
-            var matches = filter.State == EventFilter.Filtered ? [] : await MatchAsync(subscriptionId, page, filter, cancellation);
+            var matches = filter.State == EventFilter.Filtered
+                ? []
+                : await MatchAsync(subscriptionId, page, filter, cancellation);
             if (filter.State != EventFilter.Delivered)
             {
                 matches = [.. MatchFiltered(page, filter).Concat(matches).OrderByDescending(e => e.Place)];

@@ -145,7 +145,8 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             return new StoredEvent(held, found.Payload, trail?.Attempts ?? [], lookup.StoppedEarly, found);
         }
 
-        if (trail is not { Payload: { IsEmpty: false } payload } || trail is { Delivery: null, Outcome: not EventFilter.Filtered })
+        if (trail is not { Payload: { IsEmpty: false } payload }
+            || trail is { Delivery: null, Outcome: not EventFilter.Filtered })
         {
             return await NotFoundAsync(eventId);
         }

@@ -1,6 +1,6 @@
 namespace Webhook.Cluster.Subscriptions.History;
 
-/// <summary>The events of a time range replay: those delivered in the range, and parked and filtered events accepted in it.</summary>
+/// <summary>Selects the events delivered in a time range, and parked and filtered events accepted in it.</summary>
 /// <param name="Since">The inclusive start.</param>
 /// <param name="Until">The exclusive end.</param>
 /// <param name="OnlyFiltered">Whether to replay only filtered events, as after correcting a filter.</param>

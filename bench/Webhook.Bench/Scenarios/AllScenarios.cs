@@ -27,6 +27,8 @@ internal static class AllScenarios
         new ScaleOut(),
         new Failover(),
         new Retention(),
+        new Lookup("lookup", "finding a learner among 300,000 results of 10,000 subscriptions", summarizedWeeks: 0),
+        new Lookup("lookup-summarized", "as lookup, after 13 weeks with 9 million summarized results", summarizedWeeks: 13),
         new Idle(),
         new Memory(),
     ];

@@ -8,27 +8,19 @@ internal static class LearnerCommands
 {
     public static Command Create()
     {
-        var email = new Option<string?>("--email") { Description = "The learner's email address" };
-        var id = new Option<string?>("--id") { Description = "The learner's id (user.id in events), instead of --email" };
+        var learner = new LearnerOptions();
         var dryRun = new Option<bool>("--dry-run") { Description = "List what would be erased, without erasing it" };
         var erase = new Command("erase", "Erase all of a learner's data, even queued and parked events, and list them")
         {
-            email,
-            id,
             dryRun,
             Confirmation.Yes,
         };
-        var find = LearnerFindCommand.Create(email, id);
-        Array.ForEach([find, erase], command => command.Validators.Add(result =>
-        {
-            if (string.IsNullOrWhiteSpace(result.GetValue(email)) == string.IsNullOrWhiteSpace(result.GetValue(id)))
-            {
-                result.AddError("Specify the learner with either --email or --id.");
-            }
-        }));
+        learner.AddTo(erase);
+        var find = LearnerFindCommand.Create();
         erase.SetAction(parsed =>
         {
             Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : ConsoleOutput.Erased;
+            var (email, id) = learner.Read(parsed);
             var (isComplete, count) = (true, 0);
             return ApiConnection.RunAsync(
                 parsed,
@@ -45,14 +37,7 @@ internal static class LearnerCommands
                     do
                     {
                         var page = await api.PostAsync(
-                            "/v1/erasures",
-                            new
-                            {
-                                email = parsed.GetValue(email),
-                                id = parsed.GetValue(id),
-                                dry_run = parsed.GetValue(dryRun),
-                                after,
-                            });
+                            "/v1/erasures", new { email, id, dry_run = parsed.GetValue(dryRun), after });
                         print(page);
                         count += page.GetProperty("events").GetArrayLength();
                         isComplete &= page.GetProperty("unanswered").GetArrayLength() == 0;

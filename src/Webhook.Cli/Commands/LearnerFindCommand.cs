@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cli;
@@ -16,8 +17,9 @@ internal static class LearnerFindCommand
         Converters = { new JsonStringEnumConverter() },
     };
 
-    public static Command Create(Option<string?> email, Option<string?> id)
+    public static Command Create()
     {
+        var learner = new LearnerOptions();
         var since = TimeOption.Create("--since", "Only events at or after this time, which is faster");
         var until = TimeOption.Create("--until", "Only events before this time");
         var after = new Option<string?>("--after") { Description = "Cursor from a search that stopped early" };
@@ -28,13 +30,12 @@ internal static class LearnerFindCommand
         };
         var command = new Command("find", "List a learner's events in all subscriptions, including rejected events")
         {
-            email,
-            id,
             since,
             until,
             after,
             limit,
         };
+        learner.AddTo(command);
         command.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             async api =>
@@ -47,7 +48,9 @@ internal static class LearnerFindCommand
 
                 return JsonSerializer.SerializeToElement(found, Api);
             },
-            found => Print(found, parsed.GetRequiredValue(CommandLine.Url), isContinued: parsed.GetValue(after) is not null),
+            found => Print(
+                found, parsed.GetRequiredValue(CommandLine.Url), isContinued: parsed.GetValue(after) is not null,
+                isById: learner.Read(parsed).Id is not null),
             found => found.GetProperty("next").GetString() is null && found.GetProperty("unanswered").GetArrayLength() == 0));
         return command;
 
@@ -56,8 +59,8 @@ internal static class LearnerFindCommand
                 "/v1/learners/search",
                 new
                 {
-                    email = parsed.GetValue(email),
-                    id = parsed.GetValue(id),
+                    email = learner.Read(parsed).Email,
+                    id = learner.Read(parsed).Id,
                     since = parsed.GetValue(since),
                     until = parsed.GetValue(until),
                     limit = parsed.GetValue(limit),
@@ -77,13 +80,18 @@ internal static class LearnerFindCommand
         }
     }
 
-    private static void Print(JsonElement response, Uri node, bool isContinued)
+    private static void Print(JsonElement response, Uri node, bool isContinued, bool isById)
     {
         var found = Read(response);
         ConsoleOutput.LearnerEvents(response, node.GetLeftPart(UriPartial.Path).TrimEnd('/'));
         var searched = $"{found.Subscriptions}{(isContinued ? " more" : "")} subscription{(found.Subscriptions == 1 ? "" : "s")}";
         Note("", $"Searched {searched}; {ConsoleOutput.Events(found.Events.Count + found.Omitted, "was", "were")} found.");
         Note("", found.Scope);
+        if (found.Events.Any(e => e.Probable))
+        {
+            Note("", EventReasons.Probable);
+        }
+
         if (found.Omitted > 0)
         {
             Note("", $"Only the newest {found.Events.Count} are shown. Raise --limit, or set --until.");
@@ -98,9 +106,18 @@ internal static class LearnerFindCommand
         {
             Note("", $"The search is not finished. To skip long histories, set --since. Continue with --after {next}");
         }
+        else if (found is { Unanswered.Count: 0, Events.Count: > 0 })
+        {
+            Note("", "If a result is not listed, --output json has the possible causes in other_causes.");
+        }
         else if (found.Unanswered.Count == 0)
         {
-            Note("", "If a result is not listed, these causes remain:");
+            Note("", "Possible causes:");
+            if (isById)
+            {
+                Note("- ", "The text was searched as a learner id. For a name, use `webhook event list <id> --search`.");
+            }
+
             found.OtherCauses.ToList().ForEach(cause => Note("- ", cause));
         }
 

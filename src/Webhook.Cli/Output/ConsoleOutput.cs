@@ -147,10 +147,16 @@ internal static class ConsoleOutput
     /// <summary>Prints a learner's events. On a terminal each gets a paragraph, because reasons and links are long.</summary>
     public static void LearnerEvents(JsonElement found, string nodeUrl)
     {
-        string[] columns = ["state", "subscription", "event_id", "lesson", "at", "delivered_at", "reason", "link"];
+        string[] columns =
+        [
+            "state", "subscription", "event_id", "lesson", "at", "delivered_at", "reason", "link", "name", "learner_id", "match",
+        ];
         var rows = found.GetProperty("events").EnumerateArray().Select(row => Array.ConvertAll(columns, name => name switch
         {
             "link" => nodeUrl + Text(row.GetProperty("path")),
+            "name" => Column(row, name),
+            "learner_id" => row.GetProperty("learner") is { ValueKind: JsonValueKind.Object } found ? Column(found, "id") : "",
+            "match" => row.GetProperty("probable").GetBoolean() ? "probable" : "",
             "lesson" when row.GetProperty(name).ValueKind == JsonValueKind.Object => Column(row, name),
             _ => FormatValue(name, row.GetProperty(name)),
         })).ToList();
@@ -172,7 +178,7 @@ internal static class ConsoleOutput
     {
         if (page.GetProperty("events").GetArrayLength() > 0)
         {
-            Rows(page.GetProperty("events").EnumerateArray().ToList(), "subscription", "event_id", "state", "at");
+            Rows(page.GetProperty("events").EnumerateArray().ToList(), "subscription", "event_id", "state", "at", "probable");
         }
 
         if (page.GetProperty("unanswered") is var unanswered && unanswered.GetArrayLength() > 0)

@@ -113,6 +113,7 @@ internal static class ServiceSetup
             .AddSingleton<SubscriptionExporter>().AddSingleton<GatewayClient>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<LinkIssuer>(s, options.Http.PublicUrl ?? ""))
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<RejectionSearch>()
+            .AddSingleton<LearnerJournal>()
             .AddSingleton<LearnerScan>().AddSingleton<LearnerFinder>().AddSingleton<LearnerErasure>()
             .AddSingleton<RefusedEvents>().AddSingleton<RecentEvents>().AddSingleton<StatementReader>()
             .AddSingleton<OperationRunner>().AddSingleton<SubscriptionOperations>().AddSingleton<EventOperations>()

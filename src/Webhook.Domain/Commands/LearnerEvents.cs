@@ -55,9 +55,32 @@ public sealed record LearnerEvent(
     /// <summary>When the event was last delivered, in UTC; null if it was not.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
+    /// <summary>The learner as the event names them; null if no payload is stored.</summary>
+    public FoundLearner? Learner { get; init; }
+
+    /// <summary>
+    /// True if the payload is deleted, and only a short hash identifies the learner. In rare cases, such an event is another
+    /// learner's.
+    /// </summary>
+    public bool Probable { get; init; }
+
     /// <summary>The completed lesson; null if no payload is stored.</summary>
     public LessonSummary? Lesson { get; init; }
 
     /// <summary>The details of a rejected event; otherwise null.</summary>
     public RejectedEvent? Rejection { get; init; }
+}
+
+/// <summary>The learner in an event's payload. Long values are truncated.</summary>
+/// <param name="Id">The event's <c>user.id</c>; null if the search saw only the event's list entry.</param>
+/// <param name="Name">The learner's name; may be empty.</param>
+/// <param name="Email">The learner's email address; empty if there is none.</param>
+public sealed record FoundLearner(string? Id, string Name, string Email)
+{
+    private const int MaxIdLength = 200;
+
+    internal static FoundLearner? From(EventFields fields) =>
+        fields.Learner?.ForList() is { } learner
+            ? new FoundLearner(Truncation.Shorten(fields.UserId, MaxIdLength), learner.Name, learner.Email)
+            : null;
 }

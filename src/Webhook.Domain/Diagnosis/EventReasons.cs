@@ -14,6 +14,10 @@ internal static class EventReasons
 
     public const string Unknown = "Accepted, but the search could not check what happened next. Open the event, or search again.";
 
+    public const string Probable =
+        "A probable match has no payload left, so only a short hash identifies the learner. In rare cases, it is another "
+            + "learner's event.";
+
     public static string Filtered(bool hasPayload) =>
         "The subscription's filter left the event out, so it was not sent. "
         + (hasPayload ? "Replay the event to send it anyway." : "Its payload has been deleted.");

@@ -29,7 +29,11 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.SaysAsync("Names are not searched", seconds: 60);
         await SearchAsync("Ines Okafor <INES@learners.example.com>");
         await Window.SaysAsync("no such lesson here", seconds: 60);
-        await Window.SaysAsync("never sent", seconds: 60);
+        await Window.SaysAsync("ID learners-7");
+        await Expect(Window.Page.GetByText("never sent")).ToBeHiddenAsync();
+        await Window.ShootAsync("learners-found");
+        await Window.Page.GetByText("If a result is not listed").ClickAsync();
+        await Expect(Window.Page.GetByText("never sent")).ToBeVisibleAsync();
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveTextAsync(["Rejected", "Parked"]);
         Assert.EndsWith("/learners", Window.Page.Url, StringComparison.Ordinal);
         await Window.AssertAccessibleAsync();
@@ -44,6 +48,7 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.By(AriaRole.Link, "lesson-1").WaitForAsync();
         await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 900);
         await Window.AssertNoSidewaysScrollAsync();
+        await Window.ShootAsync("learners-found-phone");
 
         await Window.GoAsync("/subscriptions/learners-1?search=ines@learners.example.com");
         await Expect(Window.By(AriaRole.Table, "Matching rejected events")).ToContainTextAsync("lesson-4", new() { Timeout = 60_000 });

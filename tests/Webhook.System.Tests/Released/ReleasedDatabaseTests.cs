@@ -46,6 +46,13 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             {
                 Assert.Equal(Line(id, state.Name, Texts(state.Value)), Line(id, state.Name, await ListAsync(node, id, state.Name)));
             }
+
+            foreach (var eventId in Texts(listed.GetProperty("events").GetProperty("parked")))
+            {
+                var email = JsonElement.Parse(released.EventOf(id, eventId).Payload.Span).GetProperty("user").GetProperty("email").GetString();
+                var found = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { email }));
+                Assert.Contains($"{id} {eventId} parked", found.GetProperty("events").EnumerateArray().Select(e => Fields(e, "subscription", "event_id", "state")));
+            }
         }
 
         foreach (var (id, listed) in OfCustomers(subscriptions).Where(s => s.Listed.GetProperty("view").GetProperty("phase").GetString() != "Cancelled"))

@@ -12,7 +12,10 @@ public sealed class LearnerCommandTests
 
         var (code, _, error) = await RunAsync("learner", "erase", "--email", "sample@example.com", "--id", "1");
         Assert.Equal(1, code);
-        Assert.StartsWith("Specify the learner with either --email or --id.", error, StringComparison.Ordinal);
+        Assert.StartsWith("Specify the learner once", error, StringComparison.Ordinal);
+        Assert.Contains("Unknown option", (await RunAsync("learner", "erase", "--dryrun")).Error, StringComparison.Ordinal);
+        Assert.Contains("customer-1\tevent-1", (await RunAsync("learner", "find", "1")).Output, StringComparison.Ordinal);
+        Assert.Matches("Possible causes(.*\n)+.*never sent", (await RunAsync("learner", "find", "Ann Lee")).Error);
         Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event would be erased\. Nothing was changed\.", (await RunAsync("learner", "erase", "--id", "1", "--dry-run")).Output);
         Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event was erased\.", (await RunAsync("learner", "erase", "--email", "sample@example.com")).Output);
         Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("undelivered").GetInt32());

@@ -1,3 +1,6 @@
+using System.Linq.Expressions;
+using Webhook.Persistence.Journal;
+
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Selects a subscription's records in an inclusive range of record numbers, optionally by manifest.</summary>
@@ -7,6 +10,9 @@ public sealed record JournalQuery(string SubscriptionId, long From, long To, IRe
 
     /// <summary>Bytes that a record must contain. The database filters many times faster than deserializing would.</summary>
     public byte[]? Containing { get; init; }
+
+    /// <summary>Another condition for the database to check.</summary>
+    public Expression<Func<JournalRecord, bool>>? Where { get; init; }
 
     /// <summary>
     /// Set this for uncommon manifests. Manifests are not indexed, so one statement over all records of a busy subscription would

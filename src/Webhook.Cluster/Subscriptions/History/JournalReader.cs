@@ -86,6 +86,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
                     rows = rows.Where(r => PositionOf(r.Message, bytes) > 0);
                 }
 
+                rows = query.Where is { } condition ? rows.Where(condition) : rows;
                 rows = query.Descending ? rows.OrderByDescending(r => r.SequenceNumber) : rows.OrderBy(r => r.SequenceNumber);
                 return await rows.Take(limit)
                     .Select(r => new JournalRow(r.SequenceNumber, r.Manifest, r.Message))
@@ -201,7 +202,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     /// <summary>The 1-based position of <paramref name="part"/> in <paramref name="bytes"/>, or 0 if it is absent.</summary>
     [Sql.Expression("instr({0}, {1})", ServerSideOnly = true)]
     [Sql.Expression(ProviderName.PostgreSQL, "position({1} in {0})", ServerSideOnly = true)]
-    private static int PositionOf(byte[] bytes, byte[] part) =>
+    internal static int PositionOf(byte[] bytes, byte[] part) =>
         throw new NotSupportedException("This function runs only in the database.");
 }
 

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
+using System.Text.Json.Serialization;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
-using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
@@ -18,8 +18,8 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// next call resumes searching or waiting.
 /// </remarks>
 internal sealed class LearnerErasure(
-    JournalReader journal, LearnerScan scan, RejectionTable rejections, RejectionWriter writer, SubscriptionClient client,
-    TimeSpan? timeLimit = null)
+    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, RejectionWriter writer,
+    SubscriptionClient client, TimeSpan? timeLimit = null)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
@@ -56,26 +56,32 @@ internal sealed class LearnerErasure(
             unanswered.Add(position.SubscriptionId);
         }
 
-        var withParked = await scan.WithParkedAsync(cancellation);
-        while (await scan.SubscriptionAtAsync(position, cancellation) is { } id)
+        var records = new LearnerRecords(learner);
+        await foreach (var subscription in scan.SubscriptionsAsync(records, position, cancellation))
         {
-            var found = new Findings(id, learner, position.Record);
-            await SearchJournalAsync(found, startedAt, cancellation);
-            var isAsked = !found.IsEmpty || withParked.Contains(id);
-            var progress = isAsked && !await TrySearchHeldAsync(found, startedAt, cancellation) ? Progress.Unanswered
-                : isDryRun || found.IsEmpty ? Progress.Done
-                : await EraseAsync(found, audit, startedAt, cancellation);
-            if (progress == Progress.Unanswered || found.HasGaps)
+            var (id, next) = (subscription.Id, new ScanPosition(subscription.Id, 0));
+            if (subscription.IsCandidate)
             {
-                unanswered.Add(id);
+                var found = new Findings(id, records, id == position.SubscriptionId ? position.Record : 0);
+                await SearchJournalAsync(found, startedAt, cancellation);
+                var isChecked = (found.IsEmpty && !subscription.MustAsk)
+                    || (await TrySearchHeldAsync(found, startedAt, cancellation) && await TryRuleOutAsync(found, cancellation));
+                var progress = !isChecked ? Progress.Unanswered
+                    : isDryRun || found.IsEmpty ? Progress.Done
+                    : await EraseAsync(found, audit, startedAt, cancellation);
+                if (progress == Progress.Unanswered || found.HasGaps)
+                {
+                    unanswered.Add(id);
+                }
+
+                // Unconfirmed events may have been erased anyway. Report them now, because a later call would not find them.
+                events.AddRange(found.Events);
+                next = new ScanPosition(id, found.IsCut ? found.LastRead : 0, Waits: progress == Progress.Deleting ? 1 : 0);
             }
 
-            // Unconfirmed events may have been erased anyway. Report them now, because a later call would not find them.
-            events.AddRange(found.Events);
-            position = new ScanPosition(id, found.IsCut ? found.LastRead : 0, Waits: progress == Progress.Deleting ? 1 : 0);
-            if (position.Waits > 0 || IsSearchOver(startedAt))
+            if (next.Record > 0 || next.Waits > 0 || (subscription.CanStop && IsSearchOver(startedAt)))
             {
-                return new Erasure(events, [.. unanswered], position.ToString());
+                return new Erasure(events, [.. unanswered], next.ToString());
             }
         }
 
@@ -163,14 +169,59 @@ internal sealed class LearnerErasure(
         return true;
     }
 
+    /// <summary>
+    /// If time ran out in the middle of a subscription, checks hash matches against the payloads in its remaining records. A
+    /// collision would otherwise delete another learner's payload. Returns false if the subscription did not reply.
+    /// </summary>
+    private async Task<bool> TryRuleOutAsync(Findings found, CancellationToken cancellation)
+    {
+        if (!found.IsCut || !found.Trails.HasHashMatches)
+        {
+            return true;
+        }
+
+        var id = found.SubscriptionId;
+        if (await client.AskAsync(new GetGenerationStart(id), cancellation) is not { Value: { } start })
+        {
+            return false;
+        }
+
+        // The subscription lists its replays and late deliveries, except those of former generations and of version 0.5.0.
+        var (_, latest) = await journal.GetBoundsAsync(id, 1, cancellation);
+        var untracked = new RecordRange(1, Math.Max(start.Sequence, start.FollowUpsFrom ?? latest));
+        foreach (var range in EventLookup.GetFollowUps(start, latest).Prepend(untracked))
+        {
+            var query = new JournalQuery(id, Math.Max(range.First, found.LastRead + 1), range.Last)
+            {
+                Where = LearnerRecords.PayloadCopies,
+                IsSparse = true,
+            };
+            await foreach (var row in journal.ReadAsync(query, cancellation))
+            {
+                try
+                {
+                    found.Trails.RuleOut(row);
+                }
+                catch (SerializationException)
+                {
+                    found.HasGaps = true;
+                }
+            }
+        }
+
+        return true;
+    }
+
     /// <summary>Continues the search in a subscription's records, until their end or until time runs out.</summary>
     private async Task SearchJournalAsync(Findings found, long startedAt, CancellationToken cancellation)
     {
-        await foreach (var row in scan.ReadAsync(found.SubscriptionId, found.LastRead, cancellation))
+        var steps = learnerJournal.ReadAsync(found.SubscriptionId, found.LastRead, found.Trails, cancellation);
+        await foreach (var (reached, row) in steps)
         {
             try
             {
-                foreach (var attempt in found.Trails.Add(row).Select(entry => entry.Attempt).OfType<AttemptRecord>())
+                var entries = row is null ? [] : found.Trails.Add(row);
+                foreach (var attempt in entries.Select(entry => entry.Attempt).OfType<AttemptRecord>())
                 {
                     await SearchResponseAsync(found, attempt, cancellation);
                 }
@@ -180,7 +231,7 @@ internal sealed class LearnerErasure(
                 found.HasGaps = true;
             }
 
-            (found.LastRead, found.IsCut) = (row.SequenceNumber, IsSearchOver(startedAt));
+            (found.LastRead, found.IsCut) = (reached, IsSearchOver(startedAt));
             if (found.IsCut)
             {
                 return;
@@ -194,7 +245,7 @@ internal sealed class LearnerErasure(
     /// </summary>
     private async Task SearchResponseAsync(Findings found, AttemptRecord attempt, CancellationToken cancellation)
     {
-        if ((found.Learner.IsMentioned(attempt.Excerpt) || found.Learner.IsMentioned(attempt.Error))
+        if (found.Trails.Records.IsMentionedIn(attempt)
             && found.Trails.Find(attempt.EventId) is null
             && !found.Responses.ContainsKey(attempt.EventId)
             && await IsDroppedAsync(found, attempt, cancellation))
@@ -232,13 +283,13 @@ internal sealed class LearnerErasure(
     }
 
     /// <summary>What one call has found in one subscription.</summary>
-    private sealed class Findings(string subscriptionId, LearnerKey learner, long after)
+    private sealed class Findings(string subscriptionId, LearnerRecords records, long after)
     {
         public string SubscriptionId => subscriptionId;
 
-        public LearnerKey Learner => learner;
+        public LearnerKey Learner => records.Learner;
 
-        public LearnerTrails Trails { get; } = new(learner, RecordFilter.ForLearner(learner));
+        public LearnerTrails Trails { get; } = new(records);
 
         /// <summary>The dropped events whose responses mention the learner, each with the time of its attempt.</summary>
         public Dictionary<string, DateTimeOffset> Responses { get; } = new(StringComparer.Ordinal);
@@ -254,7 +305,10 @@ internal sealed class LearnerErasure(
             Trails.Matches
                 .Select(match => new ErasedEvent(
                     subscriptionId, match.Trail.EventId, match.Held?.State ?? match.Trail.Outcome ?? EventFilter.Delivered,
-                    match.At))
+                    match.At)
+                {
+                    Probable = match.IsProbable,
+                })
                 .Concat(Responses.Where(r => Trails.Find(r.Key) is null)
                     .Select(r => new ErasedEvent(subscriptionId, r.Key, EventStates.Dropped, r.Value)));
 
@@ -292,4 +346,11 @@ public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<st
 /// The state before erasure: <c>undelivered</c>, <c>parked</c>, <c>delivered</c>, <c>dropped</c> or <c>rejected</c>.
 /// </param>
 /// <param name="At">When the event was accepted or rejected (UTC). For a dropped event, the time of its drop or attempt.</param>
-public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At);
+public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At)
+{
+    /// <summary>
+    /// True if the payload was already deleted, and only a short hash identified the learner. Omitted otherwise.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Probable { get; init; }
+}

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
-using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -13,8 +12,8 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// what became of an event, and then returns a cursor.
 /// </summary>
 internal sealed class LearnerFinder(
-    JournalReader journal, LearnerScan scan, RejectionTable rejections, SubscriptionClient client, DeliveryPolicy policy,
-    TimeProvider clock, TimeSpan? timeLimit = null)
+    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, SubscriptionClient client,
+    DeliveryPolicy policy, TimeProvider clock, TimeSpan? timeLimit = null)
 {
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(20);
 
@@ -50,38 +49,36 @@ internal sealed class LearnerFinder(
     {
         var result = new LearnerEvents([], 0, 0, [], null, DescribeScope(query), []);
         var search = new Search(
-            query, RecordFilter.ForLearner(query.Learner), await rejections.FindAsync(query.Learner, cancellation),
-            await scan.WithParkedAsync(cancellation), Stopwatch.GetTimestamp());
-        var isFirst = true;
-        while (await scan.SubscriptionAtAsync(position, cancellation) is { } id)
+            query, new LearnerRecords(query.Learner), await rejections.FindAsync(query.Learner, cancellation),
+            Stopwatch.GetTimestamp());
+        var searched = 0;
+        await foreach (var subscription in scan.SubscriptionsAsync(search.Records, position, cancellation))
         {
-            if (!isFirst && (position.Record > 0 || search.Elapsed > _timeLimit))
+            var (id, reached) = (subscription.Id, default(long?));
+            if (subscription.IsCandidate || search.Rejected.Contains(id))
             {
-                return result with { Next = position.ToString() };
+                (var events, reached, var isAnswered) = await SearchSubscriptionAsync(
+                    search, subscription, id == position.SubscriptionId ? position.Record : 0, cancellation);
+                var inRange = events.Where(e => !(e.At < query.Since) && !(e.At >= query.Until));
+                result = result.Merge(
+                    result with { Events = [.. inRange], Omitted = 0, Unanswered = isAnswered ? [] : [id] }, query.Limit);
             }
 
-            var (events, reached, isAnswered) = await SearchSubscriptionAsync(search, id, position.Record, cancellation);
-            var inRange = events.Where(e => !(e.At < query.Since) && !(e.At >= query.Until));
-            result = result.Merge(
-                result with
-                {
-                    Events = [.. inRange],
-                    Omitted = 0,
-                    Subscriptions = reached is null ? 1 : 0,
-                    Unanswered = isAnswered ? [] : [id],
-                },
-                query.Limit);
-            (position, isFirst) = (new ScanPosition(id, reached ?? 0), false);
+            searched += reached is null ? 1 : 0;
+            if (reached is not null || (subscription.CanStop && search.Elapsed > _timeLimit))
+            {
+                return result with { Subscriptions = searched, Next = new ScanPosition(id, reached ?? 0).ToString() };
+            }
         }
 
-        return result with { OtherCauses = await ListCausesAsync(query, cancellation) };
+        return result with { Subscriptions = searched, OtherCauses = await ListCausesAsync(query, cancellation) };
     }
 
     /// <summary>If time runs out, also returns the last record read.</summary>
     private async Task<(IEnumerable<LearnerEvent> Events, long? Reached, bool IsAnswered)> SearchSubscriptionAsync(
-        Search search, string id, long after, CancellationToken cancellation)
+        Search search, ScannedSubscription scanned, long after, CancellationToken cancellation)
     {
-        var trails = new LearnerTrails(search.Query.Learner, search.Filter);
+        var (id, trails) = (scanned.Id, new LearnerTrails(search.Records));
         var rejected = after == 0 ? search.Rejected[id] : [];
         // Any later record may have accepted an event that was rejected in the time range.
         var last = search.Query.Until is { } until && !rejected.Any()
@@ -94,7 +91,7 @@ internal sealed class LearnerFinder(
         var readBeforeAsking = read;
         SubscriptionView? subscription = null;
         GenerationStart? start = null;
-        if (trails.Matches.Count > 0 || search.WithParked.Contains(id))
+        if (trails.Matches.Count > 0 || scanned.MustAsk)
         {
             var held = await scan.HeldAsync(id, search.Query.Learner, cancellation);
             held?.ForEach(trails.AddHeld);
@@ -119,18 +116,21 @@ internal sealed class LearnerFinder(
 
         async Task ReadAsync()
         {
-            await foreach (var row in scan.ReadAsync(id, read, cancellation))
+            await foreach (var (reached, row) in learnerJournal.ReadAsync(id, read, trails, cancellation))
             {
                 try
                 {
-                    trails.Add(row);
+                    if (row is not null)
+                    {
+                        trails.Add(row);
+                    }
                 }
                 catch (SerializationException)
                 {
                     isAnswered = false;
                 }
 
-                read = row.SequenceNumber;
+                read = reached;
                 if (read >= last && !trails.HasOpenEvents)
                 {
                     return;
@@ -185,8 +185,7 @@ internal sealed class LearnerFinder(
     }
 
     private sealed record Search(
-        LearnerQuery Query, RecordFilter Filter, ILookup<string, RejectedEvent> Rejected, HashSet<string> WithParked,
-        long StartedAt)
+        LearnerQuery Query, LearnerRecords Records, ILookup<string, RejectedEvent> Rejected, long StartedAt)
     {
         public TimeSpan Elapsed => Stopwatch.GetElapsedTime(StartedAt);
     }

@@ -41,7 +41,9 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
             {
                 Number = trail.Number > 0 ? trail.Number : null,
                 DeliveredAt = trail.DeliveredAt,
+                Learner = match.Learner,
                 Lesson = match.Lesson,
+                Probable = match.IsProbable,
             };
         });
 

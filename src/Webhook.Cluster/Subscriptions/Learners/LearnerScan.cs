@@ -1,27 +1,40 @@
 using System.Globalization;
-using Webhook.Cluster.Actors.Serialization;
-using Webhook.Cluster.Subscriptions.History;
+using System.Runtime.CompilerServices;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
 
-/// <summary>The places in which lookups and erasures search for a learner, one subscription after another.</summary>
-internal sealed class LearnerScan(JournalReader journal, SubscriptionListSearch list, SubscriptionClient client)
+/// <summary>The places in which lookups and erasures search for a learner.</summary>
+internal sealed class LearnerScan(LearnerJournal journal, SubscriptionListSearch list, SubscriptionClient client)
 {
     private const int PageSize = 1_000;
 
-    /// <summary>Returns the subscription to scan from <paramref name="position"/> on; null at the end.</summary>
-    public async Task<string?> SubscriptionAtAsync(ScanPosition position, CancellationToken cancellation) =>
-        position.Record > 0
-            ? position.SubscriptionId
-            : await journal.NextSubscriptionAsync(position.SubscriptionId, cancellation);
+    /// <summary>Streams all subscriptions from <paramref name="position"/> on, and says which ones to search.</summary>
+    public async IAsyncEnumerable<ScannedSubscription> SubscriptionsAsync(
+        LearnerRecords records, ScanPosition position, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var withParked = await WithParkedAsync(cancellation);
+        var after = position.SubscriptionId;
+        if (position.Record > 0)
+        {
+            yield return new ScannedSubscription(after, IsCandidate: true, withParked.Contains(after), CanStop: true);
+        }
 
-    /// <summary>Streams the records after <paramref name="after"/> that can concern a learner, oldest first.</summary>
-    public IAsyncEnumerable<JournalRow> ReadAsync(string id, long after, CancellationToken cancellation) =>
-        journal.ReadAsync(
-            new(id, after + 1, long.MaxValue, JournalRecords.WithPersonalData) { Paging = Paging.BySize }, cancellation);
+        for (var isLast = false; !isLast;)
+        {
+            var batch = await journal.CheckNextAsync(records, after, withParked, cancellation);
+            isLast = batch.IsLast;
+            foreach (var id in batch.Ids)
+            {
+                var mustAsk = batch.InSnapshots.Contains(id);
+                var isCandidate = mustAsk || batch.InRecords.Contains(id);
+                yield return new ScannedSubscription(id, isCandidate, mustAsk, id == batch.Ids[^1] ? !isLast : isCandidate);
+                after = id;
+            }
+        }
+    }
 
     /// <summary>Returns the learner's queued and parked events; null if the subscription did not reply.</summary>
     public async Task<List<EventView>?> HeldAsync(string id, LearnerKey learner, CancellationToken cancellation)
@@ -42,9 +55,7 @@ internal sealed class LearnerScan(JournalReader journal, SubscriptionListSearch 
         return events;
     }
 
-    // compat: 0.3
-    /// <summary>Version 0.3.0 kept no record for some parked events, so these subscriptions must always be asked.</summary>
-    public async Task<HashSet<string>> WithParkedAsync(CancellationToken cancellation)
+    private async Task<HashSet<string>> WithParkedAsync(CancellationToken cancellation)
     {
         var ids = new HashSet<string>(StringComparer.Ordinal);
         string? after = null;
@@ -58,6 +69,15 @@ internal sealed class LearnerScan(JournalReader journal, SubscriptionListSearch 
         return ids;
     }
 }
+
+/// <summary>One subscription in the search for a learner.</summary>
+/// <param name="Id">The subscription id.</param>
+/// <param name="IsCandidate">False if the subscription is known to have no event of the learner.</param>
+/// <param name="MustAsk">Whether to ask for its parked events even if no record matches.</param>
+/// <param name="CanStop">
+/// Whether a request that is out of time should stop after this subscription. Stopping elsewhere would waste a batch's result.
+/// </param>
+internal sealed record ScannedSubscription(string Id, bool IsCandidate, bool MustAsk, bool CanStop);
 
 /// <summary>The cursor of a lookup or an erasure that ran out of time.</summary>
 /// <param name="SubscriptionId">The last subscription scanned.</param>

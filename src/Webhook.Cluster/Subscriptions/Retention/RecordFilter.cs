@@ -13,7 +13,7 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 internal sealed class RecordFilter(SearchValues<string> texts)
 {
     /// <summary>Marks the payload copy in a late delivery's record. That copy is base64, so it cannot be searched.</summary>
-    private const string LatePayload = "\"late\":";
+    public const string LatePayload = "\"late\":";
 
     /// <summary>Matches every record that mentions one of <paramref name="eventIds"/>.</summary>
     public static RecordFilter ForEvents(IEnumerable<string> eventIds) =>
@@ -21,9 +21,12 @@ internal sealed class RecordFilter(SearchValues<string> texts)
 
     /// <summary>Matches every record that contains the learner's email address or id.</summary>
     public static RecordFilter ForLearner(LearnerKey learner) =>
-        new(SearchValues.Create(
-            [.. new[] { learner.Email, learner.Id }.OfType<string>().Select(LongestUnescapedPart), LatePayload],
-            StringComparison.OrdinalIgnoreCase));
+        new(SearchValues.Create([.. TextsOf(learner), LatePayload], StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Returns one or two lower-case ASCII texts. Each of the learner's payloads contains one, in any case.</summary>
+    public static IEnumerable<string> TextsOf(LearnerKey learner) =>
+        new[] { learner.Email, learner.Id }.OfType<string>().Select(text => LongestUnescapedPart(text).ToLowerInvariant())
+            .Distinct(StringComparer.Ordinal);
 
     /// <summary>Whether the record needs a closer look. Summaries and drops always do, because they hold hashes.</summary>
     public bool MayMatch(JournalRow row)

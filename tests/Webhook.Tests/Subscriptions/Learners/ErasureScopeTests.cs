@@ -11,6 +11,7 @@ using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.History;
+using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.Learners;
 
@@ -108,6 +109,48 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
             var report = await journal.VerifyAsync();
             Assert.Empty(report.Damage.Concat(report.Warnings));
         }
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_hash_collision_is_neither_found_nor_erased_if_a_replay_has_the_other_learners_payload(bool isOutOfTime)
+    {
+        var (learner, other) = LearnerJournalTests.CollidingIds;
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("acme", endpoint.Url);
+        foreach (var eventId in new[] { "replayed", "expired" })
+        {
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/events", Payload(other), eventId);
+        }
+
+        await node.AwaitAsync("acme", view => view.GetProperty("delivered").GetInt32() == 2, "both are delivered");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/pause");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/replay", """{"events":["replayed"]}""");
+        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/resume");
+        await node.AwaitAsync("acme", view => view.GetProperty("delivered").GetInt32() == 3, "the replay is delivered");
+
+        var found = Assert.Single(await FindAsync(learner));
+        Assert.Equal(("expired", true), (found.GetProperty("event_id").GetString(), found.GetProperty("probable").GetBoolean()));
+
+        var erasure = ActivatorUtilities.CreateInstance<LearnerErasure>(node.Services, isOutOfTime ? TimeSpan.Zero : TimeSpan.FromMinutes(1));
+        var erased = new List<ErasedEvent>();
+        ScanPosition? after = null;
+        do
+        {
+            var page = await erasure.RunAsync(new LearnerKey(null, learner), after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None);
+            erased.AddRange(page.Events);
+            after = page.Next is null ? null : ScanPosition.Parse(page.Next);
+        }
+        while (after is not null);
+
+        Assert.Equal([("expired", true)], erased.Select(e => (e.EventId, e.Probable)));
+        var kept = Assert.Single(await FindAsync(other));
+        Assert.Equal(("replayed", other), (kept.GetProperty("event_id").GetString(), kept.GetProperty("learner").GetProperty("id").GetString()));
+
+        async Task<List<JsonElement>> FindAsync(string id) => Events(await node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { id })));
     }
 
     [Fact]

@@ -62,6 +62,9 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
             Assert.Contains(word, events.Single(e => e.GetProperty("event_id").GetString() == eventId).GetProperty("reason").GetString(), StringComparison.Ordinal);
         }
 
+        Assert.All(
+            events.Where(e => e.GetProperty("state").GetString() != "rejected"),
+            e => Assert.Equal(e.GetProperty("learner").ValueKind == JsonValueKind.Null, e.GetProperty("probable").GetBoolean()));
         Assert.Contains("unknown subscription", found.GetProperty("other_causes").ToString(), StringComparison.Ordinal);
         Assert.Contains("was dropped", (await node.CallAsync(HttpMethod.Get, "/v1/subscriptions/acme/events/bad-2")).Body.ToString(), StringComparison.Ordinal);
         Assert.Equal(["acme expired delivered"], Lines(await FindAsync(new { id = "ann", until = start })));
@@ -69,10 +72,12 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         var newest = await FindAsync(new { id = "ann", limit = 1 });
         Assert.Equal(("acme invalid rejected", 5), (Lines(newest).Single(), newest.GetProperty("omitted").GetInt32()));
 
-        var (code, output, error) = await CommandRunner.RunAsync("learner", "find", "--email", "ann@example.com", "--url", node.Http.BaseAddress!.ToString());
+        var (code, output, error) = await CommandRunner.RunAsync("learner", "find", "ann@example.com", "--url", node.Http.BaseAddress!.ToString());
         Assert.Equal(0, code);
-        Assert.Matches($@"parked\tacme\tbad-1\tSafety\t.*\t{node.Http.BaseAddress}subscriptions/acme\?event=bad-1&number=2", output);
-        Assert.Matches("3 subscriptions; 6 events(.*\n)+.*never sent", error);
+        Assert.Matches($@"parked\tacme\tbad-1\tSafety\t.*\t{node.Http.BaseAddress}subscriptions/acme\?event=bad-1&number=2\tann\tann\t", output);
+        Assert.Matches(@"delivered\tacme\texpired\t.*\tprobable", output);
+        Assert.Matches("3 subscriptions; 6 events(.*\n)+.*probable match", error);
+        Assert.DoesNotContain("never sent", error, StringComparison.Ordinal);
 
         // Without time, each request reads one record. It may then not know an outcome, but must never report a wrong one.
         var hurried = ActivatorUtilities.CreateInstance<LearnerFinder>(node.Services, TimeSpan.Zero);

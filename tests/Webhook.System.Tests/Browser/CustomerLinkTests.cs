@@ -18,7 +18,10 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         Assert.EndsWith("/subscriptions/linked-1", Window.Page.Url, StringComparison.Ordinal);
         await Expect(Window.By(AriaRole.Button, "Pause")).ToHaveCountAsync(0);
         await Expect(Window.By(AriaRole.Button, "More")).ToHaveCountAsync(0);
-        await Expect(Window.Page.GetByRole(AriaRole.Navigation)).ToHaveCountAsync(0);
+        await Expect(Window.By(AriaRole.Navigation, "Main")).ToHaveCountAsync(0);
+        await Window.GoAsync("/subscriptions/linked-1?tab=changes");
+        await Window.SaysAsync("No events yet");
+        await Expect(Window.By(AriaRole.Link, "Changes")).ToHaveCountAsync(0);
         await Window.AssertAccessibleAsync();
 
         await Window.By(AriaRole.Button, "Send test").ClickAsync();

@@ -41,6 +41,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.GoAsync("/audit");
         await Window.By(AriaRole.Link, "bulk-2").First.ClickAsync();
         await Window.Page.WaitForURLAsync("**/subscriptions/bulk-2");
+        await Window.OpenTabAsync("Changes");
         await Expect(Window.By(AriaRole.Table, "Changes").Locator("tbody tr").First).ToContainTextAsync("Resume");
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();

@@ -19,6 +19,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.CreateAsync("page-1", Endpoint.UrlOf("well"));
         await Window.GoAsync("/subscriptions/page-1");
         await Window.SaysAsync("Ready for the first event");
+        await Window.OpenTabAsync("Attempts");
         await Window.SaysAsync("No attempts yet");
         await ChangeUrlAsync("ftp://example.com");
         await Window.SaysAsync("Callback URL: The ftp scheme");
@@ -84,6 +85,28 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.UntilAsync("page-4", v => !v.GetProperty("authorization_set").GetBoolean(), "the header value is removed");
         await Window.GoAsync("/subscriptions/nobody");
         await Window.SaysAsync("No subscription has this id");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task A_tab_is_selected_by_a_click_its_URL_or_an_anchor_and_survives_Back()
+    {
+        await Customers.CreateAsync("page-3", Endpoint.UrlOf("well"), events: 1);
+        foreach (var (suffix, section) in new[]
+        {
+            ("#latest", "Recent attempts"), ("?tab=Statements", "Delivery statements"), ("#changes", "Recent changes"),
+            ("?search=lesson-1", "Events"), ("#statement", "Delivery statements"), ("?tab=unknown", "Events"),
+        })
+        {
+            await Window.GoAsync($"/subscriptions/page-3{suffix}");
+            await Expect(Window.Page.Locator(".tab-panel h2")).ToHaveTextAsync(section);
+        }
+
+        await Window.OpenTabAsync("Rejections");
+        await Window.SaysAsync("No rejected events");
+        await Window.AssertAccessibleAsync();
+        await Window.Page.GoBackAsync();
+        await Window.By(AriaRole.Table, "Events").WaitForAsync();
         Window.AssertQuiet();
     }
 

@@ -55,6 +55,14 @@ public sealed class BrowserWindow : IAsyncDisposable
         await Assertions.Expect(Page.GetByRole(AriaRole.Progressbar)).ToHaveCountAsync(0, new LocatorAssertionsToHaveCountOptions { Timeout = 20_000 });
     }
 
+    /// <summary>Selects a tab of the subscription page.</summary>
+    public async Task OpenTabAsync(string title)
+    {
+        var tab = By(AriaRole.Navigation, "Subscription").GetByRole(AriaRole.Link, new LocatorGetByRoleOptions { Name = title });
+        await tab.ClickAsync();
+        await Assertions.Expect(tab).ToHaveAttributeAsync("aria-current", "page", new LocatorAssertionsToHaveAttributeOptions { Timeout = 20_000 });
+    }
+
     /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
     public async Task OpenDialogAsync(string button)
     {

@@ -37,6 +37,7 @@ internal sealed class CheckSender(IPostQueue posts, PostRequest template, bool i
             Settings = request.Settings,
             Age = request.Age,
             HasWrongAuthorization = request.HasWrongAuthorization,
+            HasUnknownSignature = request.HasUnknownSignature,
         };
         posts.Enqueue(post, clock.GetUtcNow(), isAfterTimeout, ended.SetResult);
         return await ended.Task ?? throw new OperationCanceledException();

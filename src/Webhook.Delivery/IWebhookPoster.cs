@@ -42,4 +42,7 @@ public sealed record PostRequest(
 
     /// <summary>Whether to forge the <c>Authorization</c> value for an endpoint check. Its scheme is kept.</summary>
     public bool HasWrongAuthorization { get; init; }
+
+    /// <summary>Whether to also sign with a secret that the receiver does not know yet, as after a rotation.</summary>
+    public bool HasUnknownSignature { get; init; }
 }

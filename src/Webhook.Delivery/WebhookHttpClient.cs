@@ -339,6 +339,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         Add(message, "webhook-complete-until", request.CompleteUntil.ToString(CultureInfo.InvariantCulture));
         if (request.Settings.SecretsAt(now) is { Count: > 0 } secrets)
         {
+            secrets = request.HasUnknownSignature ? [WrongCredentials.SigningSecret, .. secrets] : secrets;
             Add(message, "webhook-signature", WebhookSignature.Sign(secrets, request.WebhookId, seconds, request.Payload.Span));
         }
 

@@ -31,6 +31,11 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
         "Delivery is at-least-once, so an event can arrive twice. Return 2xx for a webhook-id that you already have, without "
             + "processing the event again.");
 
+    public static readonly CheckRule SeveralSignatures = new(
+        "several_signatures", "Accepts a request with several signatures",
+        "During a secret rotation, webhook-signature has several signatures, so the next rotation would stop deliveries. Split "
+            + "the header at spaces, and accept the request if any signature matches.");
+
     public static readonly CheckRule MissingAuthorization = new(
         "missing_authorization", "Refuses a request without the Authorization header",
         "The endpoint accepted a request without an Authorization header. Return 401 if the header is missing or wrong.");

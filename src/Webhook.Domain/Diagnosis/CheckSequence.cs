@@ -27,6 +27,14 @@ internal sealed class CheckSequence(SubscriptionSettings settings, Func<CheckReq
         await CheckValidEventsAsync(isForOperators);
         var duplicate = _trials.Accepted is { } accepted ? await _trials.RunAsync(accepted) : NothingAccepted;
         _checks.Add(CheckRule.DuplicateEvent.MustAccept(duplicate, acceptsOthers: true));
+        if (IsSigned)
+        {
+            var rotated = _trials.Accepted is { } valid
+                ? await _trials.RunAsync(valid with { Number = 0, HasUnknownSignature = true })
+                : NothingAccepted;
+            _checks.Add(CheckRule.SeveralSignatures.MustAccept(rotated, acceptsOthers: true));
+        }
+
         var isOpen = await CheckForgeriesAsync();
         return new EndpointChecked(_checks, isOpen ? CheckRule.OpenEndpointWarning(HasAuthorization || IsSigned) : null);
     }

@@ -14,6 +14,9 @@ internal sealed record CheckRequest(ReadOnlyMemory<byte> Payload, SubscriptionSe
     /// <summary>Whether to send <see cref="WrongCredentials.Authorization"/> in place of the configured value.</summary>
     public bool HasWrongAuthorization { get; init; }
 
+    /// <summary>Whether to also sign with a secret that the receiver does not know yet, as after a rotation.</summary>
+    public bool HasUnknownSignature { get; init; }
+
     /// <summary>How long to wait before sending.</summary>
     public TimeSpan Delay { get; init; }
 }

@@ -16,6 +16,7 @@ public sealed class CheckSequenceTests
     [InlineData("large_event")]
     [InlineData("escaped_text")]
     [InlineData("duplicate_event")]
+    [InlineData("several_signatures")]
     [InlineData("wrong_authorization")]
     [InlineData("missing_signature")]
     [InlineData("missing_authorization")]
@@ -25,7 +26,7 @@ public sealed class CheckSequenceTests
     public async Task A_missing_safeguard_fails_only_its_own_check(string flaws)
     {
         var result = await RunAsync(Both, Receiver(Both, flaws));
-        Assert.Equal((9, flaws, null), (result.Checks.Count, Failed(result), result.Warning));
+        Assert.Equal((10, flaws, null), (result.Checks.Count, Failed(result), result.Warning));
         Assert.All(result.Checks, check => Assert.Equal(check.Passed, check.Advice is null));
     }
 
@@ -51,7 +52,7 @@ public sealed class CheckSequenceTests
             Headers = hasKey ? HeaderCollection.None.With("X-Api-Key", new Secret("right")) : null,
         };
         var result = await RunAsync(settings, Receiver(settings, flaws));
-        Assert.Equal((4 + (hasAuthorization ? 2 : 0) + (isSigned ? 3 : 0), flaws), (result.Checks.Count, Failed(result)));
+        Assert.Equal((4 + (hasAuthorization ? 2 : 0) + (isSigned ? 4 : 0), flaws), (result.Checks.Count, Failed(result)));
         Assert.Equal(isOpen, result.Warning?.StartsWith("Anyone who knows this URL", StringComparison.Ordinal) == true);
     }
 
@@ -93,7 +94,7 @@ public sealed class CheckSequenceTests
         foreach (var response in new[] { Response(429), Response(503), Response(502), Response(null) with { TimedOut = true, Reached = true }, null })
         {
             var result = await RunAsync(Both, r => IsValid(r) ? Response(200) : response);
-            Assert.All(result.Checks.Skip(4), check => Assert.Equal((false, true), (check.Passed, check.Inconclusive)));
+            Assert.All(result.Checks.Skip(5), check => Assert.Equal((false, true), (check.Passed, check.Inconclusive)));
         }
     }
 
@@ -104,7 +105,7 @@ public sealed class CheckSequenceTests
     [InlineData(null)]
     public async Task A_rate_limit_neither_hides_a_flaw_nor_causes_a_failure(int? status)
     {
-        string[] flaws = ["", "minimal_event", "large_event", "escaped_text", "duplicate_event", "missing_authorization", "wrong_authorization", "wrong_signature", "missing_signature", "old_timestamp"];
+        string[] flaws = ["", "minimal_event", "large_event", "escaped_text", "duplicate_event", "several_signatures", "missing_authorization", "wrong_authorization", "wrong_signature", "missing_signature", "old_timestamp"];
         // Each request takes 10 ms, so the shortest periods admit every second or third request.
         foreach (var period in new[] { 15, 25, 35, 100, 1_000, 2_000, 6_000, 60_000 })
         {
@@ -139,7 +140,7 @@ public sealed class CheckSequenceTests
         var forgeries = 0;
         var result = await RunAsync(Both, r => Response((forgeries += IsValid(r) ? 0 : 1) == 0 ? 200 : 403));
         Assert.Equal((1, false), (forgeries, result.Passed));
-        Assert.All(result.Checks.Skip(4), check => Assert.True(check.Inconclusive && check.Advice!.Contains("ban", StringComparison.Ordinal)));
+        Assert.All(result.Checks.Skip(5), check => Assert.True(check.Inconclusive && check.Advice!.Contains("ban", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -216,6 +217,7 @@ public sealed class CheckSequenceTests
                 || (!Lacks("missing_authorization") && request.Settings.Authorization != settings.Authorization)
                 || (!Lacks("wrong_authorization") && request.HasWrongAuthorization)
                 || (!Lacks(request.Settings.SigningSecret is null ? "missing_signature" : "wrong_signature") && request.Settings.SigningSecret != settings.SigningSecret)
+                || (Lacks("several_signatures") && request.HasUnknownSignature)
                 || (!Lacks("old_timestamp") && request.Age > TimeSpan.FromMinutes(5));
             var isRefused = (Lacks("minimal_event") && !Encoding.UTF8.GetString(request.Payload.Span).Contains("score_percent", StringComparison.Ordinal))
                 || (Lacks("large_event") && request.Payload.Length > 16_000)

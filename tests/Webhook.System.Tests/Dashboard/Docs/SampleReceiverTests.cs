@@ -36,7 +36,9 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     [InlineData("missing_signature", "request.headers);", "{ 'webhook-signature': sign(request, chunks), ...request.headers });")]
     [InlineData("duplicate_event", "writeHead(204)", "writeHead(seen.size < seen.add(id).size ? 204 : 409)")]
     [InlineData("wrong_signature", "request.headers);", "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature'] && sign(request, chunks) });")]
-    [InlineData("old_timestamp", "event = webhook.verify(", "if (sign(request, chunks) !== request.headers['webhook-signature']) throw 0; event = JSON.parse(")]
+    [InlineData("old_timestamp", "event = webhook.verify(", "if (!request.headers['webhook-signature'].includes(sign(request, chunks))) throw 0; event = JSON.parse(")]
+    [InlineData("several_signatures", "request.headers);", "{ ...request.headers, 'webhook-signature': request.headers['webhook-signature']?.split(' ')[0] });")]
+    [InlineData("several_signatures", "event = webhook.verify(", "if (sign(request, chunks) !== request.headers['webhook-signature']) throw 0; event = webhook.verify(")]
     public async Task A_sample_without_one_safeguard_fails_exactly_that_check(string name, string safeguard, string flaw)
     {
         const string Declarations = """

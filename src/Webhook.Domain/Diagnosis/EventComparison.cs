@@ -25,8 +25,13 @@ public static class EventComparison
     /// <param name="refused">Payloads that the endpoint refused.</param>
     /// <param name="accepted">Payloads that the endpoint accepted.</param>
     /// <param name="called">The adjective for the refused events in the resulting sentences.</param>
+    /// <param name="outage">
+    /// Payloads that got the same response as the refused events, with no delivery since. The endpoint may be refusing
+    /// everything, so a trait is reported only if all of them have it.
+    /// </param>
     public static IReadOnlyList<EventDifference> Find(
-        IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted, string called = "refused")
+        IReadOnlyCollection<JsonElement> refused, IReadOnlyCollection<JsonElement> accepted, string called = "refused",
+        IReadOnlyCollection<JsonElement>? outage = null)
     {
         ArgumentNullException.ThrowIfNull(refused);
         ArgumentNullException.ThrowIfNull(accepted);
@@ -35,12 +40,14 @@ public static class EventComparison
             return [];
         }
 
-        var (refusedFields, acceptedFields) = (ByField(refused), ByField(accepted));
+        outage ??= [];
+        var (refusedFields, acceptedFields, outageFields) = (ByField(refused), ByField(accepted), ByField(outage));
         // There can be thousands of custom fields. Most occur in too few events to be significant.
         var fields = acceptedFields.Concat(refusedFields).Select(field => field.Key).Distinct()
             .Where(name => acceptedFields[name].Count() == accepted.Count || IsCommon(refusedFields[name].Count(), refused.Count))
             .Select(name => new ComparedField(
-                name, Fill(refusedFields[name], refused.Count), Fill(acceptedFields[name], accepted.Count)))
+                name, Fill(refusedFields[name], refused.Count), Fill(acceptedFields[name], accepted.Count),
+                Fill(outageFields[name], outage.Count)))
             .ToList();
         // A shared value, such as the same lesson, is weaker evidence than a trait such as a missing field.
         return Strongest(fields, field => field.Traits, called) is { Count: > 0 } found
@@ -55,7 +62,7 @@ public static class EventComparison
         foreach (var field in fields)
         {
             var (trait, events) = traitsOf(field)
-                .Where(trait => !field.Accepted.Any(trait.IsIn))
+                .Where(trait => !field.Accepted.Any(trait.IsIn) && field.Outage.All(trait.IsIn))
                 .Select(trait => (Trait: trait, Events: field.Refused.Count(trait.IsIn)))
                 .Where(t =>
                     IsCommon(t.Events, field.Refused.Count)
@@ -135,7 +142,8 @@ public static class EventComparison
         DifferenceKind Kind, Func<FieldValue?, bool> IsIn, int Compared, double MaxChance, string Has);
 
     /// <summary>One field's values in all refused and accepted events.</summary>
-    private sealed record ComparedField(string Name, IReadOnlyList<FieldValue?> Refused, IReadOnlyList<FieldValue?> Accepted)
+    private sealed record ComparedField(
+        string Name, IReadOnlyList<FieldValue?> Refused, IReadOnlyList<FieldValue?> Accepted, IReadOnlyList<FieldValue?> Outage)
     {
         private const double Possible = 0.25;
         private const double Unlikely = 0.05;

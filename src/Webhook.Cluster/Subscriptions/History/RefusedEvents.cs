@@ -39,10 +39,17 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
             }
         }
 
+        var outage = await FindOutageAsync(id, refused, cancellation);
+        if (outage.IsRejected)
+        {
+            return outage.Rejection;
+        }
+
         // Events that were parked by a failed transformation never reached the endpoint.
         var label = refused.Any(e => e.Event.Refusals > 0) ? "refused" : "parked";
         return new EventsCompared(
-            refused.Count, accepted.Count, EventComparison.Find([.. refused.Select(e => e.Payload)], accepted, label));
+            refused.Count, accepted.Count,
+            EventComparison.Find([.. refused.Select(e => e.Payload)], accepted, label, outage.Value));
     }
 
     /// <summary>Returns deferred and parked events, newest first.</summary>
@@ -79,6 +86,49 @@ public sealed class RefusedEvents(SubscriptionClient client, EventSearch events,
         }
 
         return refused;
+    }
+
+    /// <summary>
+    /// Returns the payloads that have had the refused events' status code since the last delivery. After five refusals in a row,
+    /// such events are no longer deferred, so only the attempts show them.
+    /// </summary>
+    private async Task<Result<IReadOnlyList<JsonElement>>> FindOutageAsync(
+        string id, IReadOnlyList<RefusedEvent> refused, CancellationToken cancellation)
+    {
+        var subscription = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (subscription.IsRejected)
+        {
+            return subscription.Rejection;
+        }
+
+        var attempts = await client.AskAsync(new GetAttempts(id), cancellation);
+        if (attempts.IsRejected)
+        {
+            return attempts.Rejection;
+        }
+
+        var view = subscription.Value;
+        var status = (view.DeferredReason ?? view.ParkedReason)?.Status;
+        var payloads = new List<JsonElement>();
+        var isFailing = false;
+        foreach (var attempt in attempts.Value.Attempts.TakeWhile(a => a.Outcome != Outcome.Delivered)
+            .Where(a => a.Status is not null && a.Status == status).DistinctBy(a => a.EventId))
+        {
+            if (refused.FirstOrDefault(e => e.Event.EventId == attempt.EventId) is { } known)
+            {
+                // The retry of an older event is no sign of an outage: the endpoint has accepted other events since.
+                payloads.AddRange(known.Event.AcceptedAt > view.LastDeliveredAt ? [known.Payload] : []);
+            }
+            else if (await client.AskAsync(new GetEvent(id, attempt.EventId), cancellation)
+                is { Value: { Held.State: EventFilter.Undelivered, Payload: { IsEmpty: false } payload } })
+            {
+                payloads.Add(JsonElement.Parse(payload.Span));
+                isFailing = true;
+            }
+        }
+
+        // A single refusal may just have a second reason.
+        return new Result<IReadOnlyList<JsonElement>>(isFailing || payloads.Count > 1 ? payloads : []);
     }
 }
 

@@ -141,4 +141,9 @@ public sealed record CustomerLink(
 public sealed record Invitation(
     [property: JsonPropertyName("SubscriptionId")] string SubscriptionId,
     [property: JsonPropertyName("IssuedBy")] string IssuedBy,
-    [property: JsonPropertyName("Revocations")] int Revocations);
+    [property: JsonPropertyName("Revocations")] int Revocations)
+{
+    /// <summary>How long the customer's portal link lasts after acceptance. Null in older invitations.</summary>
+    [JsonPropertyName("ValidFor")]
+    public TimeSpan? ValidFor { get; init; }
+}

@@ -32,7 +32,7 @@ public sealed class LinkIssuer(
     public Task<Result<IssuedLink>> IssueToContactAsync(SubscriptionView view, TimeSpan validFor) =>
         CreateLinkAsync(view, CustomerLinks.HashContact(view), validFor, "mail", "");
 
-    /// <summary>Issues a portal link for access that a customer already has, without extending that access.</summary>
+    /// <summary>Issues a portal link for access that a customer already has.</summary>
     public Task<Result<IssuedLink>> ReissueAsync(CustomerLink link, DateTimeOffset expiry, string requestOrigin) =>
         CreateAsync(CustomerLinks.Page, expiry, requestOrigin, until => Task.FromResult(links.Encrypt(link, until)));
 
@@ -51,7 +51,8 @@ public sealed class LinkIssuer(
                 CustomerLinks.InvitationPage, clock.GetUtcNow() + validFor, requestOrigin, async until =>
                 {
                     await revocations.RecordInvitationAsync(id, cancellation);
-                    return links.EncryptInvitation(new Invitation(id, issuedBy, await revocations.ReadAsync(id)), until);
+                    return links.EncryptInvitation(
+                        new Invitation(id, issuedBy, await revocations.ReadAsync(id)) { ValidFor = validFor }, until);
                 }),
             { Rejection: { } rejected } => rejected,
             { Value.Phase: Phase.Cancelled } => new CommandRejected(

@@ -56,7 +56,7 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
 {
     /// <summary>The reply to a customer who tries to end a pause.</summary>
     public static readonly CommandRejected PausedByOperator =
-        new(CommandError.Conflict, null, "Delivery was paused by the platform. Contact support to resume it.");
+        new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.");
 
     /// <summary>The category of the error in <see cref="Detail"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

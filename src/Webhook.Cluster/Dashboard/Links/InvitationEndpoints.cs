@@ -45,7 +45,7 @@ internal static class InvitationEndpoints
     private static async Task<IResult> OpenAsync(
         HttpContext context, [AsParameters] LinkReader reader, LinkIssuer links, [FromForm] string? token)
     {
-        var (invitation, _, error) = await ReadAsync(reader, token);
+        var (invitation, error) = await ReadAsync(reader, token);
         return invitation is null
             ? error!
             : await reader.Client.AskAsync(new GetSubscription(invitation.SubscriptionId), context.RequestAborted) switch
@@ -60,14 +60,14 @@ internal static class InvitationEndpoints
 
     /// <summary>
     /// Creates the subscription, starts a portal session, and returns a portal link for later visits. Both have the invitation's
-    /// issuer, revocation count and expiry. Only a verified contact keeps access after that, through emailed links.
+    /// issuer and revocation count, and its lifetime starts again for them.
     /// </summary>
     private static async Task<IResult> AcceptAsync(
         HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, LinkIssuer links,
         TimeProvider clock, [FromForm] string? token, [FromForm(Name = "callback_url")] string? url,
         [FromForm] string? authorization, [FromForm(Name = "contact_email")] string? contact)
     {
-        var (invitation, until, error) = await ReadAsync(reader, token);
+        var (invitation, error) = await ReadAsync(reader, token);
         if (invitation is null)
         {
             return error!;
@@ -84,6 +84,7 @@ internal static class InvitationEndpoints
         {
             case { Value.View: { } view }:
                 var link = new CustomerLink(id, view.Generation, issuedBy, revocations);
+                var until = clock.GetUtcNow() + (invitation.ValidFor ?? CustomerLinks.DefaultLifetime);
                 if (!context.User.IsInRole(nameof(ApiRole.Operator)))
                 {
                     await Session.AddAsync(context, CustomerSession.Create(link, until, clock.GetUtcNow()));
@@ -118,7 +119,7 @@ internal static class InvitationEndpoints
         Func<T, SubscriptionView, Notice> describe)
         where T : class
     {
-        var (invitation, _, error) = await ReadAsync(reader, token);
+        var (invitation, error) = await ReadAsync(reader, token);
         if (invitation is null)
         {
             return error!;
@@ -164,19 +165,18 @@ internal static class InvitationEndpoints
         return (await links.ReissueAsync(link, until, origin)).Value;
     }
 
-    private static async Task<(Invitation? Invitation, DateTimeOffset Until, IResult? Error)> ReadAsync(
-        LinkReader reader, string? token)
+    private static async Task<(Invitation? Invitation, IResult? Error)> ReadAsync(LinkReader reader, string? token)
     {
         try
         {
-            return reader.Links.DecryptInvitation(token ?? "") is var (invitation, until)
+            return reader.Links.DecryptInvitation(token ?? "") is var (invitation, _)
                 && await reader.Revocations.ReadAsync(invitation.SubscriptionId) == invitation.Revocations
-                    ? (invitation, until, null)
-                    : (null, default, Expired);
+                    ? (invitation, null)
+                    : (null, Expired);
         }
         catch (Exception e) when (Database.IsFault(e))
         {
-            return (null, default, Unavailable);
+            return (null, Unavailable);
         }
     }
 

@@ -46,15 +46,19 @@ public sealed class InvitationEndpointsTests : IClassFixture<KeyedNode>
     }
 
     [Fact]
-    public async Task The_portal_link_expires_and_is_revoked_with_the_invitation()
+    public async Task The_portal_link_lasts_from_acceptance_and_is_revoked_with_the_invitation()
     {
         var links = _node.Services.GetRequiredService<CustomerLinks>();
-        var token = await InviteAsync("invited-7");
-        var (invitation, expiry) = links.DecryptInvitation(token)!.Value;
+        var issued = await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/invited-7/link", """{"invite":true,"valid_for":"20.00:00:00"}""");
+        var (invitation, _) = links.DecryptInvitation(TokenOf(issued))!.Value;
+        var before = DateTimeOffset.UtcNow;
+        // The same invitation in its last hour.
+        var token = links.EncryptInvitation(invitation, before.AddHours(1));
         using var customer = new ScriptlessBrowser(_node);
         var kept = await PortalTokenAsync(customer, "accept", token);
         var (link, until) = links.Decrypt(kept)!.Value;
-        Assert.Equal(("invited-7", invitation.IssuedBy, expiry), (link.SubscriptionId, link.IssuedBy, until));
+        Assert.Equal(("invited-7", invitation.IssuedBy), (link.SubscriptionId, link.IssuedBy));
+        Assert.InRange(until, before.AddDays(20), DateTimeOffset.UtcNow.AddDays(20));
 
         using var later = new ScriptlessBrowser(_node);
         using var opened = await later.SubmitAsync("/link", "/link", ("token", kept));

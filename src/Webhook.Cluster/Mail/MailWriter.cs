@@ -126,8 +126,8 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
 
         if (view.Rejected is { } rejected)
         {
-            yield return $"{rejected.Describe()} {rejected.DescribePeriod()}. Rejected events are never queued; contact support "
-                + "to have them sent again.";
+            yield return $"{rejected.Describe()} {rejected.DescribePeriod()}. Rejected events are never queued; the platform "
+                + "must send them again.";
         }
     }
 

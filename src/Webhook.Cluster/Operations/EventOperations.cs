@@ -11,7 +11,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's events. A reference is an event id, or a sequence number such as <c>#17</c>.</summary>
 internal sealed class EventOperations(
     OperationRunner runner, SubscriptionClient client, EventSearch search, RefusedEvents refused, StatementReader statements,
-    Replayer replayer, RejectionSearch rejections, RecentEvents recent)
+    Replayer replayer, RejectionSearch rejections, RecentEvents recent, EventCounter counter)
 {
     public Task<Result<EventList>> ListAsync(
         Caller caller, OperationTarget target, EventFilter filter, long? after, int limit, CancellationToken cancellation) =>
@@ -32,6 +32,10 @@ internal sealed class EventOperations(
                 ? await rejections.ExplainAsync(error, target.Id, await GenerationAsync(caller, target), reference, cancellation)
                 : found;
         });
+
+    public Task<Result<IReadOnlyList<PeriodCount>>> CountAsync(
+        Caller caller, OperationTarget target, IReadOnlyList<DateTimeOffset> boundaries, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => counter.CountAsync(target.Id, boundaries, cancellation));
 
     public Task<Result<EventsCompared>> CompareAsync(Caller caller, OperationTarget target, CancellationToken cancellation) =>
         ViewAsync(caller, target, () => refused.CompareAsync(target.Id, cancellation));

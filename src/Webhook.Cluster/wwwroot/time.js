@@ -11,6 +11,13 @@ const short = at => {
     : `${(at.getFullYear() === now.getFullYear() ? day : year).format(at)}, ${time.format(at)}`;
 };
 
+// The last `count` days and tomorrow, in the browser's time zone. `now` is the server's time, because the browser's may be wrong.
+window.recentDays = (now, count) => Array.from({ length: count + 1 }, (_, index) => {
+  const today = new Date(now);
+  const start = new Date(today.getFullYear(), today.getMonth(), today.getDate() - count + 1 + index);
+  return { start: start.toISOString(), label: day.format(start) };
+});
+
 customElements.define('local-time', class extends HTMLElement {
   static observedAttributes = ['datetime', 'text'];
 

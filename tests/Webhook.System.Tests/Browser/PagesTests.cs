@@ -8,7 +8,8 @@ namespace Webhook.Tests.Browser;
 public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IClassFixture<Chromium>
 {
     private static readonly (string Name, string Path)[] Pages =
-        [("overview", "/"), ("subscriptions", "/subscriptions"), ("learners", "/learners"), ("cluster", "/cluster"), ("audit", "/audit"), ("subscription", "/subscriptions/customer-1")];
+        [("overview", "/"), ("subscriptions", "/subscriptions"), ("learners", "/learners"), ("cluster", "/cluster"), ("audit", "/audit"),
+            ("healthy", "/subscriptions/shown-well"), ("attempts", "/subscriptions/customer-1?tab=attempts"), ("subscription", "/subscriptions/customer-1")];
 
     [Theory]
     [InlineData(ColorScheme.Light)]

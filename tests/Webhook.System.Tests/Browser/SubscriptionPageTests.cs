@@ -41,6 +41,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await ChangeUrlAsync(Endpoint.UrlOf("well"));
         await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");
         await Expect(Window.Page.Locator(".outcome-delivered")).ToHaveCountAsync(1);
+        await Window.SaysAsync("1 in the last 14 days");
         await Window.By(AriaRole.Button, "Send test").ClickAsync();
         await Window.SaysAsync("Test delivered: HTTP 200");
         await Expect(Window.By(AriaRole.Region, "Request")).ToContainTextAsync("webhook-test: true");

@@ -130,6 +130,24 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         return high;
     }
 
+    /// <summary>
+    /// Returns the number of the last record in <paramref name="range"/> that was written before <paramref name="time"/>, by
+    /// binary search. If there is none, returns the number that precedes the range.
+    /// </summary>
+    internal async Task<long> FindLastBeforeAsync(
+        string subscriptionId, RecordRange range, DateTimeOffset time, CancellationToken cancellationToken)
+    {
+        var (low, high) = (range.First - 1, range.Last);
+        while (low < high)
+        {
+            var middle = high - ((high - low) / 2);
+            var written = await WrittenAtAsync(subscriptionId, middle, cancellationToken);
+            (low, high) = written < time.UtcTicks ? (middle, high) : (low, middle - 1);
+        }
+
+        return low;
+    }
+
     /// <summary>Returns the existing records with the given record numbers. Pass at most one page of numbers.</summary>
     public Task<IReadOnlyList<JournalRow>> RowsAsync(
         string subscriptionId, IReadOnlyCollection<long> numbers, CancellationToken cancellationToken = default) =>

@@ -17,6 +17,15 @@ public enum Remedy
     SendTest,
 }
 
+/// <summary>A figure that the status text already contains, and that the card therefore leaves out of its list.</summary>
+public enum StatedFact
+{
+    None,
+    Queued,
+    OldestQueued,
+    Parked,
+}
+
 /// <summary>A subscription's delivery status, as shown on the status card.</summary>
 /// <param name="Tone">The severity, as the suffix of a <c>tone-</c> CSS class.</param>
 /// <param name="Headline">What is happening.</param>
@@ -32,6 +41,8 @@ public sealed record DeliveryStatus(
 
     /// <summary>Why events are deferred, parked or rejected, where <see cref="Explanation"/> is about something else.</summary>
     public IReadOnlyList<string> Reasons { get; init; } = [];
+
+    public StatedFact Stated { get; init; }
 
     /// <summary>Describes a subscription's status, given its latest <paramref name="attempts"/> (newest first).</summary>
     public static DeliveryStatus From(
@@ -127,7 +138,7 @@ public sealed record DeliveryStatus(
                 "Queued and parked events are kept for a limited time and will be delivered if the subscription is reactivated.",
                 Remedy.None),
             { Phase: Phase.Paused } => new(
-                "quiet", "Delivery is paused", "The platform paused delivery. New events are queued until the queue is full.",
+                "quiet", "Delivery is paused", "New events are queued until the queue is full.",
                 "Nothing is sent until an operator of the platform resumes delivery.", Remedy.Resume),
             _ when !isDeliveryEnabled => new(
                 "quiet", "Delivery is off", problem.Length > 0 ? $"Latest error: {problem}" : "New events are queued.",
@@ -145,18 +156,24 @@ public sealed record DeliveryStatus(
                 "If the last retry fails, delivery is suspended until a new event arrives.",
                 remedy, kind),
             { Phase: Phase.Delivering, FailingSince: not null } => new(
-                failing, "Retrying", problem, "An attempt is in progress.", Remedy.None, kind),
+                failing, "Retrying", problem, null, Remedy.None, kind),
             { Behind: true, OldestQueuedAt: { } oldest } => new(
                 "warn", $"Delivery is {TimeText.Format(now - oldest)} behind",
                 "The endpoint is working, but has not caught up with the queue.",
                 "To catch up sooner, respond to each request before processing it"
                     + (view.MaxInFlight == 1 ? ", or ask the platform to send several requests at a time." : "."),
-                Remedy.None),
+                Remedy.None)
+            {
+                Stated = StatedFact.OldestQueued,
+            },
             { Deferred: > 0 } or { Phase: Phase.Idle, Undelivered: > 0 } => new(
                 failing,
                 $"The endpoint refused {DisplayText.Format(view.Deferred > 0 ? view.Deferred : view.Undelivered, "event")}",
                 problem,
-                "Refused events are retried. Other events are not held up.", remedy, kind),
+                "Refused events are retried. Other events are not held up.", remedy, kind)
+            {
+                Stated = view.Deferred == 0 || view.Deferred == view.Undelivered ? StatedFact.Queued : StatedFact.None,
+            },
             { Parked: > 0 } => new(
                 "warn",
                 $"{DisplayText.Format(view.Parked, "event")} could not be delivered",
@@ -165,7 +182,10 @@ public sealed record DeliveryStatus(
                     : $"The endpoint repeatedly refused {(view.Parked == 1 ? "this event" : "these events")} while accepting "
                         + $"others. {problem}",
                 "Parked events are kept, but not retried until you replay them.",
-                Remedy.Replay, kind),
+                Remedy.Replay, kind)
+            {
+                Stated = StatedFact.Parked,
+            },
             { Phase: Phase.Delivering } => new(
                 "good", "Delivering events", "Events are delivered oldest first.", null, Remedy.None),
             { Delivered: 0, Filtered: > 0, Filter: not null } => new(

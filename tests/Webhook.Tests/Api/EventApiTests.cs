@@ -201,9 +201,10 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     public async Task A_lesson_is_not_blamed_once_other_lessons_get_the_same_response()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await _node.CreateAsync("compare-2", endpoint.Url);
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("compare-2", endpoint.Url);
         await SendAsync("before", 10, lesson: 100);
-        await _node.AwaitAsync("compare-2", v => v.GetProperty("delivered").GetInt32() == 10, "all are delivered");
+        await node.AwaitAsync("compare-2", v => v.GetProperty("delivered").GetInt32() == 10, "all are delivered");
         endpoint.Answer = _ => 404;
         await SendAsync("class", 5, lesson: 900);
         await Eventually.TrueAsync(IsBlamedAsync, "only one lesson is refused");
@@ -211,14 +212,14 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
         await Eventually.TrueAsync(async () => endpoint.All.Any(post => post.WebhookId == "other-0") && !await IsBlamedAsync(), "the lesson is cleared");
 
         async Task<bool> IsBlamedAsync() =>
-            (await _node.GetAsync("/v1/subscriptions/compare-2/comparison")).GetRawText().Contains("lesson.id", StringComparison.Ordinal);
+            (await node.GetAsync("/v1/subscriptions/compare-2/comparison")).GetRawText().Contains("lesson.id", StringComparison.Ordinal);
 
         async Task SendAsync(string prefix, int count, int lesson)
         {
             var payload = $$"""{"user":{"id":"1","name":"Ann"},"lesson":{"id":"{{lesson}}","title":"Safety"},"completed_at":"2026-01-05T10:00:00Z"}""";
             for (var i = 0; i < count; i++)
             {
-                await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/compare-2/events", payload, $"{prefix}-{i}");
+                await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/compare-2/events", payload, $"{prefix}-{i}");
             }
         }
     }

@@ -142,7 +142,7 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
     }
 
     /// <summary>Checks that every subscription accepts a new event, and still has the one that was queued.</summary>
-    private static async Task DeliverAsync(INode node, ScriptedEndpoint endpoint)
+    private static async Task DeliverAsync(LocalNode node, ScriptedEndpoint endpoint)
     {
         endpoint.Answer = _ => 200;
         await Task.WhenAll(Ids.Select(async id =>

@@ -115,7 +115,8 @@ internal static class ServiceSetup
             .AddSingleton<EventHistory>().AddSingleton<EventSearch>().AddSingleton<Replayer>().AddSingleton<RejectionSearch>()
             .AddSingleton<LearnerJournal>()
             .AddSingleton<LearnerScan>().AddSingleton<LearnerFinder>().AddSingleton<LearnerErasure>()
-            .AddSingleton<RefusedEvents>().AddSingleton<RecentEvents>().AddSingleton<EventCounter>().AddSingleton<StatementReader>()
+            .AddSingleton<RefusedEvents>().AddSingleton<RecentEvents>().AddSingleton<EventCounter>()
+            .AddSingleton<StatementReader>()
             .AddSingleton<OperationRunner>().AddSingleton<SubscriptionOperations>().AddSingleton<EventOperations>()
             .AddSingleton<CustomerOperations>().AddSingleton<ClusterOperations>().AddSingleton<RejectionOperations>()
             .AddHostedService<SubscriptionListBackfill>().AddHostedService<SubscriptionListGauges>();

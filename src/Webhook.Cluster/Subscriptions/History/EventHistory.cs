@@ -299,17 +299,17 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var search = new SearchQuery(filter.Search);
         return from row in page
-            where row.Manifest is JournalRecords.EventFiltered or JournalRecords.EventsAcceptedWithFiltered
-            from e in FilteredIn(ReadParts(row)).Reverse()
-            where filter.Includes(e.At)
-            let fields = EventFields.FromPayload(e.Payload)
-            where search.Matches(e.EventId, e.Number, fields)
-            select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.SequenceNumber)
-            {
-                Learner = fields.Learner?.ForList(),
-                Lesson = fields.Lesson?.ForList(),
-                Number = e.Number,
-            };
+               where row.Manifest is JournalRecords.EventFiltered or JournalRecords.EventsAcceptedWithFiltered
+               from e in FilteredIn(ReadParts(row)).Reverse()
+               where filter.Includes(e.At)
+               let fields = EventFields.FromPayload(e.Payload)
+               where search.Matches(e.EventId, e.Number, fields)
+               select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.SequenceNumber)
+               {
+                   Learner = fields.Learner?.ForList(),
+                   Lesson = fields.Lesson?.ForList(),
+                   Number = e.Number,
+               };
     }
 
     /// <summary>Returns the deliveries in a page that match <paramref name="filter"/>, newest first.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Spectre.Console;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
@@ -84,6 +85,8 @@ internal sealed class Failover : Scenario
                 var waits = await MeasureAsync(cluster, settings, fault, senders, cancellation);
                 figures[$"{fault.Name}: s by remoting"] = waits.Where((_, i) => !senders[i].UsesHttp).Max().TotalSeconds;
                 figures[$"{fault.Name}: s over HTTP"] = waits.Where((_, i) => senders[i].UsesHttp).Max().TotalSeconds;
+                // A round takes minutes.
+                AnsiConsole.MarkupLineInterpolated($"{fault.Name}: {string.Join(", ", senders.Zip(waits, (sender, wait) => $"{(sender.UsesHttp ? "HTTP" : "remoting")} {wait.TotalSeconds:0.0} s"))}");
             }
             finally
             {

@@ -1,10 +1,14 @@
 using System.Net;
+using System.Net.Http.Json;
+using System.Text.Json;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Ingestion;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
+using Webhook.Messages;
 using Webhook.Persistence;
 using Webhook.Tests.Messages;
 
@@ -30,9 +34,37 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         await QueueEventsAsync(survivor, endpoint);
 
         victim.Kill();
+        var system = survivor.Services.GetRequiredService<ActorSystem>();
+        await Eventually.TrueAsync(() => Akka.Cluster.Cluster.Get(system).State.Unreachable.Count > 0, "the victim is unreachable", seconds: 60);
+        // These events are sent only once, so the gateway has to retry those that go to the victim.
+        var receipts = Task.WhenAll(Ids.Select(id =>
+            system.ActorSelection($"/user/{LessonGateway.Name}").Ask<Receipt>(Lessons.Sample(id, "during"), TimeSpan.FromMinutes(2))));
         await AwaitMembersAsync(survivor, 1);
         Assert.Contains("Evicting member", survivor.Output, StringComparison.Ordinal);
+        Assert.All(await receipts, receipt => Assert.IsNotType<Rejected>(receipt));
         await DeliverAsync(survivor, endpoint);
+    }
+
+    [Fact]
+    public async Task Leaving_node_passes_HTTP_batches_to_another_member()
+    {
+        using var folder = new TempFolder();
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        var setups = Plan(2, NodeDatabase.Sqlite(folder.File));
+        await using LocalNode other = new(setups[0]), leaving = new(setups[1]);
+        await other.StartAsync();
+        await leaving.StartAsync();
+        await QueueEventsAsync(other, endpoint);
+        // Another system's shutdown signals the first stage, while the node keeps serving requests.
+        using var signal = ActorSystem.Create("signal");
+        var gateway = await leaving.Services.GetRequiredService<ActorSystem>().ActorSelection($"/user/{LessonGateway.Name}").ResolveOne(TimeSpan.FromSeconds(30));
+        leaving.Services.GetRequiredService<NodeShutdown>().Follow(signal, () => gateway.Tell(LessonGateway.Close.Instance), gateway);
+        await CoordinatedShutdown.Get(signal).Run(CoordinatedShutdown.UnknownReason.Instance);
+
+        var payload = JsonSerializer.Deserialize<JsonElement>(LessonPayload.ToRendered(Lessons.Sample(Ids[0], "during")).Payload.Span);
+        using var response = await leaving.Api.PostAsJsonAsync("/v1/events", new { events = Ids.Select(id => new { subscription = id, event_id = "during", payload }) });
+        var receipts = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("receipts").EnumerateArray();
+        Assert.Equal(Ids.Select(_ => "accepted"), receipts.Select(receipt => receipt.GetProperty("receipt").GetString()));
     }
 
     [Fact]

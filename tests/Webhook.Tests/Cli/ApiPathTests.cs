@@ -20,7 +20,7 @@ public sealed class ApiPathTests
     {
         foreach (var command in NamesOf("subscription").Except(["list", "import", "export"]))
         {
-            Refuses("id: ", "subscription", command, id);
+            Refuses("id: ", command == "resolve" ? ["subscription", command, id, "--all"] : ["subscription", command, id]);
         }
 
         foreach (var command in NamesOf("event"))

@@ -251,12 +251,18 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             // The retry that it waited for is due by now.
             var isSame = field.Name == "phase" && field.Value.GetString() == "Waiting" ? today.GetString() == "Delivering"
                 : isNull ? field.Value.ValueKind == JsonValueKind.Null
-                : JsonElement.DeepEquals(field.Value, today) || JsonElement.DeepEquals(field.Value, JsonElement.Parse(
+                : IsKeptIn(field.Value, today) || IsKeptIn(field.Value, JsonElement.Parse(
                     // The last error has the current wording if it was recovered from the journal, and the old wording if from a snapshot.
                     today.GetRawText().Replace("HTTP 500 Internal Server Error.", "The endpoint answered 500.", StringComparison.Ordinal)));
             Assert.True(isSame, $"{id}: {field.Name} was {field.Value}, and is {today}.");
         });
     }
+
+    /// <summary>Objects may have gained fields. All other values must be equal.</summary>
+    private static bool IsKeptIn(JsonElement released, JsonElement today) =>
+        released.ValueKind == JsonValueKind.Object && today.ValueKind == JsonValueKind.Object
+            ? released.EnumerateObject().All(field => today.TryGetProperty(field.Name, out var value) && IsKeptIn(field.Value, value))
+            : JsonElement.DeepEquals(released, today);
 
     /// <summary>Why the suspended subscriptions are so, as the list has it.</summary>
     private static async Task<List<string?>> ReasonsAsync(ApiNode node) =>

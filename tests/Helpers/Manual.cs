@@ -35,7 +35,7 @@ internal sealed partial record Page(string Name, string Text)
     public IReadOnlyList<string> CodeIn(string language) =>
         [.. Regex.Matches(Text, $"^```{language}\n(.*?)^```", RegexOptions.Multiline | RegexOptions.Singleline).Select(block => block.Groups[1].Value)];
 
-    [GeneratedRegex(@"^(webhook|dotnet run --project (?<project>\S+)( -c Release)? --) (?<arguments>[^#&<>\n]+)", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^(webhook|dotnet run --project (?<project>\S+)( -c Release)? --) (?<arguments>(""[^""\n]*""|[^#&<>\n])+)", RegexOptions.Multiline)]
     private static partial Regex Command();
 
     [GeneratedRegex(@"\]\(([^)\s]+)\)")]

@@ -22,13 +22,13 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await OpenAsync(Window.Page, "tabs-1");
         await second.ReloadAsync();
         await ShowsAsync(second, "tabs-2");
-        await Expect(second.GetByRole(AriaRole.Navigation)).ToHaveCountAsync(0);
+        await Expect(second.GetByRole(AriaRole.Navigation, new() { Name = "Main" })).ToHaveCountAsync(0);
 
         await SignInAsync(key, "Overview");
         await SignInAsync(lateKey, "Cluster");
         await second.ReloadAsync();
         await ShowsAsync(second, "tabs-2");
-        await Expect(second.GetByRole(AriaRole.Navigation)).Not.ToHaveCountAsync(0);
+        await Expect(second.GetByRole(AriaRole.Navigation, new() { Name = "Main" })).Not.ToHaveCountAsync(0);
 
         // A signed-in operator needs no extra click and keeps the operator role.
         await second.GotoAsync("about:blank");
@@ -109,7 +109,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         var elsewhere = new Uri(Cluster.Nodes[1].Setup.Url, "/subscriptions/moved-1").ToString();
         await Window.Page.GotoAsync(elsewhere);
         await ShowsAsync(Window.Page, "moved-1");
-        await Expect(Window.Page.GetByRole(AriaRole.Navigation)).ToHaveCountAsync(0);
+        await Expect(Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Main" })).ToHaveCountAsync(0);
 
         using (var revoked = await Cluster.Nodes[2].Api.DeleteAsync(new Uri("/v1/subscriptions/moved-1/links", UriKind.Relative)))
         {

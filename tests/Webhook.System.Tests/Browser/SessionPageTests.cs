@@ -156,7 +156,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
     {
         await Customers.CreateAsync("translated-1", Endpoint.UrlOf("well"));
         await Window.SignInAsync(DashboardCluster.Key);
-        await Window.GoAsync("/subscriptions/translated-1");
+        await Window.GoAsync("/subscriptions/translated-1?tab=attempts");
         await Expect(Phase).ToHaveTextAsync("Idle");
         await Window.Page.EvaluateAsync(Translate);
         await Expect(Phase).ToHaveTextAsync("[Idle]");

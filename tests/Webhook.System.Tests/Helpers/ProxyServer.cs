@@ -67,7 +67,8 @@ internal sealed class ProxyServer : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        _process.Send(Signal.Terminate);
+        // Tinyproxy does not always exit on SIGTERM. nginx has worker processes.
+        _process.Kill(entireProcessTree: true);
         await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(20));
         _process.Dispose();
         Directory.Delete(_folder, recursive: true);

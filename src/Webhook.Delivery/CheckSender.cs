@@ -38,6 +38,7 @@ internal sealed class CheckSender(IPostQueue posts, PostRequest template, bool i
             Age = request.Age,
             HasWrongAuthorization = request.HasWrongAuthorization,
             HasUnknownSignature = request.HasUnknownSignature,
+            OmitsClientCertificate = request.OmitsClientCertificate,
         };
         posts.Enqueue(post, clock.GetUtcNow(), isAfterTimeout, ended.SetResult);
         return await ended.Task ?? throw new OperationCanceledException();

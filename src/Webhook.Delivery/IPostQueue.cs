@@ -13,6 +13,11 @@ public interface IPostQueue
     /// Called once, on any thread, and must not block. The result is null if the POST was withdrawn or abandoned at shutdown.
     /// </param>
     IPendingPost Enqueue(PostRequest request, DateTimeOffset due, bool isAfterTimeout, Action<PostResult?> ended);
+
+    /// <inheritdoc cref="IWebhookPoster.CloseConnections" />
+    void CloseConnections(string subscriptionId)
+    {
+    }
 }
 
 /// <summary>A POST that is waiting for a permit or in flight.</summary>

@@ -15,14 +15,18 @@ internal static class SecretDecryptorExtensions
 {
     /// <summary>
     /// Decrypts the secrets that a POST needs at <paramref name="now"/>. During a rotation, a previous signing secret that cannot
-    /// be decrypted is omitted. The OAuth client secret stays encrypted, since it is not sent to the endpoint.
+    /// be decrypted is omitted. The OAuth client secret and the private key stay encrypted, since they are not sent.
     /// </summary>
     /// <exception cref="CryptographicException">Any other secret cannot be decrypted.</exception>
     public static SubscriptionSettings Decrypt(this ISecretDecryptor decryptor, SubscriptionSettings settings, DateTimeOffset now)
     {
-        if (settings.OAuth is { } client)
+        if (settings is not { OAuth: null, Tls: null })
         {
-            return decryptor.Decrypt(settings with { OAuth = null }, now) with { OAuth = client };
+            return decryptor.Decrypt(settings with { OAuth = null, Tls = null }, now) with
+            {
+                OAuth = settings.OAuth,
+                Tls = settings.Tls,
+            };
         }
 
         if (settings is { Authorization: null, SigningSecret: null, Headers: null })

@@ -9,6 +9,11 @@ public interface IWebhookPoster
     /// <param name="request">The request to send.</param>
     /// <param name="cancellation">Cancelled only at shutdown, which leaves the outcome unknown.</param>
     Task<PostResult> PostAsync(PostRequest request, CancellationToken cancellation);
+
+    /// <summary>Closes the connections that use the subscription's own client certificate or trusted CA, if any.</summary>
+    void CloseConnections(string subscriptionId)
+    {
+    }
 }
 
 /// <summary>The input of one POST.</summary>
@@ -20,7 +25,7 @@ public interface IWebhookPoster
 public sealed record PostRequest(
     Uri CallbackUrl, SubscriptionSettings Settings, string WebhookId, ReadOnlyMemory<byte> Payload, bool IsTest)
 {
-    /// <summary>Used in traces and by <c>event_uuid()</c>.</summary>
+    /// <summary>Used in traces, by <c>event_uuid()</c>, and to find the subscription's own connections.</summary>
     public string SubscriptionId { get; init; } = "";
 
     /// <summary>The <c>webhook-sequence</c> header: the event's sequence number, or 0 for a test.</summary>
@@ -45,4 +50,9 @@ public sealed record PostRequest(
 
     /// <summary>Whether to also sign with a secret that the receiver does not know yet, as after a rotation.</summary>
     public bool HasUnknownSignature { get; init; }
+
+    /// <summary>Whether an endpoint check leaves out the client certificate. The token request still presents it.</summary>
+    public bool OmitsClientCertificate { get; init; }
+
+    internal bool HasClientCertificate => Settings.Tls?.ClientCertificate is not null && !OmitsClientCertificate;
 }

@@ -31,6 +31,9 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         return post;
     }
 
+    /// <inheritdoc />
+    public void CloseConnections(string subscriptionId) => _poster.CloseConnections(subscriptionId);
+
     /// <summary>
     /// Reports Degraded while a node fault is delaying POSTs. The node stays ready, since it can still accept events.
     /// </summary>

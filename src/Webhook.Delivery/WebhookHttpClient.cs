@@ -3,7 +3,6 @@ using System.Globalization;
 using System.Net;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
-using System.Text;
 using Microsoft.Extensions.ObjectPool;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
@@ -25,7 +24,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// <summary>Error bodies get a higher limit, because frameworks' debug pages start with long style sheets.</summary>
     private const int MaxErrorBodyBytes = 16 * 1024;
 
-    private const int MaxHeaderKilobytes = 32;
+    /// <summary>How many subscriptions with their own TLS settings keep their handlers and connections.</summary>
+    private const int MaxIsolatedClients = 1_000;
 
     /// <summary>
     /// If a token request takes longer than this, a timeout error mentions it, since the endpoint had less time.
@@ -35,11 +35,10 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     private readonly TimeSpan _timeout;
     private readonly ISecretDecryptor _secrets;
     private readonly TimeProvider _clock;
-    private readonly HttpMessageInvoker _pooled;
-    private readonly HttpMessageInvoker _unpooled;
     private readonly ObjectPool<CancellationTokenSource> _deadlines;
-    private readonly TokenClient _tokenClient;
-    private readonly TokenCache _tokens;
+    private readonly Func<TlsSettings?, EndpointClient> _createClient;
+    private readonly EndpointClient _shared;
+    private readonly IsolatedClients _isolated;
 
     /// <summary>Creates a client with its own connection pool.</summary>
     /// <param name="options">The timeout and limits.</param>
@@ -62,10 +61,10 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         var limit = DeliveryLimiter.MaxInFlight(options.MaxInFlightPerNode);
         _deadlines = new DefaultObjectPoolProvider { MaximumRetained = limit }.Create(new DeadlinePolicy());
         var idle = new IdleConnections(limit);
-        _pooled = CreateInvoker(options, connector, idle, Timeout.InfiniteTimeSpan);
-        _unpooled = CreateInvoker(options, connector, idle, TimeSpan.Zero);
-        _tokenClient = new TokenClient(options, connector, secrets, clock);
-        _tokens = new TokenCache(_tokenClient.FetchAsync, clock);
+        _createClient = tls =>
+            new EndpointClient(options, connector, idle, tls is null ? null : new TlsCredentials(tls, secrets), secrets, clock);
+        _shared = _createClient(null);
+        _isolated = new IsolatedClients(MaxIsolatedClients, _createClient);
     }
 
     /// <inheritdoc />
@@ -74,45 +73,23 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         using var span = PostSpan.Begin(request);
         request = span is null ? request : request with { TraceParent = span.Id };
         var result = Render(ref request) ?? Decrypt(ref request)
-            ?? (request.Settings.OAuth is { } client
-                ? await ExchangeWithTokenAsync(request, client, cancellation)
-                : await ExchangeAsync(request, _timeout, cancellation));
+            ?? await (request.Settings.Tls is { } tls
+                ? ExchangeIsolatedAsync(request, tls, cancellation)
+                : ExchangeAsync(request, _shared, _shared, cancellation));
         span?.Describe(result);
         return result;
     }
 
     /// <inheritdoc />
+    public void CloseConnections(string subscriptionId) => _isolated.Remove(subscriptionId);
+
+    /// <inheritdoc />
     public void Dispose()
     {
-        _pooled.Dispose();
-        _unpooled.Dispose();
-        _tokenClient.Dispose();
+        _shared.Dispose();
+        _isolated.Dispose();
         (_deadlines as IDisposable)?.Dispose();
     }
-
-    private static HttpMessageInvoker CreateInvoker(
-        DeliveryOptions options, EndpointConnector connector, IdleConnections idle, TimeSpan lifetime) =>
-        new(
-            new SocketsHttpHandler
-            {
-                AllowAutoRedirect = false,
-                UseProxy = false,
-                UseCookies = false,
-                AutomaticDecompression = DecompressionMethods.None,
-                ActivityHeadersPropagator = null,
-                RequestHeaderEncodingSelector = static (_, _) => Encoding.UTF8,
-                MaxResponseHeadersLength = MaxHeaderKilobytes,
-                ConnectTimeout = options.Timeout,
-                // Close the connection rather than wait for the unread rest of a response.
-                MaxResponseDrainSize = 0,
-                PooledConnectionLifetime = lifetime,
-                PooledConnectionIdleTimeout = TimeSpan.FromMinutes(5),
-                ConnectCallback = connector.ConnectAsync,
-                PlaintextStreamFilter = (context, _) =>
-                    ValueTask.FromResult<Stream>(
-                        new HttpExchange.RecordedStream(
-                            context.PlaintextStream, ((PostMessage)context.InitialRequestMessage).Exchange, idle)),
-            });
 
     /// <summary>
     /// Applies the subscription's transformation, then encodes the body. An event whose transformation fails is not sent.
@@ -165,18 +142,44 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             ErrorKind = kind,
         };
 
+    /// <summary>Sends the request over the subscription's own connections.</summary>
+    private async ValueTask<PostResult> ExchangeIsolatedAsync(
+        PostRequest request, TlsSettings tls, CancellationToken cancellation)
+    {
+        try
+        {
+            using var own = _isolated.Rent(request.SubscriptionId, tls);
+            using var anonymous = request.OmitsClientCertificate ? _createClient(new(null, null, tls.TrustedCa)) : null;
+            return await ExchangeAsync(request, anonymous ?? own.Client, own.Client, cancellation);
+        }
+        catch (CryptographicException)
+        {
+            return NotSent(
+                Outcome.Failed, "Secret cannot be decrypted. Set the client certificate and its private key again.",
+                ErrorKind.UndecryptableSecret);
+        }
+    }
+
+    /// <summary>Sends the request with <paramref name="http"/>. Any OAuth token comes from <paramref name="tokens"/>.</summary>
+    private ValueTask<PostResult> ExchangeAsync(
+        PostRequest request, EndpointClient http, EndpointClient tokens, CancellationToken cancellation) =>
+        request.Settings.OAuth is { } client
+            ? new(ExchangeWithTokenAsync(request, client, http, tokens, cancellation))
+            : ExchangeAsync(request, http, _timeout, cancellation);
+
     /// <summary>
     /// Fetches an OAuth token and sends the request, both within one timeout. If a cached token gets a 401 or 403, the request
     /// is retried once with a new token, unless the response has a Retry-After. A test bypasses the cache, so that it also
     /// tests the client credentials.
     /// </summary>
-    private async Task<PostResult> ExchangeWithTokenAsync(PostRequest request, OAuthClient client, CancellationToken cancellation)
+    private async Task<PostResult> ExchangeWithTokenAsync(
+        PostRequest request, OAuthClient client, EndpointClient http, EndpointClient tokens, CancellationToken cancellation)
     {
         var (startedAt, start) = (_clock.GetUtcNow(), _clock.GetTimestamp());
         PostResult? refused = null;
         while (true)
         {
-            var pending = request.IsTest ? _tokenClient.FetchAsync(client) : _tokens.GetAsync(client);
+            var pending = request.IsTest ? tokens.TokenClient.FetchAsync(client) : tokens.Tokens.GetAsync(client);
             var token = await pending.WaitAsync(cancellation);
             var left = _timeout - _clock.GetElapsedTime(start);
             if (token.Authorization is null || left <= TimeSpan.Zero)
@@ -197,7 +200,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             }
 
             var settings = request.Settings with { Authorization = token.Authorization };
-            var result = await ExchangeAsync(request with { Settings = settings }, left, cancellation) with
+            var result = await ExchangeAsync(request with { Settings = settings }, http, left, cancellation) with
             {
                 StartedAt = startedAt,
                 Duration = _clock.GetElapsedTime(start),
@@ -220,7 +223,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             // A 403 for a new token is about the event or the client, so yet another token would not help the next event.
             if (!isNew || result.Status == (int)HttpStatusCode.Unauthorized)
             {
-                _tokens.Forget(client, token);
+                tokens.Tokens.Forget(client, token);
             }
 
             refused = ResponseReader.WithNewToken(result);
@@ -241,7 +244,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
     /// on a new connection. That is not another attempt, but the endpoint may receive the event twice.
     /// </summary>
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-    private async ValueTask<PostResult> ExchangeAsync(PostRequest request, TimeSpan timeout, CancellationToken cancellation)
+    private async ValueTask<PostResult> ExchangeAsync(
+        PostRequest request, EndpointClient http, TimeSpan timeout, CancellationToken cancellation)
     {
         var deadline = _deadlines.Get();
         deadline.CancelAfter(timeout);
@@ -249,8 +253,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         try
         {
             var exchange = new HttpExchange(deadline, timeout, _clock) { Sent = request.IsTest ? new MemoryStream() : null };
-            var result = await SendAsync(_pooled, request, exchange, deadline.Token)
-                ?? await SendAsync(_unpooled, request, exchange.Repeat(), deadline.Token);
+            var result = await SendAsync(http.Pooled, request, exchange, deadline.Token)
+                ?? await SendAsync(http.Unpooled, request, exchange.Repeat(), deadline.Token);
             if (result!.Status is null)
             {
                 cancellation.ThrowIfCancellationRequested();
@@ -294,17 +298,18 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
             }
 
             var timedOut = deadline.IsCancellationRequested;
+            var error = FailureText.Describe(e, exchange.IsSent, exchange.Timeout, timedOut, request.HasClientCertificate);
             return exchange.IsReused && !timedOut
                 ? null
-                : new PostResult(
-                    Outcome.Failed, null, FailureText.Describe(e, exchange.IsSent, exchange.Timeout, timedOut), "", null,
-                    timedOut,
-                    exchange.StartedAt, exchange.Duration)
+                : new PostResult(Outcome.Failed, null, error, "", null, timedOut, exchange.StartedAt, exchange.Duration)
                 {
                     ErrorKind = timedOut && exchange is { IsSent: false, IsResolving: true }
                         ? ErrorKind.NoNameServer
                         : FailureText.KindOf(e),
-                    Reached = exchange.IsSent && EndpointTls.DescribeAlert(e) is null,
+                    // A failed handshake is how an endpoint refuses a check's request without the certificate.
+                    Reached = request.OmitsClientCertificate
+                        ? exchange.IsSent || e.InnerException is TlsException { IsCertificateError: false }
+                        : exchange.IsSent && EndpointTls.DescribeAlert(e, request.HasClientCertificate) is null,
                     Transcript = exchange.Sent is { } sent
                         ? new HttpTranscript(TranscriptWriter.RequestOf(sent.ToArray()), null)
                         : null,

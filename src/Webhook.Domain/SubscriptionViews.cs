@@ -150,6 +150,8 @@ public static class SubscriptionViews
             Filtered = state.Filtered,
             ContactEmail = settings.ContactEmail,
             OAuth = settings.OAuth?.View,
+            ClientCertificate = CertificateView.OfChain(settings.Tls?.ClientCertificate),
+            TrustedCa = CertificateView.OfEach(settings.Tls?.TrustedCa),
             PreviousSecretUntil = settings.OverlapAt(now),
             Deferred = state.Held.Deferred.Count,
             DeferredReason = ReasonFor(state, state.Held.LastDeferred),

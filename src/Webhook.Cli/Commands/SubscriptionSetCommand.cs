@@ -86,6 +86,12 @@ internal static class SubscriptionSetCommand
             discard,
             isNew,
         };
+        var certificates = new CertificateArguments();
+        foreach (var option in certificates.Options)
+        {
+            command.Add(option);
+        }
+
         command.SetAction(parsed =>
         {
             // Checked here because a command validator's error would hide errors in the id and the options.
@@ -98,6 +104,7 @@ internal static class SubscriptionSetCommand
             if (!StdinSecret.TryRead(parsed, authorization, out var header)
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)
+                || !certificates.TryRead(parsed, out var pem)
                 || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders)
                 || !StdinSecret.TryReadAll(parsed, transformation, out var expression)
                 || !StdinSecret.TryReadAll(parsed, filter, out var condition))
@@ -122,6 +129,9 @@ internal static class SubscriptionSetCommand
                 headers = customHeaders.Count == 0 ? null : customHeaders,
                 transformation = expression,
                 filter = condition,
+                client_certificate = pem.Certificate,
+                client_key = pem.Key,
+                trusted_ca = pem.TrustedCa,
                 contact_email = parsed.GetValue(contact),
                 oauth = oauth is { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } ? null
                     : oauth.token_url?.Length == 0 ? ""

@@ -34,7 +34,18 @@ internal static class ConsoleOutput
     /// <summary>Prints a subscription, with its retry state summarized on one line.</summary>
     public static void Subscription(JsonElement subscription)
     {
-        var fields = FieldsOf(subscription, except: ["retry", "oauth", "deferred_reason", "parked_reason", "rejected"]);
+        var fields = FieldsOf(
+            subscription,
+            except: ["retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason", "parked_reason", "rejected"]);
+        fields.AddRange(
+            from field in subscription.EnumerateObject()
+            where field.Name is "client_certificate" or "trusted_ca"
+            let isList = field.Value.ValueKind == JsonValueKind.Array
+            from certificate in isList ? field.Value.EnumerateArray().ToArray() : [field.Value]
+            select (
+                field.Name,
+                $"{Column(certificate, "subject")}, issued by {Column(certificate, "issuer")}, "
+                + $"valid until {FormatValue("expires_at", certificate.GetProperty("expires_at"))}"));
         if (subscription.TryGetProperty("rejected", out var rejected))
         {
             var latest = FormatValue("latest_at", rejected.GetProperty("latest_at"));

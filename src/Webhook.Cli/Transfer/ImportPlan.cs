@@ -20,9 +20,11 @@ internal enum ImportStep
 internal sealed class ImportPlan
 {
     private const string ClientSecret = "oauth.client_secret";
+    private const string Certificate = TlsSettingsRules.CertificateField;
+    private const string ClientKey = TlsSettingsRules.KeyField;
     private const string OAuthSecretSet = "client_secret_set";
 
-    private static readonly string[] Flags = ["paused", "cancelled", "authorization_set", "secret_set"];
+    private static readonly string[] Flags = ["paused", "cancelled", "authorization_set", "secret_set", "client_key_set"];
 
     private readonly JsonObject _row;
 
@@ -148,6 +150,11 @@ internal sealed class ImportPlan
             settings.Remove("oauth");
         }
 
+        if (LacksClientKey())
+        {
+            settings.Remove(Certificate);
+        }
+
         // With headers_set, a null removes only the headers that are not listed.
         if (_row["headers_set"] is JsonArray { Count: > 0 } && _row.ContainsKey("headers") && _row["headers"] is null)
         {
@@ -163,6 +170,9 @@ internal sealed class ImportPlan
     private bool IsChange(string name, JsonNode? value) => (name, value) switch
     {
         ("authorization" or "secret", null) => (bool?)_active[$"{name}_set"] == true,
+        (Certificate, _) => DiffersFromPem(value, _active[name]?["pem"]),
+        (TlsSettingsRules.TrustedCaField, _) =>
+            DiffersFromPem(value, string.Concat((_active[name] as JsonArray ?? []).Select(ca => ca!["pem"]))),
         ("headers", null) => HeaderNames(_active).Any(),
         ("headers", JsonObject headers) => headers.Count > 0,
         ("oauth", JsonObject oauth) => oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
@@ -170,6 +180,16 @@ internal sealed class ImportPlan
             !JsonNode.DeepEquals(value, _active[name]),
         _ => true,
     };
+
+    /// <summary>Spreadsheets change line ends.</summary>
+    private static bool DiffersFromPem(JsonNode? given, JsonNode? stored) =>
+        InvisibleCharacters.Remove($"{given}") != InvisibleCharacters.Remove($"{stored}");
+
+    /// <summary>Whether an exported certificate is new to the subscription, and cannot be stored without its key.</summary>
+    private bool LacksClientKey() =>
+        (bool?)_row["client_key_set"] == true && _row[Certificate] is { } certificate && IsChange(Certificate, certificate)
+        && _row[ClientKey] is null && !_secrets.ContainsKey(ClientKey)
+        && !$"{certificate}".Contains("PRIVATE KEY", StringComparison.Ordinal);
 
     private IEnumerable<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
     {
@@ -181,6 +201,7 @@ internal sealed class ImportPlan
             .Concat(HeaderNames(_row).Except(HeaderNames(_active).Concat(given), StringComparer.OrdinalIgnoreCase)
                 .Select(name => $"headers.{name}"))
             .Concat(KeepsSecretOfAnotherClient() ? [ClientSecret] : [])
+            .Concat(LacksClientKey() ? [ClientKey] : [])
             .Except(_secrets.Keys)
             // The subscription may have a value for these, but it can be a former one.
             .Union(undecryptable.Where(name => name != ImportSecrets.Previous))

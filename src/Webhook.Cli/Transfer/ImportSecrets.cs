@@ -21,6 +21,7 @@ internal static class ImportSecrets
         "authorization" => row.ContainsKey(field) || row["oauth"] is JsonObject,
         "secret" or Previous => row.ContainsKey("secret"),
         "oauth.client_secret" => row["oauth"] is not JsonObject oauth || oauth.ContainsKey("client_secret"),
+        "client_key" => row.ContainsKey(field) || row["client_certificate"] is null,
         _ when field.StartsWith(HeaderPrefix, StringComparison.Ordinal) =>
             (row["headers"] as JsonObject ?? []).Any(header => IsHeader(field, header.Key))
             || !(row["headers_set"] as JsonArray ?? []).Any(name => IsHeader(field, $"{name}")),

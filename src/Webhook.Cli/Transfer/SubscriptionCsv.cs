@@ -27,12 +27,12 @@ internal static partial class SubscriptionCsv
     [
         "id", "callback_url", "max_in_flight", "transformation", "contact_email", "oauth.token_url", "oauth.client_id",
         "oauth.scope", "oauth.audience", "paused", "cancelled", "authorization_set", "secret_set", "headers_set",
-        "oauth.client_secret_set", "filter",
+        "oauth.client_secret_set", "filter", "client_certificate", "client_key_set", "trusted_ca",
     ];
 
     private static readonly SearchValues<char> Quoted = SearchValues.Create(",;\t\"\r\n");
 
-    private static readonly string[] Secrets = ["authorization", "secret", "oauth.client_secret"];
+    private static readonly string[] Secrets = ["authorization", "secret", "oauth.client_secret", "client_key"];
 
     private static readonly Dictionary<string, string> Columns = Exported.Concat(Secrets).ToDictionary(Normalize);
 
@@ -219,7 +219,7 @@ internal static partial class SubscriptionCsv
             cell.Replace(',', '.'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) => number,
         "headers_set" => new JsonArray(
             [.. cell.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries).Select(name => (JsonNode)name)]),
-        "paused" or "cancelled" or "authorization_set" or "secret_set" or "oauth.client_secret_set"
+        "paused" or "cancelled" or "authorization_set" or "secret_set" or "oauth.client_secret_set" or "client_key_set"
             when True.Concat(False).Contains(cell.ToUpperInvariant()) => True.Contains(cell.ToUpperInvariant()),
         _ => cell,
     };

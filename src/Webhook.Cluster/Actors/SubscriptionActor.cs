@@ -329,6 +329,10 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             _services.Meter.Recorded(part, _machine.Durable);
             _services.Outcomes.Recorded(_id, part);
+            if (part is SettingsChanged or SubscriptionCancelled)
+            {
+                _services.Posts.CloseConnections(_id);
+            }
         }
     }
 

@@ -25,6 +25,8 @@ internal static class ReaderView
                 Filtered = view.Filtered,
                 ContactEmail = view.ContactEmail,
                 OAuth = view.OAuth,
+                ClientCertificate = view.ClientCertificate,
+                TrustedCa = view.TrustedCa,
                 PreviousSecretUntil = view.PreviousSecretUntil,
                 Deferred = view.Deferred,
                 DeferredReason = view.DeferredReason?.WithoutResponse(),

@@ -53,6 +53,11 @@ internal sealed class SubscriptionOperations(
 
         async Task<Result<SettingsSaved>> SaveAsync()
         {
+            if (await CheckHostChangeAsync(caller, id, change, cancellation) is { } rejection)
+            {
+                return rejection;
+            }
+
             var command = onlyNew ? new CreateSubscription(id, change, discard) : new PutSubscription(id, change, discard);
             var stored = await settings.StoreAsync(command, cancellation);
             discarded = stored.Value?.Discarded;
@@ -119,6 +124,19 @@ internal sealed class SubscriptionOperations(
         runner.RunAsync(
             caller, Operation.Check, target,
             () => client.AskAsync(new CheckEndpoint(target.Id), CancellationToken.None, CheckSender.Timeout(delivery)));
+
+    /// <summary>Applies to customers only. Reads the subscription again, because their page may be out of date.</summary>
+    private async Task<CommandRejected?> CheckHostChangeAsync(
+        Caller caller, string id, SettingsChange change, CancellationToken cancellation)
+    {
+        if (!CustomerSession.IsCustomer(await caller.GetUserAsync(), id))
+        {
+            return null;
+        }
+
+        var current = await client.AskAsync(new GetSubscription(id), cancellation);
+        return current.IsRejected ? current.Rejection : HostChangeRules.Check(current.Value, change);
+    }
 
     /// <summary>Only a person who is waiting for the verification email gets one: a script may set many addresses.</summary>
     private async Task<Result<VerificationEmailSent>?> OnContactSetAsync(

@@ -16,7 +16,9 @@ public sealed class SettingsWriter(
 
     /// <summary>Returns what <see cref="StoreAsync"/> would reject in any state of the subscription, or null.</summary>
     public CommandRejected? Validate(string id, SettingsChange change) =>
-        Prepare(id, change) is var prepared && prepared.IsRejected ? prepared.Rejection : Check(prepared.Value);
+        Prepare(id, change) is var prepared && prepared.IsRejected
+            ? prepared.Rejection
+            : Check(prepared.Value) ?? TlsSettingsRules.Normalize(prepared.Value, stored: null, clock.GetUtcNow()).Rejection;
 
     /// <summary>
     /// Like <see cref="Validate"/>, but returns the warning that <see cref="StoreAsync"/> would return, and lists undecryptable
@@ -36,6 +38,16 @@ public sealed class SettingsWriter(
             return rejection;
         }
 
+        // A key that cannot be decrypted is listed, so its certificate is validated alone.
+        var normalized = imported.Value.Undecryptable.Contains(TlsSettingsRules.KeyField)
+            ? TlsSettingsRules.Normalize(change, stored: null, clock.GetUtcNow())
+            : await NormalizeCertificatesAsync(id, change, cancellation);
+        if (normalized.IsRejected)
+        {
+            return normalized.Rejection;
+        }
+
+        change = normalized.Value;
         var reply = await client.AskAsync(new GetSubscription(id), cancellation);
         if (reply.Rejection is { Reason: not CommandError.NotFound } unavailable)
         {
@@ -53,6 +65,7 @@ public sealed class SettingsWriter(
     public async Task<Result<SubscriptionStored>> StoreAsync(PutSubscription command, CancellationToken cancellation)
     {
         var prepared = SettingsRules.CheckId(command.SubscriptionId) ?? Prepare(command.SubscriptionId, command.Change);
+        prepared = prepared.Rejection ?? await NormalizeCertificatesAsync(command.SubscriptionId, prepared.Value!, cancellation);
         if (prepared.IsRejected)
         {
             return prepared.Rejection;
@@ -99,6 +112,38 @@ public sealed class SettingsWriter(
             : imported.Map(value => SettingsRules.Trim(value.Change));
     }
 
+    /// <summary>Validates the certificates. A certificate or key that is given alone is paired with the stored one.</summary>
+    private async Task<Result<SettingsChange>> NormalizeCertificatesAsync(
+        string id, SettingsChange change, CancellationToken cancellation)
+    {
+        var alone = TlsSettingsRules.Normalize(change, stored: null, clock.GetUtcNow());
+        if (alone.IsRejected || !TlsSettingsRules.SetsHalfOfPair(alone.Value))
+        {
+            return alone;
+        }
+
+        // compat: 0.7
+        // Older nodes cannot reply to GetSettings.
+        var reply = CheckOnNode(change) ?? await client.AskAsync(new GetSettings(id), cancellation);
+        if (reply.Rejection is { Reason: not CommandError.NotFound } rejection)
+        {
+            return rejection;
+        }
+
+        var stored = reply.Value is { Phase: not Phase.Cancelled, Settings.Tls: { } tls } ? tls : TlsSettings.None;
+        try
+        {
+            stored = stored with { ClientKey = stored.ClientKey is { } key ? secrets.Decrypt(key) : null };
+        }
+        catch (CryptographicException)
+        {
+            // The change must then provide the key.
+            stored = stored with { ClientKey = null };
+        }
+
+        return TlsSettingsRules.Normalize(change, stored, clock.GetUtcNow());
+    }
+
     private CommandRejected? Check(SettingsChange change) =>
         SettingsRules.Check(change, policy.AllowHttp, isNew: false) ?? CheckOnNode(change);
 
@@ -118,6 +163,9 @@ public sealed class SettingsWriter(
                 ? $"The OAuth token URL cannot be used. {reason}"
                 : null,
             SettingsWarnings.For(change, clock.GetUtcNow()),
+            .. TlsSettingsRules.ExpiryWarnings(
+                CertificateView.OfChain(change.ClientCertificate.Value), CertificateView.OfEach(change.TrustedCa.Value),
+                clock.GetUtcNow()),
             .. ExpressionChecks.GetWarnings(change),
         ];
         return (string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null, kind);

@@ -69,6 +69,15 @@ public sealed record ExportedSubscription(
     /// <summary>The JMESPath condition that leaves out the events for which it is false.</summary>
     public string? Filter { get; init; }
 
+    /// <summary>The client certificate and its issuers, as PEM text.</summary>
+    public string? ClientCertificate { get; init; }
+
+    /// <summary>Whether the client certificate's private key is set.</summary>
+    public bool ClientKeySet => ClientCertificate is not null;
+
+    /// <summary>The trusted CAs, as PEM text.</summary>
+    public string? TrustedCa { get; init; }
+
     /// <summary>
     /// Only in an export with secrets: each secret by field name, encrypted for this subscription and field. A value is null if
     /// the stored secret cannot be decrypted.
@@ -81,6 +90,8 @@ public sealed record ExportedSubscription(
         view.Phase == Phase.Paused, view.Phase == Phase.Cancelled, view.AuthorizationSet, view.SecretSet, view.HeadersSet ?? [])
     {
         Filter = view.Filter,
+        ClientCertificate = view.ClientCertificate?.Pem,
+        TrustedCa = view.TrustedCa is { } trusted ? string.Concat(trusted.Select(ca => ca.Pem)) : null,
     };
 
     internal static ExportedSubscription From(string id, SubscriptionSettings settings, Phase phase) => new(
@@ -89,6 +100,8 @@ public sealed record ExportedSubscription(
         settings.SigningSecret is not null, [.. settings.Headers?.Names ?? []])
     {
         Filter = settings.Filter,
+        ClientCertificate = settings.Tls?.ClientCertificate,
+        TrustedCa = settings.Tls?.TrustedCa,
     };
 
     private static ExportedOAuth? Export(OAuthView? oauth) =>

@@ -34,7 +34,8 @@ internal sealed class EndpointConnector(
     }
 
     /// <summary>Opens a connection for the request in <paramref name="context"/>, with TLS for https URLs.</summary>
-    public async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    public async ValueTask<Stream> ConnectAsync(
+        SocketsHttpConnectionContext context, TlsCredentials? credentials, CancellationToken cancellation)
     {
         var url = context.InitialRequestMessage.RequestUri!;
         var exchange = (context.InitialRequestMessage as PostMessage)?.Exchange;
@@ -49,7 +50,7 @@ internal sealed class EndpointConnector(
             : await ResolveAndCheckAsync(host, exchange, cancellation);
         exchange?.NameCheck = addresses is null ? null : later => StillResolvesToAsync(host, addresses, later);
         return url.Scheme == Uri.UriSchemeHttps
-            ? await _tls.ConnectAsync(context.DnsEndPoint, OpenAsync, cancellation)
+            ? await _tls.ConnectAsync(context.DnsEndPoint, credentials, OpenAsync, cancellation)
             : await OpenAsync();
 
         Task<Stream> OpenAsync() =>

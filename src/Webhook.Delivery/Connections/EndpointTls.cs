@@ -11,8 +11,8 @@ namespace Webhook.Delivery;
 
 /// <summary>
 /// Performs TLS handshakes with endpoints and diagnoses failures. Certificates are validated using only the chain that the
-/// endpoint sends and the machine's trust store. Issuers, revocation lists and OCSP responses are never downloaded, because their
-/// URLs could point into the internal network.
+/// endpoint sends, the machine's trust store and the subscription's trusted CA. Issuers, revocation lists and OCSP responses are
+/// never downloaded, because their URLs could point into the internal network.
 /// </summary>
 internal sealed class EndpointTls
 {
@@ -70,17 +70,25 @@ internal sealed class EndpointTls
     /// suites.
     /// </summary>
     /// <param name="server">The server. Its certificate must match the host name.</param>
+    /// <param name="credentials">The subscription's own certificate and CA, if any.</param>
     /// <param name="connect">Opens a TCP connection to the server.</param>
     /// <param name="cancellation">Cancels the connection and the handshake.</param>
     /// <exception cref="TlsException">The handshake failed. The message explains why.</exception>
-    public async Task<SslStream> ConnectAsync(DnsEndPoint server, Func<Task<Stream>> connect, CancellationToken cancellation)
+    public async Task<SslStream> ConnectAsync(
+        DnsEndPoint server, TlsCredentials? credentials, Func<Task<Stream>> connect, CancellationToken cancellation)
     {
         var host = server.Host.Trim('[', ']');
+        if (credentials is not null)
+        {
+            // These sessions are never resumed, so the default suites would save nothing.
+            return await AuthenticateAsync(await connect(), host, credentials, useBrowserSuites: true, cancellation);
+        }
+
         if (!_legacyServers.ContainsKey(server))
         {
             try
             {
-                return await AuthenticateAsync(await connect(), host, useBrowserSuites: false, cancellation);
+                return await AuthenticateAsync(await connect(), host, null, useBrowserSuites: false, cancellation);
             }
             catch (TlsException e) when (!e.IsCertificateError)
             {
@@ -88,7 +96,7 @@ internal sealed class EndpointTls
             }
         }
 
-        var tls = await AuthenticateAsync(await connect(), host, useBrowserSuites: true, cancellation);
+        var tls = await AuthenticateAsync(await connect(), host, null, useBrowserSuites: true, cancellation);
         if (tls.SslProtocol == SslProtocols.Tls12 && _legacyServers.TryAdd(server, true)
             && _legacyServers.Count > MaxLegacyServers)
         {
@@ -99,7 +107,7 @@ internal sealed class EndpointTls
     }
 
     private static async Task<SslStream> AuthenticateAsync(
-        Stream stream, string host, bool useBrowserSuites, CancellationToken cancellation)
+        Stream stream, string host, TlsCredentials? credentials, bool useBrowserSuites, CancellationToken cancellation)
     {
         string? certificateError = null;
         var (wantsCertificate, isForAnotherHost) = (false, false);
@@ -108,6 +116,10 @@ internal sealed class EndpointTls
             TargetHost = host,
             // Allow only one handshake per connection.
             AllowRenegotiation = false,
+            // .NET's session cache is shared by the whole process, and does not tell trusted CAs apart.
+            AllowTlsResume = credentials is null,
+            ClientCertificateContext = credentials?.Client,
+            CipherSuitesPolicy = useBrowserSuites ? BrowserSuitesPolicy : null,
             EnabledSslProtocols = SslProtocols.Tls12 | SslProtocols.Tls13,
             CertificateChainPolicy = new X509ChainPolicy
             {
@@ -117,14 +129,14 @@ internal sealed class EndpointTls
             RemoteCertificateValidationCallback = (_, _, chain, errors) =>
             {
                 isForAnotherHost = errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch);
-                certificateError = errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain, host);
+                certificateError = FindCertificateError(errors, chain, host, credentials);
                 return certificateError is null;
             },
         };
-        if (useBrowserSuites)
+        var hasCertificate = credentials?.Client is not null;
+        if (useBrowserSuites && !hasCertificate)
         {
-            options.CipherSuitesPolicy = BrowserSuitesPolicy;
-            // Client certificates are not supported. This callback only detects the server asking for one (remote is set).
+            // This callback only detects the server asking for one (remote is set).
             options.LocalCertificateSelectionCallback = (_, _, _, remote, _) =>
             {
                 wantsCertificate |= remote is not null;
@@ -141,13 +153,13 @@ internal sealed class EndpointTls
         catch (Exception e) when (e is AuthenticationException or IOException or CryptographicException)
         {
             await tls.DisposeAsync();
-            if (certificateError is not null && !HasTrustedRoots())
+            if (certificateError is not null && credentials is not { HasTrustedCa: true } && !HasTrustedRoots())
             {
                 throw new NodeFaultException(
                     "This node trusts no CA: its certificate store is empty or unreadable.");
             }
 
-            throw new TlsException(certificateError ?? DescribeHandshakeError(e, wantsCertificate), e)
+            throw new TlsException(certificateError ?? DescribeHandshakeError(e, wantsCertificate, hasCertificate), e)
             {
                 IsCertificateError = certificateError is not null,
                 IsForAnotherHost = isForAnotherHost,
@@ -158,6 +170,24 @@ internal sealed class EndpointTls
             await tls.DisposeAsync();
             throw;
         }
+    }
+
+    /// <summary>A chain that the node does not trust is validated again with the subscription's CA.</summary>
+    private static string? FindCertificateError(
+        SslPolicyErrors errors, X509Chain? chain, string host, TlsCredentials? credentials)
+    {
+        if (credentials is not { HasTrustedCa: true }
+            || chain is not { ChainElements: [var leaf, ..] }
+            || !chain.ChainStatus.Any(s => s.Status is X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain))
+        {
+            return errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, chain, host, hasTrustedCa: false);
+        }
+
+        // The policy contains the intermediate certificates that the server sent, and requires server authentication.
+        using var own = new X509Chain { ChainPolicy = credentials.WithTrustedCa(chain.ChainPolicy) };
+        errors = own.Build(leaf.Certificate) ? errors & ~SslPolicyErrors.RemoteCertificateChainErrors : errors;
+        using CertificateList elements = [.. own.ChainElements.Select(element => element.Certificate)];
+        return errors == SslPolicyErrors.None ? null : DescribeCertificateError(errors, own, host, hasTrustedCa: true);
     }
 
     private static bool HasTrustedRoots() =>
@@ -178,16 +208,27 @@ internal sealed class EndpointTls
     /// Describes the TLS alert that closed the connection, or returns null if there was none. With TLS 1.3, an alert can arrive
     /// after the handshake.
     /// </summary>
-    public static string? DescribeAlert(Exception failure) =>
-        AlertOf(failure) is { } alert ? DescribeHandshakeError(failure, wantsCertificate: alert is 42 or 116) : null;
+    public static string? DescribeAlert(Exception failure, bool hasCertificate) =>
+        AlertOf(failure) is { } alert ? DescribeHandshakeError(failure, alert is 42 or 116, hasCertificate) : null;
 
-    private static string DescribeHandshakeError(Exception failure, bool wantsCertificate) =>
+    private static string DescribeHandshakeError(Exception failure, bool wantsCertificate, bool hasCertificate) =>
         "TLS handshake failed: " + AlertOf(failure) switch
         {
             // Alert numbers are defined in RFC 8446, section 6.
-            40 or 42 or 116 when wantsCertificate =>
-                "the endpoint requires a client certificate, which this service does not support. Allow POSTs to this URL "
-                + "without one, and verify signatures to authenticate them.",
+            44 when hasCertificate => "the endpoint reports that the client certificate was revoked. Replace it in the settings.",
+            45 when hasCertificate => "the endpoint reports that the client certificate has expired. Replace it in the settings.",
+            48 when hasCertificate =>
+                "the endpoint does not trust the CA of the client certificate. Add the CA on the server, and include any "
+                + "intermediate certificates with the client certificate.",
+            (42 or 43 or 46 or 49 or 51 or 116) and var alert when hasCertificate =>
+                $"the endpoint refused the client certificate (TLS alert {alert}). Check that the certificate is valid and that "
+                + "the server trusts its CA.",
+            40 when hasCertificate =>
+                "the endpoint refused the client certificate, or there is no shared cipher suite. Check the server's log.",
+            null when hasCertificate && failure is IOException =>
+                "the endpoint closed the connection. Check that it accepts the client certificate, that HTTPS is enabled on "
+                + "this port, and that no firewall is blocking it.",
+            40 or 42 or 116 when wantsCertificate => "the endpoint requires a client certificate. Add one in the settings.",
             70 => "the endpoint supports only TLS 1.1 or older. Enable TLS 1.2 or 1.3 on the server.",
             40 =>
                 "no shared cipher suite or TLS version. Enable TLS 1.2 or 1.3 on the server, with the cipher suites that "
@@ -220,11 +261,12 @@ internal sealed class EndpointTls
         return null;
     }
 
-    private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain, string host) =>
+    private static string DescribeCertificateError(SslPolicyErrors errors, X509Chain? chain, string host, bool hasTrustedCa) =>
         LacksIssuer(chain)
             ? "TLS certificate chain is incomplete: the intermediate certificate is missing. Configure the server to send the "
                 + "full chain: its own certificate, followed by every intermediate certificate."
-            : $"TLS certificate {string.Join(" and ", CertificateProblems(errors, chain, host).DefaultIfEmpty("is invalid"))}.";
+            : "TLS certificate "
+                + $"{string.Join(" and ", CertificateProblems(errors, chain, host, hasTrustedCa).DefaultIfEmpty("is invalid"))}.";
 
     /// <summary>
     /// Whether the endpoint sent only its leaf certificate, and that certificate has an issuer download URL (AIA).
@@ -250,7 +292,8 @@ internal sealed class EndpointTls
     }
 
     /// <summary>Describes each certificate error, with its .NET name so that users can search for it.</summary>
-    private static IEnumerable<string> CertificateProblems(SslPolicyErrors errors, X509Chain? chain, string host)
+    private static IEnumerable<string> CertificateProblems(
+        SslPolicyErrors errors, X509Chain? chain, string host, bool hasTrustedCa)
     {
         var leaf = chain?.ChainElements.FirstOrDefault()?.Certificate;
         if (errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch))
@@ -268,8 +311,10 @@ internal sealed class EndpointTls
                     $"is not valid until {FormatDate(leaf.NotBefore)} (NotTimeValid)",
                 X509ChainStatusFlags.NotTimeValid =>
                     "has an issuer certificate that is expired or not yet valid (NotTimeValid)",
+                X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain when hasTrustedCa =>
+                    $"is not trusted: its chain leads to neither the trusted CA in the settings nor a public CA ({flag})",
                 X509ChainStatusFlags.UntrustedRoot or X509ChainStatusFlags.PartialChain =>
-                    $"is not trusted: it is self-signed or issued by a private CA ({flag})",
+                    $"is not trusted: it is self-signed or issued by a private CA that is not set as the trusted CA ({flag})",
                 _ => $"is invalid ({flag})",
             };
         }

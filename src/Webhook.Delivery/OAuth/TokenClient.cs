@@ -44,9 +44,13 @@ internal sealed class TokenClient : IDisposable
     private readonly ISecretDecryptor _secrets;
     private readonly TimeProvider _clock;
     private readonly HttpClient _http;
+    private readonly bool _hasClientCertificate;
 
-    public TokenClient(DeliveryOptions options, EndpointConnector connector, ISecretDecryptor secrets, TimeProvider clock)
+    public TokenClient(
+        DeliveryOptions options, EndpointConnector connector, TlsCredentials? credentials, ISecretDecryptor secrets,
+        TimeProvider clock)
     {
+        _hasClientCertificate = credentials?.Client is not null;
         (_timeout, _secrets, _clock) = (options.Timeout, secrets, clock);
         _http = new HttpClient(new SocketsHttpHandler
         {
@@ -58,7 +62,7 @@ internal sealed class TokenClient : IDisposable
             ConnectTimeout = options.Timeout,
             // No pooling: token requests are rare, and each new connection resolves and checks the IP address again.
             PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = connector.ConnectAsync,
+            ConnectCallback = (context, cancellation) => connector.ConnectAsync(context, credentials, cancellation),
         })
         {
             Timeout = Timeout.InfiniteTimeSpan,
@@ -197,7 +201,8 @@ internal sealed class TokenClient : IDisposable
             timedOut ? $"the token server timed out after {_timeout.TotalSeconds:0.###} s."
             : failure.GetBaseException() is BlockedAddressException blocked
                 ? $"the token URL is blocked: {blocked.Message}."
-            : $"the token server is unreachable. {FailureText.Describe(failure, isSent: false, _timeout, timedOut: false)}";
+            : "the token server is unreachable. "
+                + FailureText.Describe(failure, isSent: false, _timeout, timedOut: false, _hasClientCertificate);
         return new TokenResult(null, reason, kind is ErrorKind.UnknownHost ? ErrorKind.WrongAuthorization : kind)
         {
             TimedOut = timedOut,

@@ -9,7 +9,8 @@ internal static class FailureText
     private const string MayHaveReceived = "The endpoint may have received the event.";
 
     /// <summary><paramref name="isSent"/> is true once sending the request has started.</summary>
-    public static string Describe(Exception failure, bool isSent, TimeSpan timeout, bool timedOut)
+    public static string Describe(
+        Exception failure, bool isSent, TimeSpan timeout, bool timedOut, bool hasClientCertificate = false)
     {
         if (timedOut)
         {
@@ -45,8 +46,12 @@ internal static class FailureText
             }
         }
 
-        return EndpointTls.DescribeAlert(failure)
-            ?? (isSent ? $"{text} {MayHaveReceived}" : $"Connection failed ({failure.GetBaseException().GetType().Name}).");
+        // With TLS 1.3, some servers refuse a certificate by closing the connection after the handshake, without an alert.
+        var hint = hasClientCertificate ? " If this happens every time, check that it accepts the client certificate." : "";
+        return EndpointTls.DescribeAlert(failure, hasClientCertificate)
+            ?? (isSent
+                ? $"{text} {MayHaveReceived}{hint}"
+                : $"Connection failed ({failure.GetBaseException().GetType().Name}).");
     }
 
     public static ErrorKind KindOf(Exception? failure) => failure switch

@@ -17,7 +17,7 @@ public sealed record EndpointChecked(IReadOnlyList<CheckResult> Checks, string? 
 /// <param name="Name">
 /// <c>minimal_event</c>, <c>large_event</c>, <c>escaped_text</c>, <c>duplicate_event</c>, <c>several_signatures</c>,
 /// <c>missing_authorization</c>, <c>wrong_authorization</c>, <c>wrong_signature</c>, <c>missing_signature</c>,
-/// <c>old_timestamp</c> or <c>missing_credentials</c>. More may be added.
+/// <c>old_timestamp</c>, <c>missing_client_certificate</c> or <c>missing_credentials</c>. More may be added.
 /// </param>
 /// <param name="Description">What the endpoint is expected to do.</param>
 /// <param name="Passed">Whether the endpoint behaved as expected. False if the check was inconclusive.</param>

@@ -40,6 +40,18 @@ public sealed record SettingsChange(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Optional<OAuthChange> OAuth { get; init; }
 
+    /// <summary>The client certificate and its issuers, as PEM text. See <see cref="TlsSettingsRules.Normalize"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Optional<string> ClientCertificate { get; init; }
+
+    /// <summary>The client certificate's private key, as PEM text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Optional<Secret> ClientKey { get; init; }
+
+    /// <summary>The CAs to trust in addition to the node's, as PEM text.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Optional<string> TrustedCa { get; init; }
+
     /// <summary>Whether to pause in the same write, so that nothing is delivered in between. False never ends a pause.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Pause { get; init; }
@@ -68,6 +80,9 @@ public sealed record SettingsChange(
         Filter.IsGiven ? "filter" : null,
         ContactEmail.IsGiven ? "contact_email" : null,
         OAuth.IsGiven ? "oauth" : null,
+        ClientCertificate.IsGiven ? TlsSettingsRules.CertificateField : null,
+        ClientKey.IsGiven ? TlsSettingsRules.KeyField : null,
+        TrustedCa.IsGiven ? TlsSettingsRules.TrustedCaField : null,
         EncryptedSecrets is null ? null : "encrypted_secrets",
         Pause ? "pause" : null,
     }.OfType<string>());
@@ -86,6 +101,7 @@ public sealed record SettingsChange(
         {
             ClientSecret = client.ClientSecret.Select(given => select(given, current?.OAuth?.ClientSecret)),
         }),
+        ClientKey = ClientKey.Select(given => select(given, current?.Tls?.ClientKey)),
     };
 }
 

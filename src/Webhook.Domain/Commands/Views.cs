@@ -63,6 +63,14 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public OAuthView? OAuth { get; init; }
 
+    /// <summary>The certificate that is presented to the endpoint and the token server. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public CertificateView? ClientCertificate { get; init; }
+
+    /// <summary>The CAs that are trusted in addition to the node's. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<CertificateView>? TrustedCa { get; init; }
+
     /// <summary>After a rotation, when the previous signing secret expires, in UTC. Omitted otherwise.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? PreviousSecretUntil { get; init; }

@@ -59,6 +59,10 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
         "The endpoint accepted an hour-old request, so a captured request could be replayed. Return 401 if webhook-timestamp is "
             + "more than five minutes old.");
 
+    public static readonly CheckRule MissingClientCertificate = new(
+        "missing_client_certificate", "Refuses a request without the client certificate",
+        "The endpoint accepted a request without a client certificate. Configure the server to require one for this URL.");
+
     /// <summary>Listed only if it is inconclusive. A failure is reported as <see cref="OpenEndpointWarning"/>.</summary>
     public static readonly CheckRule MissingCredentials = new(
         "missing_credentials", "Refuses a request without any valid credential or custom header", "");
@@ -95,7 +99,8 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
             { Outcome: Outcome.Delivered } => Result(false, result, Fix),
             { Status: null } and ({ TimedOut: true } or { Reached: false }) => Inconclusive(result, ProblemOf(result)),
             { Status: 408 or >= 502 } => Inconclusive(result, ProblemOf(result)),
-            { Outcome: Outcome.Refused } => Result(
+            // A server's status for a missing certificate is rarely configurable.
+            { Outcome: Outcome.Refused } when this != MissingClientCertificate => Result(
                 true, result,
                 $"Prefer 401 to {result.Status}, so that a misconfigured secret delays events instead of parking them."),
             _ => Result(true, result, null),

@@ -20,6 +20,10 @@ internal sealed class CheckSequence(SubscriptionSettings settings, Func<CheckReq
 
     private bool IsSigned => settings.SigningSecret is not null;
 
+    private bool HasCertificate => settings.Tls?.ClientCertificate is not null;
+
+    private int Credentials => (HasAuthorization ? 1 : 0) + (IsSigned ? 1 : 0) + (HasCertificate ? 1 : 0);
+
     /// <summary>Sends the requests one at a time, and evaluates the responses.</summary>
     /// <param name="isForOperators">Whether the endpoint receives operator notifications instead of lesson events.</param>
     public async Task<EndpointChecked> RunAsync(bool isForOperators)
@@ -36,7 +40,7 @@ internal sealed class CheckSequence(SubscriptionSettings settings, Func<CheckReq
         }
 
         var isOpen = await CheckForgeriesAsync();
-        return new EndpointChecked(_checks, isOpen ? CheckRule.OpenEndpointWarning(HasAuthorization || IsSigned) : null);
+        return new EndpointChecked(_checks, isOpen ? CheckRule.OpenEndpointWarning(Credentials > 0) : null);
     }
 
     private async Task CheckValidEventsAsync(bool isForOperators)
@@ -89,19 +93,23 @@ internal sealed class CheckSequence(SubscriptionSettings settings, Func<CheckReq
             _checks.Add(CheckRule.OldTimestamp.MustRefuse(await SendForgedAsync(valid with { Age = TimeSpan.FromHours(1) })));
         }
 
-        if (authorization is null || signature is null)
+        var certificate = HasCertificate
+            ? await FindAcceptedAsync(
+                valid, (CheckRule.MissingClientCertificate, request => request with { OmitsClientCertificate = true }))
+            : request => request;
+        if (authorization is null || signature is null || certificate is null)
         {
             return false;
         }
 
-        if (settings.Headers is null && !(HasAuthorization && IsSigned))
+        if (settings.Headers is null && Credentials < 2)
         {
             return _trials.Accepted is not null;
         }
 
         // A custom header can be a credential too, but need not be, so accepting this request is only a warning.
         var withoutHeaders = valid with { Settings = settings with { Headers = null } };
-        var anonymous = await SendForgedAsync(authorization(signature(withoutHeaders)));
+        var anonymous = await SendForgedAsync(certificate(authorization(signature(withoutHeaders))));
         if (CheckRule.MissingCredentials.MustRefuse(anonymous) is { Inconclusive: true } inconclusive)
         {
             _checks.Add(inconclusive);

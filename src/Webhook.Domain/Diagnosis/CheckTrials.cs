@@ -17,6 +17,9 @@ internal sealed record CheckRequest(ReadOnlyMemory<byte> Payload, SubscriptionSe
     /// <summary>Whether to also sign with a secret that the receiver does not know yet, as after a rotation.</summary>
     public bool HasUnknownSignature { get; init; }
 
+    /// <summary>Whether to connect without the client certificate.</summary>
+    public bool OmitsClientCertificate { get; init; }
+
     /// <summary>How long to wait before sending.</summary>
     public TimeSpan Delay { get; init; }
 }

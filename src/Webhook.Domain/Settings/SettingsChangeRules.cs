@@ -111,6 +111,7 @@ internal static class SettingsChangeRules
             Filter = NotBlank(change.Filter.Or(old.Filter)),
             ContactEmail = NotBlank(change.ContactEmail.Or(old.ContactEmail)),
             OAuth = NotBlank(change.Authorization.Value) is null ? OAuthAfter(old.OAuth, change.OAuth) : null,
+            Tls = TlsSettingsRules.After(old.Tls, change),
         };
         var replaced = secret is null ? null : change.PreviousSecret ?? old.SigningSecret;
         return secret == old.SigningSecret

@@ -35,6 +35,10 @@ public sealed record SubscriptionSettings(
     [JsonPropertyName("oauth")]
     public OAuthClient? OAuth { get; init; }
 
+    /// <summary>The client certificate and the trusted CA; null if there is neither.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TlsSettings? Tls { get; init; }
+
     /// <summary>The host name of the callback URL; empty if the stored URL is invalid.</summary>
     [JsonIgnore]
     public string Host => Uri.TryCreate(CallbackUrl, UriKind.Absolute, out var url) ? url.Host : "";
@@ -56,10 +60,11 @@ public sealed record SubscriptionSettings(
         PreviousSecret = PreviousSecret is null ? null : select(PreviousSecret),
         Headers = Headers?.Select((_, value) => select(value)),
         OAuth = OAuth is null ? null : OAuth with { ClientSecret = select(OAuth.ClientSecret) },
+        Tls = Tls?.ClientKey is { } key ? Tls with { ClientKey = select(key) } : Tls,
     };
 
     /// <summary>Whether switching to <paramref name="other"/> changes the request, which justifies an immediate retry.</summary>
     public bool DiffersForEndpoint(SubscriptionSettings other) =>
         CallbackUrl != other.CallbackUrl || Authorization != other.Authorization || SigningSecret != other.SigningSecret
-        || !Equals(Headers, other.Headers) || Transformation != other.Transformation || OAuth != other.OAuth;
+        || !Equals(Headers, other.Headers) || Transformation != other.Transformation || OAuth != other.OAuth || Tls != other.Tls;
 }

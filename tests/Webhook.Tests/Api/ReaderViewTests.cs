@@ -11,6 +11,7 @@ public sealed class ReaderViewTests
     [Theory]
     [InlineData(typeof(RetryView), "DueAt ErrorKind LastError Number Of")]
     [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
+    [InlineData(typeof(CertificateView), "ExpiresAt Issuer Pem Subject")]
     [InlineData(typeof(AttemptRecord), "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
     [InlineData(typeof(SubscriptionListRow), "DueAt FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Rejected SequenceNumber Undelivered")]
     [InlineData(typeof(RejectionSummary), "Count Detail FirstAt HasMore LatestAt Reason Untracked")]
@@ -36,6 +37,8 @@ public sealed class ReaderViewTests
             Filter = "score_percent >= `80`",
             ContactEmail = "ann@example.com",
             OAuth = new OAuthView("https://example.com/token", "client", null),
+            ClientCertificate = new CertificateView("CN=client", "CN=CA", at, ""),
+            TrustedCa = [new CertificateView("CN=CA", "CN=CA", at, "")],
             PreviousSecretUntil = at,
             Deferred = 1,
             LastDeliveredAt = at,

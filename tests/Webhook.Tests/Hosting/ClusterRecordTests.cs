@@ -135,6 +135,14 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void Setting_certificates_has_a_manifest_that_version_070_does_not_read()
+    {
+        var change = SettingsChange.None with { ClientCertificate = "certificate", ClientKey = new Secret("key") { IsEncrypted = true }, TrustedCa = "CA" };
+        Assert.Equal("cp6", ClusterRecords.Table.ManifestOf(new PutSubscription(Id, SettingsChange.None with { TrustedCa = "CA" }, null)));
+        GoldenFile.Check(ClusterRecords.Table, "cluster", new PutSubscription(Id, change, null), "tls");
+    }
+
+    [Fact]
     public void Newer_optional_fields_are_serialized_when_set()
     {
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");

@@ -29,6 +29,12 @@ namespace Webhook.Cluster.Api.Subscriptions;
 /// OAuth 2.0 client credentials. Each request then carries an access token instead of a fixed <c>Authorization</c> value. Setting
 /// either <c>oauth</c> or <c>authorization</c> removes the other.
 /// </param>
+/// <param name="ClientCertificate">
+/// The client certificate for mutual TLS and its issuers, as PEM text in any order. It may include the private key. Removing the
+/// certificate also removes its key.
+/// </param>
+/// <param name="ClientKey">The client certificate's unencrypted private key, as PEM text. Never returned by the API.</param>
+/// <param name="TrustedCa">Root certificates that this subscription trusts in addition to the node's, as PEM text.</param>
 /// <param name="EncryptedSecrets">The subscription's <c>encrypted_secrets</c> from an export with secrets, to restore.</param>
 /// <param name="Pause">
 /// Set to true to pause the subscription in the same step, so that nothing is delivered in between. False does not end a pause.
@@ -43,6 +49,9 @@ internal sealed record PutBody(
     string? Filter = null,
     string? ContactEmail = null,
     [property: JsonPropertyName("oauth")] OAuthBody? OAuth = null,
+    string? ClientCertificate = null,
+    string? ClientKey = null,
+    string? TrustedCa = null,
     IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
     bool? Pause = null)
 {
@@ -60,6 +69,9 @@ internal sealed record PutBody(
         ["filter"] = (change, value) => change with { Filter = ReadText(value) },
         ["contact_email"] = (change, value) => change with { ContactEmail = ReadText(value) },
         ["oauth"] = (change, value) => change with { OAuth = ReadOAuth(value) },
+        ["client_certificate"] = (change, value) => change with { ClientCertificate = ReadText(value) },
+        ["client_key"] = (change, value) => change with { ClientKey = ReadSecret(value) },
+        ["trusted_ca"] = (change, value) => change with { TrustedCa = ReadText(value) },
         ["encrypted_secrets"] = (change, value) => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
         ["pause"] = (change, value) => change with { Pause = ReadFlag(value) },
     };

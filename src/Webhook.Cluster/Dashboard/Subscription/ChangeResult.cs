@@ -94,6 +94,8 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
         "oauth.client_secret" => "Client secret",
         "oauth.scope" => "Scope",
         "oauth.audience" => "Audience",
+        "client_certificate" or "client_key" => "Client certificate",
+        "trusted_ca" => "Trusted CA",
         "headers" => "Custom headers",
         "transformation" => "Transformation",
         "filter" => "Filter",

@@ -16,6 +16,7 @@ internal static class ExportedSecrets
     private const string SigningSecret = "secret";
     private const string PreviousSecret = "previous_secret";
     private const string ClientSecret = "oauth.client_secret";
+    private const string ClientKey = "client_key";
     private const string HeaderPrefix = "headers.";
 
     /// <summary>Encrypts the secrets that are in use. The value is null if a stored secret cannot be decrypted.</summary>
@@ -28,6 +29,7 @@ internal static class ExportedSecrets
             (SigningSecret, settings.SigningSecret),
             (PreviousSecret, settings.SecretsAt(now) is [_, var previous] ? previous : null),
             (ClientSecret, settings.OAuth?.ClientSecret),
+            (ClientKey, settings.Tls?.ClientKey),
             .. from header in settings.Headers ?? HeaderCollection.None select (HeaderPrefix + header.Key, header.Value),
         ];
         var exported = secrets.Where(secret => secret.Value is not null)
@@ -71,6 +73,7 @@ internal static class ExportedSecrets
     {
         Authorization when !change.Authorization.IsGiven => change with { Authorization = secret },
         SigningSecret when !change.SigningSecret.IsGiven => change with { SigningSecret = secret },
+        ClientKey when !change.ClientKey.IsGiven => change with { ClientKey = secret },
         PreviousSecret => change with { PreviousSecret = secret },
         ClientSecret when (change.OAuth.IsGiven ? change.OAuth.Value : OAuthChange.None) is { ClientSecret.IsGiven: false } oauth
             => change with { OAuth = oauth with { ClientSecret = secret } },

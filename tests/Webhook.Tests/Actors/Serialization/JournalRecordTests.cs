@@ -270,6 +270,16 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void Certificates_are_written_under_manifests_that_version_070_does_not_read()
+    {
+        var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };
+        var changed = new SettingsChanged(settings, At, IsOtherEndpoint: true);
+        object[] records = [new SubscriptionCreated(1, settings, At), changed, new SubscriptionRecreated(settings, At), new SubscriptionSnapshot(Full() with { Settings = settings }, [])];
+        Assert.Equal(["sc6", "ss6", "sa4", "st8"], records.Select(JournalRecords.Table.ManifestOf));
+        GoldenFile.Check(JournalRecords.Table, "journal", changed, "tls");
+    }
+
+    [Fact]
     public void The_kind_of_an_error_is_kept_beside_its_text_and_may_be_one_of_a_newer_node()
     {
         var unresolved = Attempt with { Status = null, Error = "The host name could not be resolved.", ErrorKind = ErrorKind.UnknownHost };

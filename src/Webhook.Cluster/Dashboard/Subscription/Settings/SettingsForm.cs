@@ -14,6 +14,11 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     public List<SecretInput> Headers { get; } = [.. (view.HeadersSet ?? []).Select(name => new SecretInput(name, isSet: true))];
 
+    /// <summary>Uploads are not part of the draft: they exceed its size limit, and are quickly repeated.</summary>
+    public CertificateInput ClientCertificate { get; } = new(isClient: true);
+
+    public CertificateInput TrustedCa { get; } = new(isClient: false);
+
     public string Transformation { get; set; } = view.Transformation ?? "";
 
     public string ContactEmail { get; set; } = view.ContactEmail ?? "";
@@ -27,6 +32,9 @@ internal sealed class SettingsForm(SubscriptionView view)
         // OAuth and a static Authorization header are mutually exclusive.
         Authorization = OAuth.IsUsed ? default : Authorization.Change,
         OAuth = OAuth.Change,
+        ClientCertificate = ClientCertificate.Certificates,
+        ClientKey = ClientCertificate.Key,
+        TrustedCa = TrustedCa.Certificates,
         Headers = Headers.Where(header => header.Change.IsGiven).ToList() is { Count: > 0 } edited
             ? edited.Aggregate(HeaderCollection.None, (headers, header) => headers.With(header.Name.Trim(), header.Change.Value))
             : default(Optional<HeaderCollection>),
@@ -49,6 +57,8 @@ internal sealed class SettingsForm(SubscriptionView view)
             .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1)
             is { } twice
             ? $"{twice.Key} is listed twice. Remove the duplicate."
+        : ClientCertificate.Problem is { } certificate ? $"Client certificate: {certificate}"
+        : TrustedCa.Problem is { } trusted ? $"Trusted CA: {trusted}"
         : null;
 
     /// <summary>The current input as a draft.</summary>
@@ -63,6 +73,20 @@ internal sealed class SettingsForm(SubscriptionView view)
         {
             OAuth = OAuth.Change.IsGiven ? OAuth.Draft : null,
         };
+
+    /// <summary>Tries the passwords that the user has entered without choosing Unlock.</summary>
+    public void UnlockUploads()
+    {
+        if (ClientCertificate.NeedsPassword)
+        {
+            ClientCertificate.Read(hasStoredKey: view.ClientCertificate is not null);
+        }
+
+        if (TrustedCa.NeedsPassword)
+        {
+            TrustedCa.Read(hasStoredKey: false);
+        }
+    }
 
     public void Restore(SettingsDraft draft)
     {

@@ -1,0 +1,121 @@
+using System.Security.Cryptography;
+using System.Text;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Tests.Domain.Certificates;
+
+public sealed class TlsSettingsRulesTests
+{
+    private static readonly TestCertificate Root = TestCertificate.Create("Root", isCa: true);
+    private static readonly TestCertificate Issuer = TestCertificate.Create("Issuer", Root, isCa: true);
+    private static readonly TestCertificate Client = TestCertificate.Create("Client", Issuer, usage: TestCertificate.ClientOnly);
+    private static readonly TestCertificate Other = TestCertificate.Create("Other");
+
+    [Fact]
+    public void One_text_in_any_order_is_split_into_an_ordered_chain_and_its_key()
+    {
+        var text = $"\ufeffBag Attributes\n{Root.Pem}{Other.Pem}{Client.Key}{Client.Pem}{Issuer.Pem}{Root.Pem}".ReplaceLineEndings("\r\n");
+        var change = Normalize(SettingsChange.None with { ClientCertificate = text }).Value!;
+        Assert.Equal((Client.Pem + Issuer.Pem + Root.Pem, Client.Key), (change.ClientCertificate.Value, change.ClientKey.Value!.Value));
+    }
+
+    [Fact]
+    public void Half_a_pair_is_completed_from_the_stored_settings_and_removing_one_half_removes_both()
+    {
+        var stored = new TlsSettings(Client.Pem, new Secret(Client.Key), null);
+        Assert.Equal(stored, After(SettingsChange.None with { ClientCertificate = Client.Pem }));
+        Assert.Equal(stored, After(SettingsChange.None with { ClientKey = new Secret(Client.Key) }));
+        Assert.Null(After(SettingsChange.None with { ClientCertificate = null }));
+        Assert.Null(After(SettingsChange.None with { ClientKey = null }));
+        Assert.Equal("client_key", Normalize(SettingsChange.None with { ClientCertificate = Other.Pem }, stored).Rejection!.Field);
+
+        TlsSettings? After(SettingsChange change) => TlsSettingsRules.After(stored, Normalize(change, stored).Value!);
+    }
+
+    [Fact]
+    public void Unusable_certificates_are_rejected_with_their_reason()
+    {
+        var (expired, server) = (TestCertificate.Create("Old", days: -1), TestCertificate.Create("Web", usage: TestCertificate.ServerOnly));
+        foreach (var (certificate, key, field, word) in new (string?, string?, string, string)[]
+        {
+            (Client.Pem, Other.Key, "client_key", "does not match"),
+            (Client.Pem, null, "client_key", "missing"),
+            (null, Client.Key, "client_certificate", "missing"),
+            (Client.Pem, Client.Pem, "client_key", "No private key"),
+            (Client.Pem, EncryptedKey(), "client_key", "encrypted"),
+            (expired.Pem, expired.Key, "client_certificate", "expired"),
+            (server.Pem, server.Key, "client_certificate", "client authentication"),
+            (Client.Pem[..200], Client.Key, "client_certificate", "damaged"),
+            ("client.pem", Client.Key, "client_certificate", "PEM"),
+            (Client.Pem + Other.Key, Client.Key, "client_certificate", "several"),
+        })
+        {
+            var rejection = Normalize(SettingsChange.None with { ClientCertificate = certificate, ClientKey = key is null ? null : new Secret(key) }).Rejection!;
+            Assert.Equal(field, rejection.Field);
+            Assert.Contains(word, rejection.Detail, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
+    public void Trusted_CA_needs_a_valid_root_and_never_keeps_a_key()
+    {
+        Assert.Equal(Root.Pem, Trust(Root.Key + Root.Pem).Value!.TrustedCa.Value);
+        Assert.Contains("CN=Root", Trust(Issuer.Pem).Rejection!.Detail, StringComparison.Ordinal);
+        Assert.Contains("expired", Trust(TestCertificate.Create("Old", days: -1).Pem).Rejection!.Detail, StringComparison.Ordinal);
+
+        static Result<SettingsChange> Trust(string text) => Normalize(SettingsChange.None with { TrustedCa = text });
+    }
+
+    [Fact]
+    public void Names_keep_their_spaces_but_no_invisible_characters() =>
+        Assert.Equal("CN=Example Root CA", CertificateView.OfChain(TestCertificate.Create("Example Root\u202e CA").Pem)!.Subject);
+
+    [Theory]
+    [InlineData(31, 0)]
+    [InlineData(30, 2)]
+    [InlineData(-1, 2)]
+    public void Warnings_start_30_days_before_the_expiry(int daysLeft, int warnings)
+    {
+        var view = CertificateView.OfChain(Client.Pem)!;
+        Assert.Equal(warnings, TlsSettingsRules.ExpiryWarnings(view, [view], view.ExpiresAt.AddDays(-daysLeft)).Count());
+    }
+
+    [Fact]
+    public void Encrypted_files_need_their_password()
+    {
+        foreach (var file in new[] { Client.ToPkcs12("pässword"), Encoding.UTF8.GetBytes(Client.Pem + EncryptedKey()), [.. Encoding.Unicode.Preamble, .. Encoding.Unicode.GetBytes(EncryptedKey() + Client.Pem)] })
+        {
+            var read = CertificateFile.Read(file, "pässword");
+            Assert.Equal(Client.Pem, read.Certificates);
+            using var certificate = Client.Load();
+            Assert.True(PrivateKeys.Matches(read.Key!.Value, certificate));
+            Assert.Throws<CertificatePasswordException>(() => CertificateFile.Read(file, null));
+            Assert.Throws<CertificatePasswordException>(() => CertificateFile.Read(file, "wrong"));
+        }
+    }
+
+    [Fact]
+    public void Damaged_files_cause_only_format_errors()
+    {
+        using var certificate = Client.Load();
+        foreach (var file in new[] { certificate.RawData, Client.ToPkcs12(null), Encoding.UTF8.GetBytes(Client.Key) })
+        {
+            for (var i = 0; i < file.Length; i += 7)
+            {
+                byte[] flipped = [.. file[..i], (byte)~file[i], .. file[(i + 1)..]];
+                Assert.All([file[..i], flipped], damaged => Assert.True(Record.Exception(() => CertificateFile.Read(damaged, null)) is null or FormatException));
+            }
+        }
+    }
+
+    private static string EncryptedKey()
+    {
+        using var key = ECDsa.Create();
+        key.ImportFromPem(Client.Key);
+        return $"{key.ExportEncryptedPkcs8PrivateKeyPem("pässword", new PbeParameters(PbeEncryptionAlgorithm.Aes256Cbc, HashAlgorithmName.SHA256, 1))}\n";
+    }
+
+    private static Result<SettingsChange> Normalize(SettingsChange change, TlsSettings? stored = null) =>
+        TlsSettingsRules.Normalize(change, stored ?? TlsSettings.None, DateTimeOffset.UtcNow);
+}

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Http.Json;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Released;
@@ -47,7 +48,15 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
                     var phases = await Task.WhenAll(ids.Append(Paused).Select(async id => (await node.ReadSubscriptionAsync(id)).GetProperty("phase").GetString()));
                     Assert.Equal("Paused", phases[^1]);
                 }
+
+                if (i == 0)
+                {
+                    // The older node would silently ignore these settings.
+                    Assert.All(await PutNewSettingsAsync(nodes[0]), response => Assert.Contains("on every node", response, StringComparison.Ordinal));
+                }
             }
+
+            Assert.All(await PutNewSettingsAsync(nodes[0]), response => Assert.Contains("callback_url", response, StringComparison.Ordinal));
 
             await MoreAsync();
             await enough.CancelAsync();
@@ -87,6 +96,20 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
         }
 
         string Output() => string.Join("\n\n", nodes.Select(n => n.Output));
+    }
+
+    private static Task<string[]> PutNewSettingsAsync(INode node)
+    {
+        var certificate = TestCertificate.Create("Customer", isCa: true);
+        object[] changes =
+        [
+            new { filter = "`true`" }, new { trusted_ca = certificate.Pem }, new { client_certificate = certificate.Pem, client_key = certificate.Key },
+        ];
+        return Task.WhenAll(changes.Select(async change =>
+        {
+            using var response = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{Paused}", change);
+            return await response.Content.ReadAsStringAsync();
+        }));
     }
 
     private static async Task SteerAsync(INode node, string how) =>

@@ -34,6 +34,11 @@ public sealed class CertificateSettingsTests
         var audit = await node.GetAsync("/v1/audit");
         Assert.All([shown, $"{json}", $"{withSecrets}", $"{audit}"], text => Assert.DoesNotContain("PRIVATE KEY", text, StringComparison.Ordinal));
 
+        // A spreadsheet saves the certificates' line ends as CRLF, which is no change.
+        await File.WriteAllTextAsync(export, (await RunAsync("export")).ReplaceLineEndings("\r\n"));
+        Assert.DoesNotContain("client_", await RunAsync("import", export), StringComparison.Ordinal);
+        await RunAsync("test", "a");
+
         await RunAsync("set", "a", "--client-certificate", "", "--trusted-ca", "");
         Assert.Contains("is not trusted", $"{await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/a/test")}", StringComparison.Ordinal);
         Assert.Contains("client_key", await ImportAsync(json), StringComparison.Ordinal);

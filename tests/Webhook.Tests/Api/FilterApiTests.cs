@@ -4,13 +4,16 @@ using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Api;
 
 /// <summary>Filtered events, from their acceptance to their replay, erasure and expiry.</summary>
-public sealed class FilterApiTests(SharedNode shared) : IClassFixture<SharedNode>
+[HasSystemTests]
+public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, SharedMariaDb mariaDb)
+    : IClassFixture<SharedNode>, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
 {
     private const string Passed = "score_percent >= `80`";
 
@@ -93,11 +96,22 @@ public sealed class FilterApiTests(SharedNode shared) : IClassFixture<SharedNode
         Assert.Contains(warning ?? "", warning is null ? "" : said.GetString(), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task Filtered_events_are_counted_erased_and_expire_but_stay_in_the_statement()
+    [Theory]
+    [InlineData(DatabaseProvider.Sqlite)]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Filtered_events_are_counted_erased_and_expire_but_stay_in_the_statement(string provider)
     {
+        using var folder = new TempFolder();
+        var database = provider switch
+        {
+            DatabaseProvider.Sqlite => NodeDatabase.Sqlite(folder.File),
+            DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
+            _ => await postgres.NewDatabaseAsync(),
+        };
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = await ApiNode.StartAsync();
+        await using var node = await ApiNode.StartAsync(
+            $"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
         const string path = "/v1/subscriptions/filter-5";
         var (meters, counted) = (node.Services.GetRequiredService<IMeterFactory>(), 0L);
         using var listener = new MeterListener();

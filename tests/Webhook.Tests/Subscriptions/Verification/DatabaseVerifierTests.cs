@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using LinqToDB.Data;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Hosting;
@@ -210,13 +211,15 @@ public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb
         await using (var node = await ApiNode.StartAsync($"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_settings.ConnectionString}"))
         {
             await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/b", """{"callback_url":"https://example.com/hook","authorization":"Bearer 1","headers":{"X-Key":"2"}}""");
+            var client = TestCertificate.Create("Client");
+            await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/b", JsonSerializer.Serialize(new { client_certificate = client.Pem, client_key = client.Key }));
             var isMySql = provider == DatabaseProvider.MySql;
             await ExecuteAsync(
                 isMySql ? $"CREATE USER {role} IDENTIFIED BY 'secret'; GRANT SELECT ON * TO {role}"
                 : $"CREATE ROLE {role} LOGIN PASSWORD 'secret'; GRANT SELECT ON ALL TABLES IN SCHEMA public TO {role}");
             _settings = _settings with { ConnectionString = $"{_settings.ConnectionString};{(isMySql ? "User ID" : "Username")}={role};Password=secret" };
             var report = Assert.Single(await Verifier.RunAsync(_settings));
-            Assert.Equal((0, 2), (report.Damage.Count, report.Secrets));
+            Assert.Equal((0, 3), (report.Damage.Count, report.Secrets));
         }
 
         await ExecuteAsync("DELETE FROM webhook_keys");

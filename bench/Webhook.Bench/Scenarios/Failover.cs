@@ -117,6 +117,11 @@ internal sealed class Failover : Scenario
         await SendUntilAsync(() => !senders.Exists(sender => sender.IsWaiting(sent)) || ticks * SendInterval > Timeout);
         var waits = await DrainAsync();
 
+        if (nodes.Except(nodes[fault.Victims]).FirstOrDefault(node => !node.IsRunning) is { } exited)
+        {
+            throw new InvalidOperationException($"A healthy node exited after {fault.Name}; it printed:\n{exited.Output}");
+        }
+
         var events = Enumerable.Range(0, (int)(cluster.TakeEvents(0) - firstEvent));
         await Eventually.TrueAsync(
             () => events.All(i => cluster.Arrivals.At(firstEvent + i) != 0), () => $"every event arrives after {fault.Name}", Timeout, cancellation);

@@ -1,0 +1,66 @@
+using Microsoft.Data.Sqlite;
+using Webhook.Messages;
+using Webhook.Outbox;
+
+namespace LessonService;
+
+/// <summary>A learner's completed attempt at a lesson.</summary>
+public sealed record Attempt(string Customer, string LearnerId, string LearnerName, string LessonId, string LessonTitle);
+
+/// <summary>Saves each attempt together with its event.</summary>
+public sealed class AttemptStore(string database, LessonOutbox outbox)
+{
+    public async Task CreateTableAsync()
+    {
+        await using var connection = new SqliteConnection(database);
+        await connection.OpenAsync();
+        await using var command = connection.CreateCommand();
+        command.CommandText = """
+            CREATE TABLE IF NOT EXISTS attempts (
+              id integer PRIMARY KEY AUTOINCREMENT,
+              customer text NOT NULL,
+              learner_id text NOT NULL,
+              lesson_id text NOT NULL,
+              completed_at text NOT NULL
+            )
+            """;
+        await command.ExecuteNonQueryAsync();
+    }
+
+    /// <summary>Returns the new attempt's id.</summary>
+    public async Task<long> SaveAsync(Attempt attempt)
+    {
+        // Whole seconds survive any database, so an event that is rebuilt from the row has the same timestamp.
+        var completedAt = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+        await using var connection = new SqliteConnection(database);
+        await connection.OpenAsync();
+
+        await using var transaction = await connection.BeginTransactionAsync();
+        var id = await InsertAsync(connection, attempt, completedAt);
+        var lesson = new LessonCompleted(
+            SubscriptionId: attempt.Customer,
+            EventId: $"attempt-{id}",
+            new User(attempt.LearnerId, attempt.LearnerName, Email: ""),
+            new Lesson(attempt.LessonId, attempt.LessonTitle),
+            completedAt);
+        await outbox.AddAsync(lesson, transaction);
+        await transaction.CommitAsync();
+        return id;
+    }
+
+    private static async Task<long> InsertAsync(SqliteConnection connection, Attempt attempt, DateTimeOffset completedAt)
+    {
+        // CreateCommand joins the connection's open transaction.
+        await using var command = connection.CreateCommand();
+        command.CommandText = """
+            INSERT INTO attempts (customer, learner_id, lesson_id, completed_at)
+            VALUES ($customer, $learner, $lesson, $completed)
+            RETURNING id
+            """;
+        command.Parameters.AddWithValue("$customer", attempt.Customer);
+        command.Parameters.AddWithValue("$learner", attempt.LearnerId);
+        command.Parameters.AddWithValue("$lesson", attempt.LessonId);
+        command.Parameters.AddWithValue("$completed", completedAt);
+        return (long)(await command.ExecuteScalarAsync())!;
+    }
+}

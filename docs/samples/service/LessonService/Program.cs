@@ -1,0 +1,24 @@
+using LessonService;
+using Microsoft.Data.Sqlite;
+using Webhook.Messages;
+using Webhook.Outbox;
+
+var builder = WebApplication.CreateBuilder(args);
+var database = builder.Configuration.GetConnectionString("Lessons")!;
+
+var webhooks = builder.Configuration.GetSection("Webhooks").Get<LessonEventSenderOptions>()!;
+builder.Services.AddLessonEventSender(webhooks);
+builder.Services.AddLessonOutbox(
+    () => new SqliteConnection(database),
+    options => options.KeepAccepted = TimeSpan.FromDays(2));
+
+var app = builder.Build();
+var outbox = app.Services.GetRequiredService<LessonOutbox>();
+await outbox.CreateTableAsync();
+
+var attempts = new AttemptStore(database, outbox);
+await attempts.CreateTableAsync();
+
+app.MapPost("/attempts", async (Attempt attempt) => new { id = await attempts.SaveAsync(attempt) });
+
+app.Run();

@@ -111,7 +111,7 @@ internal static class CommandLine
             SampleCommands.Create(),
             HelpCommands.Help(),
             HelpCommands.Version(),
-        }.WithExamples();
+        }.WithHelpPages();
 
     private static Uri ParseUrl(ArgumentResult result, string text, string source)
     {

@@ -4,7 +4,7 @@ using System.CommandLine.Invocation;
 
 namespace Webhook.Cli;
 
-/// <summary>The <c>help</c> and <c>version</c> commands, and the examples section of help pages.</summary>
+/// <summary>The <c>help</c> and <c>version</c> commands, and the layout of help pages.</summary>
 internal static class HelpCommands
 {
     public static Command Help()
@@ -39,21 +39,21 @@ internal static class HelpCommands
         return version;
     }
 
-    /// <summary>Appends the command's <see cref="HelpExamples"/> to every help page.</summary>
-    public static RootCommand WithExamples(this RootCommand root)
+    /// <summary>Adds the command's <see cref="HelpGroups"/> and <see cref="HelpExamples"/> to its help page.</summary>
+    public static RootCommand WithHelpPages(this RootCommand root)
     {
         var option = root.Options.OfType<HelpOption>().Single();
-        option.Action = new HelpWithExamples((HelpAction)option.Action!);
+        option.Action = new HelpPage((HelpAction)option.Action!);
         return root;
     }
 
-    private sealed class HelpWithExamples(HelpAction help) : SynchronousCommandLineAction
+    private sealed class HelpPage(HelpAction help) : SynchronousCommandLineAction
     {
         public override bool ClearsParseErrors => true;
 
         public override int Invoke(ParseResult parseResult)
         {
-            var code = help.Invoke(parseResult);
+            var code = WritePage(parseResult);
             if (HelpExamples.For(parseResult.CommandResult.Command) is { Count: > 0 } examples)
             {
                 var output = parseResult.InvocationConfiguration.Output;
@@ -61,6 +61,23 @@ internal static class HelpCommands
                 examples.ForEach(example => output.WriteLine($"  {example}"));
             }
 
+            return code;
+        }
+
+        private int WritePage(ParseResult parseResult)
+        {
+            if (HelpGroups.For(parseResult.CommandResult.Command) is not { Count: > 0 } groups)
+            {
+                return help.Invoke(parseResult);
+            }
+
+            var configuration = parseResult.InvocationConfiguration;
+            var output = configuration.Output;
+            using var page = new StringWriter();
+            configuration.Output = page;
+            var code = help.Invoke(parseResult);
+            configuration.Output = output;
+            HelpGroups.Write(page.ToString(), groups, output);
             return code;
         }
     }

@@ -26,6 +26,33 @@ public sealed class HelpTests
         Assert.Contains(example, HelpExamples.For(parsed.CommandResult.Command));
     });
 
+    [Fact]
+    public void Every_subscription_command_is_in_exactly_one_group()
+    {
+        var subscription = _root.Subcommands.Single(command => command.Name == "subscription");
+        Assert.Equal(subscription.Subcommands.Select(command => command.Name).Order(), HelpGroups.For(subscription).SelectMany(group => group.Commands).Order());
+    }
+
+    [Fact]
+    public void The_subscription_page_lists_each_command_under_its_heading()
+    {
+        using var page = new StringWriter();
+        var parsed = _root.Parse("subscription --help");
+        Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = page }));
+        var sections = page.ToString().ReplaceLineEndings("\n").Split("\n\n").Select(section => section.Split('\n')).ToDictionary(lines => lines[0], lines => lines[1..]);
+        Assert.DoesNotContain("Commands:", sections.Keys);
+        Assert.All(HelpGroups.For(parsed.CommandResult.Command), group =>
+            Assert.Equal(group.Commands, sections[$"{group.Heading}:"].Select(line => line[2..].Split(' ')[0]).Where(name => name.Length > 0)));
+    }
+
+    [Fact]
+    public void A_wrapped_description_stays_with_its_command()
+    {
+        using var page = new StringWriter();
+        HelpGroups.Write("Usage\nCommands:\n  a <id>  First\n          b continued\n  b       Second\n\n".ReplaceLineEndings(), [new("B", ["b"]), new("A", ["a"])], page);
+        Assert.Equal("Usage\nB:\n  b       Second\n\nA:\n  a <id>  First\n          b continued\n\n".ReplaceLineEndings(), page.ToString());
+    }
+
     [Theory]
     [InlineData("help", "webhook [command]")]
     [InlineData("help subscription set", "webhook subscription set <id>")]

@@ -51,7 +51,7 @@ public sealed class ProductionPageTests
         await using var node = new LocalNode(new NodeSetup { OperatorKey = key });
         await node.StartAsync();
         var file = Path.Combine(folder.Path, "customers.csv");
-        await File.WriteAllTextAsync(file, CodeBlock("operating.md", "csv", "callback_url"));
+        await File.WriteAllTextAsync(file, CodeBlock("import.md", "csv", "callback_url"));
 
         var (code, _, error) = await CommandRunner.RunWithKeyAsync(key, "subscription", "import", file, "--url", $"{node.Setup.Url}");
 

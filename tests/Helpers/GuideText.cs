@@ -2,15 +2,20 @@ using System.Text.RegularExpressions;
 
 namespace Webhook.Tests;
 
-/// <summary>Extracts sections and code from the receiver guide.</summary>
+/// <summary>Extracts sections and code from the receiver guide and its reference pages.</summary>
 internal static class GuideText
 {
+    /// <summary>The pages that nodes serve to customers.</summary>
+    public static IReadOnlyList<string> Pages { get; } = ["receiving.md", "receiver-reference.md", "missing-events.md", "filters.md", "transformations.md"];
+
+    public static string All => string.Join('\n', Pages.Select(page => Repository.Read("docs", page)));
+
     /// <summary>The text and code blocks under <paramref name="heading"/>.</summary>
     public static (string Text, IReadOnlyList<string> Code) Section(string heading)
     {
-        var text = Repository.Read("docs", "receiving.md");
-        var section = Regex.Match(text, $"^##+ {Regex.Escape(heading)}\n(.*?)(?=^##|\\z)", RegexOptions.Multiline | RegexOptions.Singleline);
-        Assert.True(section.Success, $"docs/receiving.md has no section {heading}");
+        var pattern = $"^#+ {Regex.Escape(heading)}\n(.*?)(?=^##|\\z)";
+        var section = Assert.Single(
+            Pages.Select(page => Regex.Match(Repository.Read("docs", page), pattern, RegexOptions.Multiline | RegexOptions.Singleline)), match => match.Success);
         return (section.Value, CodeIn(section.Value, "[a-z]+"));
     }
 

@@ -1,9 +1,8 @@
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>The receiver guide, sample payload and JSON schema, embedded from <c>docs/</c> at build time.</summary>
+/// <summary>The pages for customers, sample payload and JSON schema, embedded from <c>docs/</c> at build time.</summary>
 internal static class LessonFiles
 {
-    public const string Guide = "receiving.md";
     public const string Sample = "lesson.json";
     public const string Schema = "lesson.schema.json";
 

@@ -1,16 +1,16 @@
 // Collapse the table of contents on narrow screens.
 document.querySelector('.docs nav details').open = matchMedia('(min-width: 901px)').matches;
 
-// The subsections of "Start a receiver" become language tabs. The selected language is remembered.
+// The subsections of "Sample receivers" become language tabs. The selected language is remembered.
 const headings = [];
-for (let next = document.getElementById('start-a-receiver')?.nextElementSibling; next && next.tagName !== 'H2'; next = next.nextElementSibling) {
-  if (next.tagName === 'H3') headings.push(next);
+for (let next = document.getElementById('sample-receivers')?.nextElementSibling; next && !/^H[1-3]$/.test(next.tagName); next = next.nextElementSibling) {
+  if (next.tagName === 'H4') headings.push(next);
 }
 const languages = headings.map(heading => {
   const section = document.createElement('section');
   heading.before(section);
   section.append(heading);
-  while (section.nextElementSibling && !/^H[1-3]$/.test(section.nextElementSibling.tagName)) section.append(section.nextElementSibling);
+  while (section.nextElementSibling && !/^H[1-4]$/.test(section.nextElementSibling.tagName)) section.append(section.nextElementSibling);
   return { id: heading.id, name: heading.textContent, section };
 });
 

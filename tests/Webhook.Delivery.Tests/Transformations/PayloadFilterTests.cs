@@ -21,7 +21,7 @@ public class PayloadFilterTests
 
     [Fact]
     public void The_guide_for_receivers_shows_conditions_that_work() => Assert.All(
-        GuideText.Section("Filter events").Code.SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)),
+        GuideText.Section("Write a condition").Code.SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)),
         condition => Assert.NotNull(PayloadFilter.Evaluate(condition, SampleLesson.Payload).Value));
 
     [Fact]

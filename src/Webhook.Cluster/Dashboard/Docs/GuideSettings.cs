@@ -26,6 +26,12 @@ internal static class GuideSettings
     {
         var phrases = new Dictionary<string, string>
         {
+            ["3 retries, 5 minutes apart"] = policy.Retries switch
+            {
+                0 => "no retries",
+                1 => $"one retry, after {FormatDuration(policy.Interval)}",
+                _ => $"{policy.Retries} retries, {FormatDuration(policy.Interval)} apart",
+            },
             ["5, 10, 15 minutes"] = policy.Retries == 0 ? "Never" : FormatDuration(policy.Interval, policy.Retries),
             ["5 minutes"] = FormatDuration(policy.Interval),
             ["15 seconds"] = FormatDuration(delivery.Timeout),

@@ -7,7 +7,7 @@ using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>Runs a sample receiver as <c>docs/receiving.md</c> describes, but on a free port and with its library preinstalled.</summary>
+/// <summary>Runs a sample receiver as <c>docs/receiver-reference.md</c> describes, but on a free port and with its library preinstalled.</summary>
 internal sealed class SampleReceiver : IAsyncDisposable
 {
     private readonly TempFolder _folder = new();

@@ -18,7 +18,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         var sent = Encoding.UTF8.GetString(Assert.Single(endpoint.All).Body);
 
         var sample = Repository.Read("docs", "lesson.json");
-        var guide = Repository.Read("docs", "receiving.md");
+        var guide = GuideText.All;
         Assert.All(GuideText.CodeIn(guide, "json"), shown => Assert.Equal(sample, shown));
         Assert.Contains($"\nbody='{sent}'\n", Repository.Read("docs", "samples", "receivers", "post-sample.sh"), StringComparison.Ordinal);
         Assert.Contains("< docs/lesson.json", Repository.Read("README.md"), StringComparison.Ordinal);

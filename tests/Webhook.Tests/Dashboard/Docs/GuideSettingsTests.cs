@@ -7,7 +7,7 @@ namespace Webhook.Tests.Dashboard.Docs;
 
 public sealed class GuideSettingsTests
 {
-    private static readonly string Manual = Repository.Read("docs", "receiving.md");
+    private static readonly string Manual = GuideText.All;
 
     [Fact]
     public void The_guide_shows_the_nodes_settings_and_omits_emails_if_they_are_off()
@@ -17,6 +17,7 @@ public sealed class GuideSettingsTests
         var guide = GuideSettings.Apply(Manual, phrases);
         Assert.All(phrases.Keys, phrase => Assert.DoesNotContain($" {phrase}", guide, StringComparison.Ordinal));
         Assert.Contains("retried every 10 minutes", guide, StringComparison.Ordinal);
+        Assert.Contains("gets 2 retries, 10 minutes apart", guide, StringComparison.Ordinal);
         Assert.Contains("refuse it 3 times", guide, StringComparison.Ordinal);
         Assert.Contains("up to 2,500 events", guide, StringComparison.Ordinal);
         Assert.Contains("within 90 seconds", guide, StringComparison.Ordinal);

@@ -26,8 +26,6 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         global using Microsoft.Extensions.DependencyInjection;
         """;
 
-    private static readonly Page Sending = GetPage("sending.md");
-
     [Fact]
     public async Task The_commands_of_the_README_deliver_an_event()
     {
@@ -100,7 +98,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         await Eventually.TrueAsync(() => run.IsCompleted || (field.GetValue(null) as WebApplication)?.Urls.Any(url => !url.EndsWith(":0", StringComparison.Ordinal)) == true, "the service listens");
         Assert.False(run.IsCompleted, $"{run.Exception}");
         await using var app = (WebApplication)field.GetValue(null)!;
-        var curl = Sending.CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
+        var curl = GetPage("outbox.md").CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://localhost:5000", app.Urls.Single(), StringComparison.Ordinal).Replace("customer-1", "service-1", StringComparison.Ordinal);
         Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", curl));
         await endpoint.CountAsync(1);
@@ -124,7 +122,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_snippets_for_senders_are_excerpts_of_the_outbox_sample_or_run_on_their_own()
+    public async Task The_snippets_for_senders_are_excerpts_of_the_samples_or_run_on_their_own()
     {
         const string setup = """
             using Webhook.Messages;
@@ -132,16 +130,47 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             var lesson = new LessonCompleted("customer-1", "attempt-4711", new User("1", "", ""), new Lesson("1", "T"), DateTimeOffset.UtcNow);
 
             """;
-        var service = Unindent(Sample("outbox/Program.cs"));
-        var standalone = Assert.Single(Sending.CodeIn("csharp"), snippet => !service.Contains(Unindent(snippet), StringComparison.Ordinal));
+        var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs"));
+        var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("outbox.md").CodeIn("csharp")).Concat(GetPage("resending.md").CodeIn("csharp"));
+        var standalone = Assert.Single(snippets, snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
         var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;
         await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
     }
 
     [Fact]
+    public void The_snippets_of_the_sending_guide_are_excerpts_of_its_sample()
+    {
+        var sample = Unindent(
+            Sample("service/LessonService/Program.cs") + Sample("service/LessonService/AttemptStore.cs") + Sample("service/LessonService.Tests/AttemptTests.cs"));
+        var guide = GetPage("sending.md");
+        Assert.NotEmpty(guide.CodeIn("csharp"));
+        Assert.All(guide.CodeIn("csharp"), snippet => Assert.Contains(Unindent(snippet), sample, StringComparison.Ordinal));
+        Assert.Equal(Sample("service/LessonService/appsettings.json"), Assert.Single(guide.CodeIn("json")));
+    }
+
+    [Fact]
+    public void The_SQL_for_resending_is_an_excerpt_of_its_script() =>
+        Assert.Contains(GetPage("resending.md").CodeIn("sql")[0], Sample("outbox/resend-postgresql.sql"), StringComparison.Ordinal);
+
+    [Fact]
+    public async Task The_batch_example_is_accepted_with_the_receipts_that_the_page_shows()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync("batch-1", endpoint.Url);
+        var page = GetPage("sending-over-http.md");
+        var curl = page.CodeIn("sh").Single(block => block.Contains("/v1/events", StringComparison.Ordinal))
+            .Replace("http://127.0.0.1:8080/", shared.Node.Http.BaseAddress!.ToString(), StringComparison.Ordinal)
+            .Replace("customer-1", "batch-1", StringComparison.Ordinal);
+        var response = await ToolRun.OfAsync("bash", "-c", curl);
+        var shown = page.CodeIn("json")[0].Replace("customer-1", "batch-1", StringComparison.Ordinal);
+        Assert.Equal(JsonNode.Parse(shown)!.ToJsonString(), JsonNode.Parse(response)!.ToJsonString());
+        await endpoint.CountAsync(2);
+    }
+
+    [Fact]
     public void The_production_settings_for_senders_bind_to_the_options()
     {
-        using var json = new MemoryStream(Encoding.UTF8.GetBytes(Sending.CodeIn("json").Single()));
+        using var json = new MemoryStream(Encoding.UTF8.GetBytes(GetPage("sender.md").CodeIn("json").Single()));
         var options = new ConfigurationBuilder().AddJsonStream(json).Build().GetSection("Webhooks")
             .Get<LessonEventSenderOptions>(binder => binder.ErrorOnUnknownConfiguration = true)!;
         Assert.Equal(3, options.ContactPoints.Count);

@@ -87,7 +87,7 @@ public sealed partial class ManualTests
     [Fact]
     public void Each_sender_option_is_described_with_its_default()
     {
-        var page = Manual.Pages.Single(p => p.Name == Path.Combine("docs", "sending.md"));
+        var page = Manual.Pages.Single(p => p.Name == Path.Combine("docs", "sender.md"));
         Assert.All(typeof(LessonEventSenderOptions).GetProperties(), option =>
         {
             var value = option.GetValue(new LessonEventSenderOptions());

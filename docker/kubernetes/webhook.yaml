@@ -1,5 +1,5 @@
 # Three nodes; PostgreSQL is not included. Apply a filled-in copy of secret.yaml, and create the secret webhook-certificates
-# with the database's CA certificate as database.pem (see docs/production.md):
+# with the database's CA certificate as database.pem (see docs/containers.md):
 #   webhook certificates create certificates --name node sender secrets
 #   kubectl create secret generic webhook-certificates --from-file=certificates/authority.pem \
 #     --from-file=certificates/node.pfx --from-file=certificates/secrets.pfx --from-file=certificates/database.pem

@@ -18,7 +18,7 @@ public sealed class BackupCommandTests : IDisposable
         await using var server = await PostgresServer.StartNewAsync();
         var database = await _shell.PreparePostgresAsync(server);
         await FillAsync(database);
-        var (backUp, restore) = (Block("upgrading.md", "pg_dump"), Block("restore.md", "pg_restore"));
+        var (backUp, restore) = (Block("backup.md", "pg_dump"), Block("restore.md", "pg_restore"));
 
         await AdministerAsync(server, "guide", "CREATE EXTENSION pg_stat_statements");
         await _shell.RunAsync($"pg_dump --format=custom --file=\"$BACKUP\" guide\n{restore}");
@@ -50,7 +50,7 @@ public sealed class BackupCommandTests : IDisposable
             $"{client} --user=webhook --execute='CREATE USER admin; GRANT ALL ON *.* TO admin WITH GRANT OPTION'\n"
                 + $"{client} --user=admin --skip-password --execute='REVOKE ALL PRIVILEGES, GRANT OPTION FROM webhook; GRANT ALL ON webhook.* TO webhook'");
 
-        await _shell.RunAsync(Block("upgrading.md", dump));
+        await _shell.RunAsync(Block("backup.md", dump));
         await _shell.RunAsync(restore);
         Assert.NotEqual(0, (await _shell.TryAsync($"truncate --size=2000 \"$BACKUP\"\n{restore}")).Code);
 
@@ -59,16 +59,16 @@ public sealed class BackupCommandTests : IDisposable
 
     [Theory]
     [InlineData("mkdir", "test -s", "rm \"$BACKUP/webhook.db\"")]
-    [InlineData("docker stop", "docker run", "truncate --size=20000 \"$BACKUP\"")]
-    [InlineData("docker stop", "docker run", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
+    [InlineData("docker stop", "docker run --rm --interactive", "truncate --size=20000 \"$BACKUP\"")]
+    [InlineData("docker stop", "docker run --rm --interactive", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
     public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(string backUp, string restore, string damage)
     {
         var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
         await FillAsync(database);
-        await _shell.RunAsync(Block("upgrading.md", backUp));
+        await _shell.RunAsync(Block("backup.md", backUp));
 
         await _shell.RunAsync("rm --recursive volume/*");
-        Assert.NotEqual(0, (await _shell.TryAsync(Block("upgrading.md", backUp))).Code);
+        Assert.NotEqual(0, (await _shell.TryAsync(Block("backup.md", backUp))).Code);
         await _shell.RunAsync(Block("restore.md", restore));
         await _shell.RunAsync(damage);
         Assert.NotEqual(0, (await _shell.TryAsync(Block("restore.md", restore))).Code);

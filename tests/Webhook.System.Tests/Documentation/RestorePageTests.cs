@@ -49,7 +49,7 @@ public sealed class RestorePageTests : IDisposable
         service.StartLessons(Unchanged, Cancelled, Moved);
         await UntilOutboxIsCurrentAsync();
         var since = DateTimeOffset.UtcNow.AddMinutes(-10);
-        await _shell.RunAsync(Block("upgrading.md", isVolumeLost ? "mkdir" : "pg_dump"));
+        await _shell.RunAsync(Block("backup.md", isVolumeLost ? "mkdir" : "pg_dump"));
 
         await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf(Moved), authorization: "Bearer current-token", secret: CurrentSecret);
         await node.CreateSubscriptionAsync(Created, endpoint.UrlOf(Created), authorization: "Bearer current-token", secret: CurrentSecret);
@@ -96,7 +96,7 @@ public sealed class RestorePageTests : IDisposable
             "2026-03-01 01:50:00", since.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), StringComparison.Ordinal));
         await StepAsync("webhook outbox list");
         await Eventually.TrueAsync(async () => await service.Database.ReadAsync(Block("restore.md", "SELECT")) is ["0"], "the backlog is gone");
-        await service.Database.ExecuteAsync(Repository.Read("docs", "samples", "outbox", "erase-postgresql.sql"));
+        await service.Database.ExecuteAsync(Block("restore.md", "CREATE OR REPLACE FUNCTION"));
         await StepAsync("webhook learner erase");
         Assert.Equal(before, endpoint.All.Count);
         await StopAsync(silent);

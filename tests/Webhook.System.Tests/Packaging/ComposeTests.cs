@@ -91,7 +91,7 @@ public sealed class ComposeTests
         var example = Repository.Read("docker", ".env.example").Split('\n').Where(l => l.Contains('=') && l[0] != '#').Select(l => l.Split('=')).ToList();
         Assert.Equal(File.Variables.Order(), example.Select(e => e[0]).Order());
         Assert.All(example, e => Assert.Equal("", e[1]));
-        var loop = Regex.Match(Repository.Read("docs", "production.md"), "for name in ([^;]+); do").Groups[1].Value;
+        var loop = Regex.Match(Repository.Read("docs", "containers.md"), "for name in ([^;]+); do").Groups[1].Value;
         Assert.Equal(File.Variables.Order(), loop.Split(' ').Order());
         var secrets = File.Services.SelectMany(s => s.Value.Environment)
             .Where(e => e.Key.EndsWith("__Key", StringComparison.Ordinal) || e.Key is "WEBHOOK_KEY" or "POSTGRES_PASSWORD");

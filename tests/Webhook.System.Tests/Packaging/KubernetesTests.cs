@@ -115,7 +115,7 @@ public sealed class KubernetesTests : IDisposable
     }
 
     [Theory]
-    [InlineData("docs/production.md")]
+    [InlineData("docs/containers.md")]
     [InlineData("docker/kubernetes/webhook.yaml")]
     public void Instructions_bring_every_certificate_that_the_settings_name_into_the_pods(string instructions)
     {

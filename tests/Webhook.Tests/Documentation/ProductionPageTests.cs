@@ -24,12 +24,16 @@ public sealed class ProductionPageTests
     }
 
     [Fact]
+    public void Deployment_guide_shows_the_sample_settings() =>
+        Assert.Equal(Repository.Read("docs", "samples", "ops", "appsettings.json"), CodeBlock("production.md", "json", "SeedNodes"));
+
+    [Fact]
     public void Single_node_keeps_its_database_in_the_state_directory_of_the_unit()
     {
         var settings = JsonNode.Parse(SampleSettings())!;
         var section = settings["Webhook"]!.AsObject();
         Assert.All(new[] { "Remoting", "Cluster", "Secrets" }, name => Assert.True(section.Remove(name)));
-        section["Persistence"] = JsonNode.Parse(CodeBlock("production.md", "json", "Persistence"))!["Persistence"]!.DeepClone();
+        section["Persistence"] = JsonNode.Parse(CodeBlock("single-node.md", "json", "Persistence"))!["Persistence"]!.DeepClone();
 
         AssertValid(settings.ToJsonString());
         Assert.StartsWith(

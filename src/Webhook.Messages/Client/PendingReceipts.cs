@@ -5,10 +5,15 @@ namespace Webhook.Messages;
 /// <summary>Tracks the events that await a receipt, and matches receipts to them by subscription id and event id.</summary>
 internal sealed class PendingReceipts : IDisposable
 {
+    /// <summary>A silence that lasts this many times the shortest wait is an outage.</summary>
+    private const int OutageWaits = 3;
+
     private readonly ConcurrentDictionary<(string SubscriptionId, string EventId), PendingReceipt> _pending = new();
 
     /// <summary>One shared timer, to avoid a timer per event.</summary>
     private readonly Timer _timer;
+
+    private readonly TimeSpan _shortestWait;
 
     private volatile bool _isDisposed;
     private long _lastReceiptAt = Environment.TickCount64;
@@ -26,6 +31,7 @@ internal sealed class PendingReceipts : IDisposable
     /// <param name="shortestWait">The shortest receipt timeout. Determines the timer's resolution.</param>
     public PendingReceipts(TimeSpan shortestWait)
     {
+        _shortestWait = shortestWait;
         var interval = TimeSpan.FromMilliseconds(Math.Clamp(shortestWait.TotalMilliseconds / 10, 1, 100));
         _timer = new Timer(static receipts => ((PendingReceipts)receipts!).TimeOutOverdue(), this, interval, interval);
     }
@@ -63,6 +69,16 @@ internal sealed class PendingReceipts : IDisposable
     /// <summary>Ends the silence. Call it for each message with receipts, before passing them on.</summary>
     public void NoteReceipt()
     {
+        if (_hasTimedOut && Silence >= OutageWaits * _shortestWait)
+        {
+            // The cluster is back, so events need not wait for the rest of their backoff. Their receipts may be on the way.
+            var dueAt = Environment.TickCount64 + (long)_shortestWait.TotalMilliseconds;
+            foreach (var (_, pending) in _pending)
+            {
+                pending.ShortenWait(dueAt);
+            }
+        }
+
         Volatile.Write(ref _lastReceiptAt, Environment.TickCount64);
         _wasAbandoned = false;
         _hasTimedOut = false;
@@ -150,6 +166,15 @@ internal sealed class PendingReceipt(PendingReceipts all, RenderedEvent rendered
     {
         Volatile.Write(ref _dueAt, Environment.TickCount64 + (long)timeout.TotalMilliseconds);
         return cancellation.CanBeCanceled ? _receipt.Task.WaitAsync(cancellation) : _receipt.Task;
+    }
+
+    /// <summary>Ends the current wait at <paramref name="dueAt"/> at the latest. Does nothing between two waits.</summary>
+    public void ShortenWait(long dueAt)
+    {
+        if (Volatile.Read(ref _dueAt) is var current and not long.MaxValue && dueAt < current)
+        {
+            Interlocked.CompareExchange(ref _dueAt, dueAt, current);
+        }
     }
 
     /// <summary>Prepares to wait again after a timeout or a temporary rejection.</summary>

@@ -26,6 +26,19 @@ public sealed class PendingReceiptsTests : IDisposable
     }
 
     [Fact]
+    public async Task First_receipt_after_an_outage_ends_the_backoff_of_the_other_events()
+    {
+        using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
+        Assert.Null(await wait.ReceiptAsync(Short, CancellationToken.None).WaitAsync(Long));
+        wait.Renew();
+        var backoff = wait.ReceiptAsync(TimeSpan.FromHours(1), CancellationToken.None);
+        await Eventually.TrueAsync(() => _receipts.HasTimedOut && _receipts.Silence >= 3 * Short, "the silence is an outage");
+        Assert.False(backoff.IsCompleted);
+        _receipts.NoteReceipt();
+        Assert.Null(await backoff.WaitAsync(Long));
+    }
+
+    [Fact]
     public async Task Idle_time_does_not_count_as_silence()
     {
         var idle = TimeSpan.FromMilliseconds(500);

@@ -12,10 +12,9 @@ internal sealed class CertificateArguments
             "Client certificate file (PKCS #12, PEM or DER), which may include the key; repeat for issuers; \"\" removes it",
     };
 
-    private readonly Option<string[]> _key = new("--client-key")
+    private readonly Option<string?> _key = new("--client-key")
     {
         Description = "Private key file, if the key is not in the certificate's file",
-        Arity = ArgumentArity.ExactlyOne,
     };
 
     private readonly Option<string?> _password = new("--certificate-password")
@@ -41,8 +40,10 @@ internal sealed class CertificateArguments
 
         try
         {
-            var trusted = Read(parsed, _trusted, password, file => file.Certificates);
-            pem = (Read(parsed, _certificate, password, ToPem), Read(parsed, _key, password, ToPem), trusted);
+            pem = (
+                Read(_certificate, parsed.GetValue(_certificate), password, ToPem),
+                Read(_key, parsed.GetValue(_key) is { } key ? [key] : null, password, ToPem),
+                Read(_trusted, parsed.GetValue(_trusted), password, file => file.Certificates));
             return true;
         }
         catch (FormatException e)
@@ -54,13 +55,13 @@ internal sealed class CertificateArguments
         static string ToPem(CertificateFile file) => file.Certificates + file.Key?.Value;
     }
 
-    private string? Read(ParseResult parsed, Option<string[]> option, string? password, Func<CertificateFile, string> select) =>
-        parsed.GetValue(option) switch
+    private string? Read(Option option, string[]? paths, string? password, Func<CertificateFile, string> select) =>
+        paths switch
         {
             null or [] => null,
             [""] => "",
             // Empty text would remove the setting.
-            var paths => string.Concat(paths.Select(path => select(ReadFile(option, path, password)))) is { Length: > 0 } text
+            _ => string.Concat(paths.Select(path => select(ReadFile(option, path, password)))) is { Length: > 0 } text
                 ? text
                 : throw new FormatException($"{option.Name}: The file contains only a private key. Choose a certificate."),
         };

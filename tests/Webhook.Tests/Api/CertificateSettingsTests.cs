@@ -26,6 +26,13 @@ public sealed class CertificateSettingsTests
         Assert.Contains("expires on", shown, StringComparison.Ordinal);
         await RunAsync("test", "a");
 
+        // Separate files, with a chain whose root comes first.
+        var (certificate, key) = (Path.Combine(folder.Path, "client.crt"), Path.Combine(folder.Path, "client.key"));
+        await File.WriteAllTextAsync(certificate, client.Pem);
+        await File.WriteAllTextAsync(key, client.Key);
+        await RunAsync("set", "a", "--client-certificate", ca, "--client-certificate", certificate, "--client-key", key);
+        await RunAsync("set", "a", "--client-key", key);
+
         // A certificate alone is paired with the stored key.
         Assert.Equal(HttpStatusCode.OK, await PutAsync(new { client_certificate = client.Pem }));
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await PutAsync(new { client_certificate = root.Pem }));

@@ -142,7 +142,14 @@ internal static class SubscriptionCommands
 
                 return await api.PostAsync(path, Body(parsed, parsed.GetValue(dryRun)));
             },
-            ConsoleOutput.Fields));
+            response =>
+            {
+                ConsoleOutput.Fields(response);
+                if (parsed.GetValue(dryRun))
+                {
+                    Console.Error.WriteLine("Dry run: nothing was replayed.");
+                }
+            }));
         return command;
 
         object Body(ParseResult parsed, bool isDryRun) => new

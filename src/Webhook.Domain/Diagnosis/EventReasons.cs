@@ -6,7 +6,7 @@ namespace Webhook.Domain;
 /// <summary>Tells support why an event is in its state.</summary>
 internal static class EventReasons
 {
-    public const string Dropped = "An operator dropped this event, which deleted its payload. The audit log says who.";
+    public const string Dropped = "An operator discarded this event, which deleted its payload. The audit log says who.";
 
     public const string Removed =
         "Accepted, but no delivery is recorded and the event is no longer queued. This happens when a subscription is cancelled "

@@ -154,7 +154,7 @@ internal sealed class LearnerFinder(
 
     private string DescribeScope(LearnerQuery query) =>
         "The search covers queued and parked events, deliveries and rejections of the last "
-        + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and drops of the last {TimeText.Format(policy.Retention)}."
+        + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
         + (query.Since is { } since ? $" Events before {TimeText.Utc(since)} are left out." : "")
         + (query.Until is { } until ? $" Events from {TimeText.Utc(until)} on are left out." : "");
 

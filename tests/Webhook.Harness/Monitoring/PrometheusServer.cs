@@ -51,6 +51,8 @@ public sealed class PrometheusServer : IAsyncDisposable
         var answer = JsonSerializer.Deserialize<JsonElement>(await _http.GetStringAsync(new Uri("/api/v1/alerts", UriKind.Relative)));
         return answer.GetProperty("data").GetProperty("alerts").EnumerateArray()
             .Where(a => a.GetProperty("state").GetString() == "firing")
+            // An alert can fire several times, with different labels.
+            .DistinctBy(a => a.GetProperty("labels").GetProperty("alertname").GetString())
             .ToDictionary(a => a.GetProperty("labels").GetProperty("alertname").GetString()!, a => a.GetProperty("annotations").GetProperty("summary").GetString()!);
     }
 

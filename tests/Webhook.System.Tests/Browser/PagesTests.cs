@@ -42,7 +42,7 @@ public sealed class PagesTests(DashboardCluster cluster, Chromium chromium) : IC
         }
 
         await customers.WaitForPhaseAsync(window, "customer-1", "Suspended");
-        await window.ShootAsync($"README-{theme}", isWhole: false);
+        await window.ShootAsync($"first-screen-{theme}", isWhole: false);
         window.AssertQuiet();
     }
 

@@ -59,6 +59,8 @@ public sealed class DependencyTests
     private static IEnumerable<(string User, string Target)> Uses(string prefix) => Code.Value.Types
         .Where(type => type.FullName.StartsWith(prefix, StringComparison.Ordinal))
         .SelectMany(type => type.Dependencies.Select(dependency => (type.FullName, dependency.Target.FullName)))
+        // With --coverage, every type uses a hit counter.
+        .Where(use => !use.Item2.StartsWith("Coverlet.", StringComparison.Ordinal))
         .Distinct();
 
     private static string FolderOf(string type) => type[Product.Length..].Split('.')[0];

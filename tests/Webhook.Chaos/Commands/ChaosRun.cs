@@ -134,7 +134,10 @@ internal sealed class ChaosRun(ChaosSettings settings)
                 await journal.CountDeletedAsync(cancellation),
                 ChaosSettings.Interval,
                 ChaosSettings.Retries,
-                ChaosSettings.Timeout));
+                ChaosSettings.Timeout)
+            {
+                ResentFromMemory = [.. fleet.Nodes.SelectMany(n => n.ReadResentFromMemory())],
+            });
             IReadOnlyList<string> failures = [.. Verdict.Failures(findings, settings.Limits), .. faults.Failures, .. drain.Failures];
             ReportTable.Print(findings, failures);
             fleet.LogMemory();

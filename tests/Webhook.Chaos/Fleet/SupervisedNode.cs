@@ -33,6 +33,11 @@ internal sealed class SupervisedNode(int index, NodeSetup setup, Progress progre
 
     public IEnumerable<LoggedTimeout> ReadTimeouts() => ReadLog().Select(LoggedTimeout.Parse).OfType<LoggedTimeout>();
 
+    /// <summary>The subscriptions whose lost events this node resent, because another node had continued their history.</summary>
+    public IEnumerable<string> ReadResentFromMemory() => ReadLog()
+        .Where(line => line.EndsWith(" lost events from memory", StringComparison.Ordinal))
+        .Select(line => line.Split("Subscription ")[1].Split(':')[0]);
+
     public IEnumerable<string> ReadLog()
     {
         // The node is still writing its log.

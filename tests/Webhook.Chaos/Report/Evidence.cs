@@ -29,6 +29,9 @@ internal sealed record Evidence(
     int Retries,
     TimeSpan Timeout)
 {
+    /// <summary>The subscriptions for which a node logged that it resent lost events from memory.</summary>
+    public IReadOnlyCollection<string> ResentFromMemory { get; init; } = [];
+
     /// <summary>The timeouts that no endpoint caused.</summary>
     public IReadOnlyList<LoggedTimeout> UnplannedTimeouts { get; } =
     [

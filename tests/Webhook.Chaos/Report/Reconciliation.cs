@@ -23,7 +23,8 @@ internal static class Reconciliation
         var recovered = FindRecovered(evidence.Ledger.Where(e => e.Accepted).Concat(fromEmptyDatabase), delivered);
         // A resend can begin while the fault lasts. If its own receipt is lost, a recovered event ends as a Duplicate.
         var maybeRecovered = evidence.Ledger
-            .Where(e => e.Accepted && Behaviours.IsBusy(e.Subscription) && evidence.Faults.Any(f => FailoverRules.IsInLostPeriod(f, e)))
+            .Where(e => Behaviours.IsBusy(e.Subscription) || evidence.ResentFromMemory.Contains(e.Subscription))
+            .Where(e => e.Accepted && evidence.Faults.Any(f => FailoverRules.IsInLostPeriod(f, e)))
             .Concat(fromEmptyDatabase).Select(KeyOf);
         var duplicates = Duplicates.Find(evidence);
         var lateness = Lateness.Measure(evidence);

@@ -15,6 +15,18 @@ public sealed class AsyncFailoverFindingTests
         Assert.Empty(run.Failures());
     }
 
+    [Theory]
+    [InlineData("down-1", 5, 0)]
+    [InlineData("down-2", 5, 1)]
+    [InlineData("down-1", 1, 1)]
+    public void Only_lost_events_that_a_node_resent_from_memory_may_follow_newer_ones(string resent, double acceptedAt, int outOfOrder)
+    {
+        var run = new EvidenceBuilder { ResentFromMemory = [resent] }
+            .Fault(FaultKind.AsyncFailover, 2, 10, 12, ["down-1"], lostRecords: 1).StandbyGap(2, 8)
+            .Sent(acceptedAt, acceptedAt, "down-1", 0).Sent(20, 20, "down-1", 1).Arrives(21, "down-1", 1).Arrives(25, "down-1", 0);
+        Assert.Equal(outOfOrder, run.Findings.OutOfOrder.Count);
+    }
+
     [Fact]
     public void Resent_event_that_the_cluster_still_had_must_keep_its_order()
     {

@@ -22,9 +22,14 @@ internal sealed class EvidenceBuilder
 
     public long DeletedRecords { get; init; }
 
+    public IReadOnlyCollection<string> ResentFromMemory { get; init; } = [];
+
     public Findings Findings => Reconciliation.Reconcile(new Evidence(
         _ledger, _arrivals, _faults, _unplannedExits, _timeouts, _held, _secondWriters, DeletedRecords,
-        Interval: TimeSpan.FromSeconds(5), Retries: 3, Timeout: TimeSpan.FromSeconds(5)));
+        Interval: TimeSpan.FromSeconds(5), Retries: 3, Timeout: TimeSpan.FromSeconds(5))
+    {
+        ResentFromMemory = ResentFromMemory,
+    });
 
     public IReadOnlyList<string> Failures(ScenarioLimits? limits = null) => Verdict.Failures(Findings, limits ?? new());
 

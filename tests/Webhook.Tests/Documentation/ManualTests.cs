@@ -19,7 +19,6 @@ public sealed partial class ManualTests
     [Fact]
     public void Each_link_resolves_to_a_file_and_a_heading()
     {
-        var pages = Manual.Pages.ToDictionary(page => page.Name);
         var broken = Manual.Pages.SelectMany(page => page.Links.Where(link => !Resolves(page, link)).Select(link => $"{page.Name}: {link}"));
         Assert.Empty(broken);
 
@@ -27,7 +26,8 @@ public sealed partial class ManualTests
         {
             var parts = link.Split('#');
             var target = parts[0].Length == 0 ? from.Name : Path.GetRelativePath(Repository.Root, Repository.PathOf(Path.GetDirectoryName(from.Name)!, parts[0]));
-            return Path.Exists(Repository.PathOf(target)) && (parts.Length == 1 || pages[target].Anchors.Contains(parts[1]));
+            return Path.Exists(Repository.PathOf(target))
+                && (parts.Length == 1 || new Page(target, Repository.Read(target)).Anchors.Contains(parts[1]));
         }
     }
 

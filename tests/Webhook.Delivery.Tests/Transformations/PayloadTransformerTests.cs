@@ -37,6 +37,7 @@ public class PayloadTransformerTests
     [InlineData("[people[*].age, people[*].none, people[].{n: n}, [a][*].none, people[-1].n, scores[::-1], keys(people[0])]", """[[30,5],[],[{"n":"x"},{"n":"y"}],[],"y",[10,85.0,3],["n","age"]]""")]
     [InlineData("[sort([`3`, `2.50`, `12345678901`]), [min([`3`, `2.50`]), max(people[].n)], sort_by(people, &age)[].n, [max_by(people, &age).n, min_by(people, &n).n], max(`[]`)]", """[[2.50,3,12345678901],[2.50,"y"],["y","x"],["x","x"],null]""")]
     [InlineData("merge(a, {price: `3.10`}).price", "3.10")]
+    [InlineData("{x: a, y: {price: `1`}, z: `{}`}.*.price", "[2.50,1]")]
     public void Numbers_dates_and_texts_stay_as_they_were_written(string expression, string expected) =>
         Assert.Equal(expected, TextOf(PayloadTransformer.Transform(expression, Encoding.UTF8.GetBytes(Exact))));
 

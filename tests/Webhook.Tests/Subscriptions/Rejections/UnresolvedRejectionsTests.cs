@@ -60,6 +60,20 @@ public sealed class UnresolvedRejectionsTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Providers))]
+    public async Task Event_that_was_accepted_in_an_earlier_generation_counts_when_it_is_rejected_again(string provider)
+    {
+        await OpenAsync(provider);
+        await _list.UpsertAsync([Row(Id, generation: 1, 1, "Idle")]);
+        await _table.AddAsync([(Id, Invalid)], default);
+        await _table.MarkAcceptedAsync(Id, ["event-1"], default);
+
+        await _list.UpsertAsync([Row(Id, generation: 2, 2, "Idle")]);
+        await _table.AddAsync([(Id, Invalid)], default);
+        Assert.Equal((1, 0), await CountAsync(generation: 2));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
     public async Task A_resend_resolves_tracked_events_and_only_an_operator_resolves_the_rest(string provider)
     {
         await OpenAsync(provider, maxTracked: 150);

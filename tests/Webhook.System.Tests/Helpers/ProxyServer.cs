@@ -36,7 +36,8 @@ internal sealed class ProxyServer : IAsyncDisposable
     /// <summary>Starts nginx, which speaks https for the server behind it.</summary>
     /// <param name="location">How it passes requests on.</param>
     /// <param name="certificate">Its certificate, with the key.</param>
-    public static Task<ProxyServer> StartReverseAsync(string location, X509Certificate2 certificate) => StartAsync(
+    /// <param name="upstream">An upstream block that <paramref name="location"/> refers to.</param>
+    public static Task<ProxyServer> StartReverseAsync(string location, X509Certificate2 certificate, string upstream = "") => StartAsync(
         "nginx",
         (folder, port) =>
         {
@@ -54,6 +55,7 @@ internal sealed class ProxyServer : IAsyncDisposable
                     uwsgi_temp_path {{folder}}/uwsgi;
                     scgi_temp_path {{folder}}/scgi;
                     map $http_upgrade $connection_upgrade { default upgrade; "" ""; }
+                    {{upstream}}
                     server {
                         listen 127.0.0.1:{{port}} ssl;
                         ssl_certificate {{folder}}/certificate.pem;

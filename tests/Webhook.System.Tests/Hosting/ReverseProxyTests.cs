@@ -1,11 +1,14 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Webhook.Cluster.Hosting;
+using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Hosting;
 
@@ -154,6 +157,59 @@ public sealed partial class ReverseProxyTests
                 : await browser.GetAsync(new Uri("/cluster", UriKind.Relative));
             return (response.StatusCode, browser.BaseAddress.Authority);
         }
+    }
+
+    [Theory]
+    [InlineData("/v1/events")]
+    [InlineData("/v1/subscriptions/customer-1/events")]
+    public async Task Sender_reaches_the_only_node_that_is_not_frozen(string path)
+    {
+        await using var node = await StartAsync("127.0.0.0/8");
+        // Like a frozen process, a listener that never accepts still completes the TCP handshake.
+        using var frozen = new TcpListener(IPAddress.Loopback, 0);
+        frozen.Start();
+        // As a backup, the node is tried last. The sample's ip_hash would hide that order.
+        var servers = string.Concat(Enumerable.Repeat($"server {frozen.LocalEndpoint}; ", 4));
+        using var authority = new EndpointAuthority();
+        using var certificate = authority.Issue();
+        await using var proxy = await ProxyServer.StartReverseAsync(
+            Location.Replace("127.0.0.1:8080", "webhook", StringComparison.Ordinal), certificate,
+            $"upstream webhook {{ {servers} server {node.Http.BaseAddress!.Authority} backup; }}");
+        using var sender = Browser(proxy);
+        sender.Timeout = TimeSpan.FromSeconds(15);
+
+        HttpStatusCode? status = null;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                try
+                {
+                    using var response = await sender.PostAsJsonAsync(path, new { });
+                    status = response.StatusCode;
+                }
+                catch (TaskCanceledException)
+                {
+                    status = null;
+                }
+
+                // Only the node asks for a key.
+                return status == HttpStatusCode.Unauthorized;
+            },
+            () => $"the node responds before a sender gives up; the last status was {status}",
+            seconds: 20);
+    }
+
+    [Fact]
+    public async Task Health_check_grants_no_access_and_keeps_the_status_of_an_outage()
+    {
+        await using var node = await StartAsync("127.0.0.0/8");
+        await using var denying = await ProxyAsync(node, location => $"satisfy any; deny all;\n{location}");
+        await using var unconnected = await ProxyAsync(node, location => location.Replace(":8080", $":{Ports.Free()}", StringComparison.Ordinal));
+        using var denied = Browser(denying);
+        using var failing = Browser(unconnected);
+
+        Assert.Equal(HttpStatusCode.Forbidden, await GuessAsync(denied, "203.0.113.7"));
+        Assert.Equal(HttpStatusCode.BadGateway, await GuessAsync(failing, "203.0.113.7"));
     }
 
     /// <summary>Guesses keys continuously, because the rate limit recovers over time.</summary>

@@ -44,21 +44,26 @@ internal static class ActorSetup
                     var checkpoints = services.GetRequiredService<CheckpointService>();
                     ClusterClientReceptionist.Get(system).RegisterService(
                         system.ActorOf(Props.Create(() => new CheckpointActor(checkpoints)), CheckpointRequest.ActorName));
-                    services.GetRequiredService<NodeShutdown>()
-                        .Follow(
-                            system,
-                            closeGateway: () =>
-                            {
-                                ClusterClientReceptionist.Get(system).UnregisterService(gateway);
-                                gateway.Tell(LessonGateway.Close.Instance);
-                            },
-                            region);
+                    services.GetRequiredService<NodeShutdown>().Follow(system, () => CloseGateway(system, gateway), region);
+                    ExitAnnouncement.AwaitDuringShutdown(system);
                     var state = services.GetRequiredService<NodeState>();
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
                     var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
                     _ = ExitRules.RequireAsync(
                         system, region, gateway, persistence.JournalFor(null), persistence.SnapshotStoreFor(null));
                 });
+
+    private static void CloseGateway(ActorSystem system, IActorRef gateway)
+    {
+        var (receptionist, cluster) = (ClusterClientReceptionist.Get(system), Akka.Cluster.Cluster.Get(system));
+        receptionist.UnregisterService(gateway);
+        gateway.Tell(LessonGateway.Close.Instance);
+        if (!cluster.IsTerminated && cluster.GetWorkingPeers().Any())
+        {
+            // Senders now reconnect to another node. If they stayed, a retry could lose its receipt when this node exits.
+            system.Stop(receptionist.Underlying);
+        }
+    }
 
     private static SubscriptionServices CreateSubscriptionServices(ActorSystem system, IServiceProvider services)
     {

@@ -72,14 +72,12 @@ internal sealed class GatewayClient(
             return null;
         }
 
-        var peer = cluster.State.Members.Except(cluster.State.Unreachable)
-            .FirstOrDefault(member => member.Status == MemberStatus.Up && !member.Address.Equals(cluster.SelfAddress));
-        if (peer is null)
+        if (cluster.GetWorkingPeers().FirstOrDefault() is not { } peer)
         {
             return null;
         }
 
-        var peerGateway = system.ActorSelection(new RootActorPath(peer.Address) / "user" / LessonGateway.Name);
+        var peerGateway = system.ActorSelection(new RootActorPath(peer) / "user" / LessonGateway.Name);
         return (events, replyTo) =>
         {
             // One at a time, because a whole request may not fit into a remoting frame.

@@ -9,6 +9,9 @@ namespace Webhook.Cluster.Ingestion;
 /// </summary>
 internal sealed class RetryTrigger : ReceiveActor, IWithTimers
 {
+    /// <summary>A rebalance that coincides with the first retry drops the events that wait for the shards it moves.</summary>
+    private static readonly TimeSpan SecondRetryDelay = TimeSpan.FromSeconds(2);
+
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
 
     public RetryTrigger(IActorRef gateway)
@@ -18,7 +21,11 @@ internal sealed class RetryTrigger : ReceiveActor, IWithTimers
         Receive<ClusterEvent.MemberLeft>(_ => Self.Tell(RetryPending.Instance));
         // Before the margin has passed, the coordinator may still name the removed member as a shard's home.
         Receive<ClusterEvent.MemberRemoved>(removed =>
-            Timers.StartSingleTimer(removed.Member, RetryPending.Instance, _cluster.DowningProvider.DownRemovalMargin));
+        {
+            var margin = _cluster.DowningProvider.DownRemovalMargin;
+            Timers.StartSingleTimer((removed.Member, 1), RetryPending.Instance, margin);
+            Timers.StartSingleTimer((removed.Member, 2), RetryPending.Instance, margin + SecondRetryDelay);
+        });
         Receive<RetryPending>(retry =>
         {
             gateway.Tell(retry);

@@ -2,6 +2,8 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
 using Akka.Actor;
+using Akka.Cluster;
+using Akka.Cluster.Tools.Client;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Webhook.Cluster.Clustering;
@@ -65,6 +67,54 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         using var response = await leaving.Api.PostAsJsonAsync("/v1/events", new { events = Ids.Select(id => new { subscription = id, event_id = "during", payload }) });
         var receipts = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("receipts").EnumerateArray();
         Assert.Equal(Ids.Select(_ => "accepted"), receipts.Select(receipt => receipt.GetProperty("receipt").GetString()));
+    }
+
+    [Fact]
+    public async Task Leaving_leader_runs_until_the_other_member_knows_that_it_is_exiting()
+    {
+        using var folder = new TempFolder();
+        var setups = Plan(2, NodeDatabase.Sqlite(folder.File));
+        await using LocalNode leader = new(setups[0]), other = new(setups[1]);
+        await leader.StartAsync();
+        await other.StartAsync();
+        await AwaitMembersAsync(leader, 2);
+        var view = Akka.Cluster.Cluster.Get(other.Services.GetRequiredService<ActorSystem>());
+        var shutdown = CoordinatedShutdown.Get(leader.Services.GetRequiredService<ActorSystem>());
+        List<MemberStatus> seen = [];
+        shutdown.AddTask(CoordinatedShutdown.PhaseClusterExitingDone, "observe", () =>
+        {
+            seen.AddRange(view.State.Members.Select(member => member.Status));
+            return Task.FromResult(Akka.Done.Instance);
+        });
+
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+
+        Assert.Equal([MemberStatus.Exiting, MemberStatus.Up], seen);
+    }
+
+    [Fact]
+    public async Task Leaving_node_sends_remoting_senders_to_another_member_before_it_hands_off()
+    {
+        using var folder = new TempFolder();
+        var setups = Plan(2, NodeDatabase.Sqlite(folder.File));
+        await using LocalNode other = new(setups[0]), leaving = new(setups[1]);
+        await other.StartAsync();
+        await leaving.StartAsync();
+        await AwaitMembersAsync(leaving, 2);
+        var system = leaving.Services.GetRequiredService<ActorSystem>();
+        var receptionistStopped = ClusterClientReceptionist.Get(system).Underlying.WatchAsync();
+        var shutdown = CoordinatedShutdown.Get(system);
+        var stoppedBeforeHandOff = false;
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeClusterShutdown, "observe", async () =>
+        {
+            await receptionistStopped;
+            stoppedBeforeHandOff = Akka.Cluster.Cluster.Get(system).SelfMember.Status == MemberStatus.Up;
+            return Akka.Done.Instance;
+        });
+
+        await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
+
+        Assert.True(stoppedBeforeHandOff);
     }
 
     [Fact]

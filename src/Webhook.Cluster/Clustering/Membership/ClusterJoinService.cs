@@ -29,7 +29,7 @@ internal sealed partial class ClusterJoinService(
     ILogger<ClusterJoinService> log
 ) : BackgroundService
 {
-    private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan WarningInterval = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(5);
 
@@ -38,9 +38,9 @@ internal sealed partial class ClusterJoinService(
 
     /// <summary>
     /// Akka's own join retries are disabled (see <c>webhook.hocon</c>), because each attempt needs fresh proof of a shared
-    /// database.
+    /// database. A restarted node needs two attempts: the first only removes its previous incarnation.
     /// </summary>
-    private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan JoinRetryInterval = TimeSpan.FromSeconds(2);
 
     private long? _warnedAt;
     private long? _joinRequestedAt;
@@ -78,6 +78,7 @@ internal sealed partial class ClusterJoinService(
         status.Report(SeedNodePolicy.ObstacleFor(self, seeds, [], [], unprovenFor: null), $"{self}", options.SeedNodes, []);
         while (IsOutside(cluster) && !stopping.IsCancellationRequested)
         {
+            var pause = PauseAsync(PollInterval, cluster.System, stopping);
             // Treat a read-only database as unavailable: members cannot write heartbeats either, and must not be presumed dead.
             var rows = await CanWriteAsync(cluster.System, stopping) ? await ReadAsync(stopping) : null;
             var others = rows?.Where(row => row.Process != process.Text).ToList();
@@ -143,7 +144,7 @@ internal sealed partial class ClusterJoinService(
                 break;
             }
 
-            await PauseAsync(PollInterval, cluster.System, stopping);
+            await pause;
         }
 
         return written;

@@ -20,12 +20,10 @@ internal static class ExitAnnouncement
         var cluster = Akka.Cluster.Cluster.Get(system);
         CoordinatedShutdown.Get(system).AddTask(Phase, Phase, async () =>
         {
-            // Wait before the first look at SeenBy, which may still refer to the gossip in which this node was leaving.
-            var isKnown = !FindPeers(cluster).Any();
-            while (!isKnown)
+            // The first delay lets the cluster's state catch up with the gossip that ended the previous phase.
+            for (var waits = FindPeers(cluster).Any(); waits; waits = !cluster.State.SeenBy.IsSupersetOf(FindPeers(cluster)))
             {
                 await Task.Delay(PollInterval);
-                isKnown = cluster.State.SeenBy.IsSupersetOf(FindPeers(cluster));
             }
 
             return Done.Instance;

@@ -9,7 +9,7 @@ namespace Webhook.Cluster.Ingestion;
 /// </summary>
 internal sealed class RetryTrigger : ReceiveActor, IWithTimers
 {
-    /// <summary>The first retry can be lost, because a rebalance drops the buffered messages of the shards that it moves.</summary>
+    /// <summary>The first retry can be lost, because a rebalance drops the buffered messages of moving shards.</summary>
     private static readonly TimeSpan SecondRetryDelay = TimeSpan.FromSeconds(2);
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);

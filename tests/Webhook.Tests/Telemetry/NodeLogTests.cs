@@ -22,7 +22,7 @@ public sealed partial class NodeLogTests
             Launcher = OperatingSystem.IsLinux() ? ["env", "--default-signal=HUP"] : [],
         });
         await node.StartAsync();
-        await Eventually.TrueAsync(() => node.Output.TrimEnd().EndsWith($"Dashboard: {node.Setup.Url}", StringComparison.Ordinal), () => $"it names its dashboard; {node.Output}");
+        await Eventually.TrueAsync(() => node.Output.Contains($"Node is ready. Dashboard: {node.Setup.Url}", StringComparison.Ordinal), () => $"it names its dashboard; {node.Output}");
 
         await using (var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] }))
         {

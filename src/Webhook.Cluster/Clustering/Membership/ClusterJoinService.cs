@@ -121,14 +121,15 @@ internal sealed partial class ClusterJoinService(
             claim.RecordClaim(claimed);
 
             // The database may have been restored while no node was running.
-            bootstraps = claimed && bootstraps && await TryAsync(epoch.ReplaceAsync, stopping);
-            if (bootstraps)
+            if (claimed && bootstraps && await TryAsync(epoch.ReplaceAsync, stopping))
             {
-                Bootstrap(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)));
+                status.Report(JoinObstacle.Searching, $"{self}", options.SeedNodes, []);
+                await BootstrapAsync(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)), stopping);
+                break;
             }
 
-            var obstacle = bootstraps ? JoinObstacle.Searching
-                : hasOtherMode ? JoinObstacle.DifferentDeliveryMode
+            var obstacle = hasOtherMode
+                ? JoinObstacle.DifferentDeliveryMode
                 : SeedNodePolicy.ObstacleFor(
                     self, seeds, rows is null ? null : claim.Alive, live,
                     unprovenSince is { } unproven ? clock.GetElapsedTime(unproven) : null);
@@ -170,7 +171,12 @@ internal sealed partial class ClusterJoinService(
         }
     }
 
-    private void Bootstrap(Akka.Cluster.Cluster cluster, IEnumerable<MemberHeartbeat> stale)
+    /// <summary>
+    /// Returns once the node is a member. Akka joins asynchronously, and meanwhile the node must neither bootstrap again nor
+    /// withdraw its claim.
+    /// </summary>
+    private async Task BootstrapAsync(
+        Akka.Cluster.Cluster cluster, IEnumerable<MemberHeartbeat> stale, CancellationToken stopping)
     {
         if (string.Join(", ", stale.Select(row => row.Address)) is { Length: > 0 } addresses)
         {
@@ -179,6 +185,10 @@ internal sealed partial class ClusterJoinService(
 
         LogContacts($"{cluster.SelfAddress}", "this node is bootstrapping a new cluster");
         cluster.Join(cluster.SelfAddress);
+        while (IsOutside(cluster) && !stopping.IsCancellationRequested)
+        {
+            await PauseAsync(PollInterval, cluster.System, stopping);
+        }
     }
 
     private long StartWaiting(string[] others)

@@ -97,6 +97,39 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         Assert.True(_clock.GetUtcNow() - writableAt > SeedNodePolicy.MemberWindow);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Node_bootstraps_once_and_keeps_its_claim_while_Akka_is_slow_to_join(bool databaseCheckFails)
+    {
+        var daemon = await FindClusterDaemonAsync();
+        daemon.Suspend();
+        await JoinAsync();
+        await UntilAsync(() => _lines.Any(IsBootstrap), "the node starts to bootstrap");
+        _isReadOnly = databaseCheckFails;
+        var resumeAt = _clock.GetUtcNow().AddSeconds(15);
+        await UntilAsync(() => _clock.GetUtcNow() >= resumeAt, "several poll intervals have passed");
+        var rows = await _table.ReadAsync(SeedNodePolicy.MemberWindow, CancellationToken.None);
+
+        daemon.Resume();
+
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node is a member");
+        Assert.Single(_lines, IsBootstrap);
+        Assert.Equal($"{Cluster.SelfAddress}", Assert.Single(rows).Address);
+
+        static bool IsBootstrap(string line) => line.Contains("bootstrapping", StringComparison.Ordinal);
+    }
+
+    private async Task<IInternalActorRef> FindClusterDaemonAsync()
+    {
+        var selection = _system.ActorSelection("/system/cluster/core/daemon");
+        IActorRef? daemon = null;
+        await Eventually.TrueAsync(
+            async () => (daemon = (await selection.Ask<ActorIdentity>(new Identify(null), TimeSpan.FromMinutes(1))).Subject) is not null,
+            "Akka has started its cluster daemon");
+        return (IInternalActorRef)daemon!;
+    }
+
     private Task<HealthCheckResult> CheckDatabaseAsync(ActorSystem system, CancellationToken cancellationToken) =>
         Task.FromResult(_isReadOnly ? HealthCheckResult.Unhealthy("read-only") : HealthCheckResult.Healthy());
 

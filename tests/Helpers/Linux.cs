@@ -9,6 +9,9 @@ internal static class Linux
     /// </summary>
     public static string[] Unshare => Environment.IsPrivilegedProcess ? ["unshare"] : ["unshare", "--map-root-user"];
 
+    /// <summary>Starts a command in a new network namespace that has only a loopback interface.</summary>
+    public static string[] OwnNetwork => [.. Unshare, "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""];
+
     /// <summary>The options with which <c>nsenter</c> enters the user namespace of <see cref="Unshare"/>, if there is one.</summary>
     public static string[] EnterUser => Environment.IsPrivilegedProcess ? [] : ["--user", "--preserve-credentials"];
 

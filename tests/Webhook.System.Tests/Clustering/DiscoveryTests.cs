@@ -50,7 +50,7 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         var setup = new NodeSetup
         {
             Database = NodeDatabase.Sqlite(folder.File),
-            Launcher = [.. Linux.Unshare, "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""],
+            Launcher = Linux.OwnNetwork,
             Settings = ["--Webhook:Cluster:Discovery=Database"],
         };
         using NodeProcess first = new(setup), second = new(setup);

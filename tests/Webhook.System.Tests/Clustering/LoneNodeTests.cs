@@ -52,7 +52,7 @@ public sealed class LoneNodeTests(SharedPostgres postgres) : IClassFixture<Share
         {
             Database = NodeDatabase.Sqlite(folder.File),
             // Gives each node its own loopback interface, as in containers.
-            Launcher = [.. Linux.Unshare, "--net", "sh", "-c", "ip link set lo up && exec \"$0\" \"$@\""],
+            Launcher = Linux.OwnNetwork,
         };
         using var first = new NodeProcess(setup);
         using var second = new NodeProcess(setup);

@@ -133,8 +133,7 @@ public static partial class Node
         builder.Services.AddSingleton<SchemaCreationService>()
             .AddHostedService(s => s.GetRequiredService<SchemaCreationService>());
         builder.Services.AddSingleton<ITableCreator>(s => s.GetRequiredService<SchemaCreationService>());
-        builder.Services.AddWebhookSecurity(options, database).AddWebhookDelivery(options.Delivery)
-            .AddWebhookClustering(options).AddWebhookStorage().AddWebhookSubscriptions(options).AddWebhookMail(options)
+        builder.Services.AddWebhookSecurity(options, database).AddWebhookFeatures(options)
             .AddWebhookApi().AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
         builder.Services.AddWebhookReadiness().AddSingleton<IDatabaseRepair, DatabaseRepair>();
         builder.Services.AddWebhookTelemetry(options.Remoting.PublicAddress, builder.Configuration);

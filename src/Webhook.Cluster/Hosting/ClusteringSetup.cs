@@ -1,0 +1,42 @@
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Sweeps;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Hosting;
+
+/// <summary>Connects <c>Clustering</c> to the folders above it, which it may not reference.</summary>
+internal static class ClusteringSetup
+{
+    /// <summary>
+    /// Adds cluster membership and reporting. The hosted services that join and leave the cluster are registered later, because
+    /// they need the actor system.
+    /// </summary>
+    public static IServiceCollection AddWebhookClustering(this IServiceCollection services, WebhookOptions options) => services
+        .AddSingleton(options.Cluster)
+        .AddSingleton(options.Remoting)
+        .AddSingleton<MemberTable>()
+        .AddSingleton<JournalHealthCheck>()
+        .AddSingleton<JoinStatus>()
+        .AddSingleton<DatabaseLosses>()
+        .AddSingleton<DatabaseEpoch>()
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
+            s,
+            new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
+                s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))
+        .AddSingleton<NodeShutdown>()
+        .AddSingleton<ISweepGate, MemberSweepGate>()
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
+            s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
+        .AddSingleton<ClusterReports>()
+        .AddSingleton(s =>
+        {
+            var region = s.GetRequiredService<IRequiredActor<SubscriptionActor>>();
+            return new ClusterInspector(s.GetRequiredService<ActorSystem>(), () => region.ActorRef);
+        });
+}

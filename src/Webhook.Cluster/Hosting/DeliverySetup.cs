@@ -1,0 +1,49 @@
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using Webhook.Cluster.Hosting.Options;
+using Webhook.Cluster.Security.Encryption;
+using Webhook.Delivery;
+using Webhook.Delivery.Transformations;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Cluster.Hosting;
+
+/// <summary>Registers the delivery policy, and the HTTP client and the queue that deliver events to endpoints.</summary>
+internal static class DeliverySetup
+{
+    public static IServiceCollection AddWebhookDelivery(
+        this IServiceCollection services, DeliveryOptions options, PersistenceOptions persistence)
+    {
+        var checks = services.AddHealthChecks();
+        if (options.Enabled)
+        {
+            checks.Add(new("delivery", s => (PostQueue)s.GetRequiredService<IPostQueue>(), null, [HealthSetup.Ready]));
+        }
+        else
+        {
+            checks.AddCheck("delivery", () => HealthCheckResult.Degraded(DeliveryPolicy.DeliveryIsOff), [HealthSetup.Ready]);
+        }
+
+        return services.AddSingleton(CreatePolicy(options, persistence))
+            .AddSingleton<INameResolver, SystemNameResolver>()
+            .AddSingleton(s => new EgressPolicy(
+                s.GetRequiredService<DeliveryOptions>().AllowedNetworks, s.GetRequiredService<DeliveryOptions>().AllowHttp))
+            .AddSingleton<ISecretDecryptor>(s => s.GetRequiredService<SecretVault>())
+            .AddSingleton<IWebhookPoster, WebhookHttpClient>()
+            .AddSingleton(s => new DeliveryLimiter(
+                s.GetRequiredService<DeliveryOptions>().MaxInFlightPerNode,
+                s.GetRequiredService<DeliveryOptions>().MaxInFlightPerHost, s.GetRequiredService<TimeProvider>()))
+            .AddSingleton<IPostQueue, PostQueue>();
+    }
+
+    private static DeliveryPolicy CreatePolicy(DeliveryOptions options, PersistenceOptions persistence) =>
+        new(options.Interval, options.Retries, options.OutboxLimit, persistence.Retention, options.AllowHttp)
+        {
+            Statement = persistence.Statement,
+            IsDeliveryEnabled = options.Enabled,
+            LeavesOut = IsFilteredOut,
+        };
+
+    private static bool IsFilteredOut(string filter, AcceptEvent e) =>
+        PayloadFilter.Evaluate(filter, e.Payload, e.EventId, e.SubscriptionId).LeavesOut;
+}

@@ -1,0 +1,14 @@
+namespace Webhook.Cluster.Subscriptions.History;
+
+internal static class HistorySetup
+{
+    public static IServiceCollection AddWebhookHistory(this IServiceCollection services) => services
+        .AddSingleton<JournalReader>()
+        .AddSingleton<EventHistory>()
+        .AddSingleton<EventSearch>()
+        .AddSingleton<EventCounter>()
+        .AddSingleton<RecentEvents>()
+        .AddSingleton<RefusedEvents>()
+        .AddSingleton<Replayer>()
+        .AddSingleton<StatementReader>();
+}

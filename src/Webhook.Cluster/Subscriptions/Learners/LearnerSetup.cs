@@ -1,0 +1,10 @@
+namespace Webhook.Cluster.Subscriptions.Learners;
+
+internal static class LearnerSetup
+{
+    public static IServiceCollection AddWebhookLearners(this IServiceCollection services) => services
+        .AddSingleton<LearnerJournal>()
+        .AddSingleton<LearnerScan>()
+        .AddSingleton<LearnerFinder>()
+        .AddSingleton<LearnerErasure>();
+}

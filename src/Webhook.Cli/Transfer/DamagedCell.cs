@@ -30,14 +30,23 @@ internal static partial class DamagedCell
     private static partial Regex ZeroFilled { get; }
 
     /// <summary>Returns the problem and its fix, without quoting the cell; null if the cell looks intact.</summary>
-    public static string? Check(string column, string cell) =>
-        SpreadsheetError.IsMatch(cell)
-            ? "The cell contains a spreadsheet error or formula. Enter the value, or clear the cell."
+    public static string? Check(string column, string cell)
+    {
+        if (SpreadsheetError.IsMatch(cell))
+        {
+            return "The cell contains a spreadsheet error or formula. Enter the value, or clear the cell.";
+        }
+
         // A lookup returns 0 for an empty cell.
-        : NullMarker.IsMatch(cell) || (cell == "0" && column is "authorization" or "oauth.client_secret")
-            ? "The cell contains a marker for a missing value, such as NULL. Enter the value, or clear the cell."
+        if (NullMarker.IsMatch(cell) || (cell == "0" && column is "authorization" or "oauth.client_secret"))
+        {
+            return "The cell contains a marker for a missing value, such as NULL. Enter the value, or clear the cell.";
+        }
+
         // A long list of 16-digit ids always has some that end in 0.
-        : FloatingPoint.IsMatch(cell) || ZeroFilled.Match(cell).Groups["zeros"].Length >= (column == "id" ? 3 : 1)
+        var suspiciousZeros = column == "id" ? 3 : 1;
+        return FloatingPoint.IsMatch(cell) || ZeroFilled.Match(cell).Groups["zeros"].Length >= suspiciousZeros
             ? "The number looks rounded by a spreadsheet. Format the column as text, and enter the value again."
-        : null;
+            : null;
+    }
 }

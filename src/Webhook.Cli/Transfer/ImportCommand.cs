@@ -132,10 +132,10 @@ internal static class ImportCommand
 
     private sealed record Outcome(
         string Id, int Line, IReadOnlyList<string> Actions, IReadOnlyList<string> Settings, IReadOnlyList<string> MissingSecrets,
-        string? Warning, string? Error)
+        string? Warning, string? Error, IReadOnlyList<string> Skipped)
     {
         public static Outcome From(ImportPlan plan) => new(
             plan.Id, plan.Line, plan.Steps.ConvertAll(step => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{step}")),
-            [.. plan.ChangedFields], plan.MissingSecrets, plan.Warning, plan.Error);
+            [.. plan.ChangedFields], plan.MissingSecrets, plan.Warning, plan.Error, plan.Skipped);
     }
 }

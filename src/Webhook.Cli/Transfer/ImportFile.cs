@@ -6,7 +6,11 @@ using System.Text.Unicode;
 namespace Webhook.Cli.Transfer;
 
 /// <summary>One subscription in an import file, with the API's field names.</summary>
-internal sealed record ImportRow(int Line, JsonObject Fields);
+internal sealed record ImportRow(int Line, JsonObject Fields)
+{
+    /// <summary>The values that <see cref="OutdatedValues"/> has removed from <see cref="Fields"/>.</summary>
+    public IReadOnlyList<SkippedValue> Skipped { get; init; } = [];
+}
 
 internal sealed record ImportError(int Line, string Text);
 
@@ -31,10 +35,13 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
         }
 
         // A byte order mark overrides this choice.
-        var encoding = bytes is [not 0, 0, ..] ? Encoding.Unicode
-            : bytes is [0, not 0, ..] ? Encoding.BigEndianUnicode
-            : Utf8.IsValid(bytes) ? Encoding.UTF8
-            : CodePagesEncodingProvider.Instance.GetEncoding(WindowsCodePage)!;
+        var encoding = bytes switch
+        {
+            [not 0, 0, ..] => Encoding.Unicode,
+            [0, not 0, ..] => Encoding.BigEndianUnicode,
+            _ when Utf8.IsValid(bytes) => Encoding.UTF8,
+            _ => CodePagesEncodingProvider.Instance.GetEncoding(WindowsCodePage)!,
+        };
         using var reader = new StreamReader(new MemoryStream(bytes), encoding);
         // Scripts that convert or join files can leave a second byte order mark, or the DOS end-of-file character.
         var text = reader.ReadToEnd().TrimStart('\ufeff').TrimEnd('\u001a');
@@ -61,7 +68,10 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
     /// <summary>Reads the first array, so that both an export and a plain list of subscriptions work.</summary>
     private static ImportFile ParseJson(byte[] json, bool ignoreUnknown)
     {
-        var (rows, ignored, line, counted) = (new List<ImportRow>(), new HashSet<string>(), 1, 0);
+        var rows = new List<ImportRow>();
+        var ignored = new HashSet<string>();
+        var line = 1;
+        var counted = 0;
         try
         {
             var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
@@ -90,6 +100,15 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
                 {
                     fields.Remove(name);
                     ignored.Add(name);
+                }
+
+                foreach (var name in SubscriptionCsv.NumberColumns)
+                {
+                    // Tools that convert tables write 2 as 2.0 or "2".
+                    if (SubscriptionCsv.ParseNumber($"{fields[name]}") is { } number)
+                    {
+                        fields[name] = number;
+                    }
                 }
 
                 rows.Add(new ImportRow(line, fields));

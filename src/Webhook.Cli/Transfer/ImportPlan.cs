@@ -40,12 +40,14 @@ internal sealed class ImportPlan
     /// <param name="undecryptable">The row's encrypted secrets that the node cannot decrypt.</param>
     public ImportPlan(ImportRow row, JsonObject? current, bool hasDiscard, IReadOnlyList<string> undecryptable)
     {
-        (Line, Id, _row) = (row.Line, IdOf(row)!, row.Fields);
+        Line = row.Line;
+        Id = IdOf(row)!;
+        _row = row.Fields;
         _secrets = ImportSecrets.From(_row).Where(secret => !undecryptable.Contains(secret.Key)).ToDictionary();
         var phase = (string?)current?["phase"];
-        var (paused, cancelled) = ((bool?)_row["paused"], (bool?)_row["cancelled"]);
         var isCancelled = phase == nameof(Phase.Cancelled);
         _active = current is null || isCancelled ? [] : current;
+        var cancelled = (bool?)_row["cancelled"];
         if (isCancelled && cancelled != false)
         {
             // A list of customers that is imported again must not bring back those who have left.
@@ -53,25 +55,41 @@ internal sealed class ImportPlan
             return;
         }
 
+        Skipped = [.. row.Skipped.Select(value => value.Field)];
+        foreach (var value in row.Skipped)
+        {
+            AddWarning($"Skipped {value.Field}: {value.Reason}");
+        }
+
+        if (!IsActive && Skipped.Contains("callback_url"))
+        {
+            AddWarning($"Without a URL, the subscription is not {(isCancelled ? "reactivated" : "created")}.");
+            return;
+        }
+
         Settings = ChangedSettings();
-        MissingSecrets = cancelled == true ? [] : [.. FindMissingSecrets(undecryptable)];
         HasEventsForAnotherUrl = isCancelled
             && (int)current!["undelivered"]! + (int)current["parked"]! > 0
             && !JsonNode.DeepEquals(Settings["callback_url"], current["callback_url"]);
         Error = FindError(hasDiscard);
-        var isPaused = phase == nameof(Phase.Paused);
-        if (_active.Count == 0)
+        var paused = (bool?)_row["paused"];
+        if (cancelled != true)
+        {
+            MissingSecrets = FindMissingSecrets(undecryptable);
+            if (row.Skipped.Any(value => value.NeedsPause))
+            {
+                paused = true;
+                AddWarning("The import pauses the subscription. Correct the setting, then resume it.");
+            }
+        }
+
+        if (!IsActive)
         {
             Steps.Add(isCancelled ? ImportStep.Reactivate : ImportStep.Create);
             StartsPaused = paused == true || cancelled == true;
         }
 
-        // Pause before an update, because new settings start a delivery.
-        var updates = _active.Count > 0 && Settings.Count > 0;
-        AddIf(!isPaused && (cancelled == true ? updates : paused == true), ImportStep.Pause);
-        AddIf(updates, ImportStep.Update);
-        AddIf(isPaused && paused == false && cancelled != true, ImportStep.Resume);
-        AddIf(cancelled == true, ImportStep.Cancel);
+        AddSteps(isPaused: phase == nameof(Phase.Paused), paused, cancels: cancelled == true);
     }
 
     public int Line { get; }
@@ -94,11 +112,16 @@ internal sealed class ImportPlan
     /// <summary>The secrets that the subscription had when it was exported, and that the import cannot restore.</summary>
     public IReadOnlyList<string> MissingSecrets { get; } = [];
 
+    /// <summary>The fields whose values were once valid, and are left out because the node now rejects them.</summary>
+    public IReadOnlyList<string> Skipped { get; } = [];
+
     public bool HasEventsForAnotherUrl { get; }
 
     public string? Warning { get; set; }
 
     public string? Error { get; set; }
+
+    private bool IsActive => _active.Count > 0;
 
     public static string? IdOf(ImportRow row) =>
         row.Fields["id"] is { } id && id.GetValueKind() is JsonValueKind.String or JsonValueKind.Number ? id.ToString() : null;
@@ -123,11 +146,36 @@ internal sealed class ImportPlan
         }
     }
 
-    private void AddIf(bool isNeeded, ImportStep step)
+    public void AddWarning(string? text)
     {
-        if (isNeeded)
+        if (text is not null)
         {
-            Steps.Add(step);
+            Warning = Warning is null ? text : $"{Warning} {text}";
+        }
+    }
+
+    private void AddSteps(bool isPaused, bool? paused, bool cancels)
+    {
+        var updates = IsActive && Settings.Count > 0;
+        // Pause before an update, because new settings start a delivery.
+        var needsPause = cancels ? updates : paused == true;
+        if (needsPause && !isPaused)
+        {
+            Steps.Add(ImportStep.Pause);
+        }
+
+        if (updates)
+        {
+            Steps.Add(ImportStep.Update);
+        }
+
+        if (cancels)
+        {
+            Steps.Add(ImportStep.Cancel);
+        }
+        else if (isPaused && paused == false)
+        {
+            Steps.Add(ImportStep.Resume);
         }
     }
 
@@ -191,22 +239,33 @@ internal sealed class ImportPlan
         && _row[ClientKey] is null && !_secrets.ContainsKey(ClientKey)
         && !$"{certificate}".Contains("PRIVATE KEY", StringComparison.Ordinal);
 
-    private IEnumerable<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
+    private List<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
     {
-        var secrets = ((string[])["authorization", "secret"])
-            .Where(name => (bool?)_row[$"{name}_set"] == true && _row[name] is null && (bool?)_active[$"{name}_set"] != true);
-        var given = (_row["headers"] as JsonObject ?? []).Select(header => header.Key);
-        var lacksOAuth = _row["oauth"] is JsonObject && LacksOAuthSecret();
-        return secrets
-            .Concat(HeaderNames(_row).Except(HeaderNames(_active).Concat(given), StringComparer.OrdinalIgnoreCase)
-                .Select(name => $"headers.{name}"))
-            .Concat(KeepsSecretOfAnotherClient() ? [ClientSecret] : [])
-            .Concat(LacksClientKey() ? [ClientKey] : [])
-            .Except(_secrets.Keys)
-            // The subscription may have a value for these, but it can be a former one.
-            .Union(undecryptable.Where(name => name != ImportSecrets.Previous))
-            .Except(lacksOAuth ? [ClientSecret] : [])
-            .Concat(lacksOAuth ? ["oauth"] : []);
+        var missing = ((string[])["authorization", "secret"])
+            .Where(name => (bool?)_row[$"{name}_set"] == true && _row[name] is null && (bool?)_active[$"{name}_set"] != true)
+            .ToList();
+        var knownHeaders = HeaderNames(_active).Concat((_row["headers"] as JsonObject ?? []).Select(header => header.Key));
+        missing.AddRange(HeaderNames(_row).Except(knownHeaders, StringComparer.OrdinalIgnoreCase).Select(n => $"headers.{n}"));
+        if (KeepsSecretOfAnotherClient())
+        {
+            missing.Add(ClientSecret);
+        }
+
+        if (LacksClientKey())
+        {
+            missing.Add(ClientKey);
+        }
+
+        missing.RemoveAll(_secrets.ContainsKey);
+        // The subscription may have a value for these, but it can be a former one.
+        missing = [.. missing.Union(undecryptable.Where(name => name != ImportSecrets.Previous))];
+        if (_row["oauth"] is JsonObject && LacksOAuthSecret())
+        {
+            missing.Remove(ClientSecret);
+            missing.Add("oauth");
+        }
+
+        return missing;
     }
 
     /// <summary>Whether the row changes the OAuth client but not the stored secret, which is then probably wrong.</summary>
@@ -220,7 +279,7 @@ internal sealed class ImportPlan
     /// <summary>Finds what the node would reject because of the subscription's state.</summary>
     private string? FindError(bool hasDiscard)
     {
-        if (_active.Count == 0 && Settings["callback_url"] is null)
+        if (!IsActive && Settings["callback_url"] is null)
         {
             return "callback_url: The URL is missing. Creating or reactivating a subscription needs one.";
         }

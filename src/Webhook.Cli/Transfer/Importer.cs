@@ -82,33 +82,37 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
             throw new ApiException($"Nothing was imported. Cannot read {ImportPlan.IdOf(row)} (line {row.Line}): {e.Message}");
         }
 
-        var plan = new ImportPlan(row, current, discard is not null, undecryptable: []);
-        if (await CheckAsync(plan) is { Count: > 0 } undecryptable)
-        {
-            plan = new ImportPlan(row, current, discard is not null, undecryptable);
-            await CheckAsync(plan);
-        }
-
-        return plan;
+        return await PlanAsync(row, current, undecryptable: []);
     }
 
-    /// <summary>Sets the plan's warning or error from the node's dry run, and returns the undecryptable secrets.</summary>
-    private async Task<IReadOnlyList<string>> CheckAsync(ImportPlan plan)
+    /// <summary>Checks the plan with the node's dry run, and plans again without any value that cannot be restored.</summary>
+    private async Task<ImportPlan> PlanAsync(ImportRow row, JsonObject? current, IReadOnlyList<string> undecryptable)
     {
+        var plan = new ImportPlan(row, current, discard is not null, undecryptable);
+        JsonElement? result;
         try
         {
-            if (plan.Settings.Count > 0 && await DryRunAsync(plan) is { } result)
-            {
-                plan.Warning = result.GetProperty("warning").GetString();
-                return [.. result.GetProperty("undecryptable_secrets").EnumerateArray().Select(name => name.GetString()!)];
-            }
+            result = plan.Settings.Count > 0 ? await DryRunAsync(plan) : null;
         }
         catch (ApiException e) when (e.Problem is { Kind: ApiProblem.Invalid or ApiProblem.TooLarge } problem)
         {
+            if (OutdatedValues.Skip(row, problem) is { } rest)
+            {
+                return await PlanAsync(rest, current, undecryptable);
+            }
+
             plan.Error = problem.Text;
+            return plan;
         }
 
-        return [];
+        var names = result?.GetProperty("undecryptable_secrets").Deserialize<string[]>() ?? [];
+        if (names.Except(undecryptable).Any())
+        {
+            return await PlanAsync(row, current, [.. undecryptable, .. names]);
+        }
+
+        plan.AddWarning(result?.GetProperty("warning").GetString());
+        return plan;
     }
 
     /// <summary>Returns null if the node could only validate the settings.</summary>
@@ -163,7 +167,9 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
 
         // The first request settles whether the server gets the API key.
         await work(0);
-        var (done, reportedAt, gate) = (1, Stopwatch.GetTimestamp(), new Lock());
+        var done = 1;
+        var reportedAt = Stopwatch.GetTimestamp();
+        var gate = new Lock();
         await Parallel.ForAsync(1, count, new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency }, async (i, _) =>
         {
             await work(i);

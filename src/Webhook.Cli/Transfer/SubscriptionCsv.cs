@@ -23,6 +23,8 @@ internal static partial class SubscriptionCsv
 
     private const string QuoteSeparators = "Put a value in quotes if it contains a separator.";
 
+    public static readonly string[] NumberColumns = ["max_in_flight"];
+
     private static readonly string[] Exported =
     [
         "id", "callback_url", "max_in_flight", "transformation", "contact_email", "oauth.token_url", "oauth.client_id",
@@ -53,6 +55,12 @@ internal static partial class SubscriptionCsv
 
     /// <summary>Whether a column or a group of columns, such as <c>oauth</c>, has this field name.</summary>
     public static bool HasField(string name) => name == "headers" || Columns.Values.Any(column => column.Split('.')[0] == name);
+
+    public static bool IsExportedText(string field) => Exported.Contains(field) && !NumberColumns.Contains(field);
+
+    /// <summary>Reads a whole number, which may have zeros after a decimal point or comma; null for other text.</summary>
+    public static int? ParseNumber(string text) =>
+        int.TryParse(text.Replace(',', '.'), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
 
     public static void Write(IEnumerable<JsonElement> subscriptions, TextWriter to)
     {
@@ -215,8 +223,7 @@ internal static partial class SubscriptionCsv
     {
         // Spreadsheet users keep a number as text with a leading apostrophe.
         "id" => cell.TrimStart('\''),
-        "max_in_flight" when int.TryParse(
-            cell.Replace(',', '.'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var number) => number,
+        _ when NumberColumns.Contains(column) && ParseNumber(cell) is { } number => number,
         "headers_set" => new JsonArray(
             [.. cell.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries).Select(name => (JsonNode)name)]),
         "paused" or "cancelled" or "authorization_set" or "secret_set" or "oauth.client_secret_set" or "client_key_set"
@@ -237,15 +244,15 @@ internal static partial class SubscriptionCsv
         return value.ValueKind switch
         {
             JsonValueKind.Undefined or JsonValueKind.Null => "",
-            JsonValueKind.String => AsText(value.GetString()!),
-            JsonValueKind.Array => AsText(string.Join(' ', value.EnumerateArray())),
+            JsonValueKind.String => AsText(column, value.GetString()!),
+            JsonValueKind.Array => AsText(column, string.Join(' ', value.EnumerateArray())),
             _ => value.GetRawText(),
         };
     }
 
     /// <summary>Even in quotes, spreadsheets would read 0012 as a number, mar-12 as a date and @a as a formula.</summary>
-    private static string AsText(string text) =>
-        text.Length == 0 || PlainText.IsMatch(text)
+    private static string AsText(string column, string text) =>
+        text.Length == 0 || (PlainText.IsMatch(text) && DamagedCell.Check(column, text) is null)
             ? text
             : "=" + string.Join('&', text.EnumerateRunes().Chunk(MaxLiteralLength / 2)
                 .Select(part => $"\"{string.Concat(part).Replace("\"", "\"\"", StringComparison.Ordinal)}\""));

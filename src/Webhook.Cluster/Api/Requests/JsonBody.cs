@@ -49,9 +49,13 @@ internal static class JsonBody
     /// <summary>
     /// Parses the body as a JSON object. Fails if the object has a field that is not in <paramref name="known"/>.
     /// </summary>
-    public static async Task<(JsonElement Object, IResult? Problem)> ReadObjectAsync(HttpContext context, params string[] known)
+    public static Task<(JsonElement Object, IResult? Problem)> ReadObjectAsync(HttpContext context, params string[] known) =>
+        ReadObjectAsync(context, limit: 64 * 1024, known);
+
+    /// <inheritdoc cref="ReadObjectAsync(HttpContext, string[])" />
+    public static async Task<(JsonElement Object, IResult? Problem)> ReadObjectAsync(
+        HttpContext context, int limit, string[] known)
     {
-        const int limit = 64 * 1024;
         var (bytes, problem) = await ReadAsync(context, limit);
         if (problem is not null)
         {

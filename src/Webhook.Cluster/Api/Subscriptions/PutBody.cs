@@ -55,6 +55,9 @@ internal sealed record PutBody(
     IReadOnlyDictionary<string, string?>? EncryptedSecrets = null,
     bool? Pause = null)
 {
+    /// <summary>An import sends all settings at once. Once encrypted, they must still fit into a remoting frame.</summary>
+    private const int MaxBytes = 160 * 1024;
+
     private const string ExpectedString = "Expected a valid Unicode string, or null.";
 
     /// <summary>For each field name, a function that applies the field's value to a settings change.</summary>
@@ -87,7 +90,7 @@ internal sealed record PutBody(
             return (SettingsChange.None, Problem.Invalid("id", error));
         }
 
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Fields);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, MaxBytes, Fields);
         return problem is null ? Read(body) : (SettingsChange.None, problem);
     }
 

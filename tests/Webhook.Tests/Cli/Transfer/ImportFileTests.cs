@@ -113,6 +113,26 @@ public sealed class ImportFileTests
         Assert.Contains("quotes", Assert.Single(SubscriptionCsv.Read(text, ignoreUnknown: true).Errors).Text, StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("2.0", "2")]
+    [InlineData("\"2\"", "2")]
+    [InlineData("\" 2.0\"", "2")]
+    [InlineData("2.5", "2.5")]
+    [InlineData("\"two\"", "\"two\"")]
+    public void JSON_may_write_a_whole_number_with_decimals_or_as_text(string written, string read)
+    {
+        var file = ImportFile.Parse(Encoding.UTF8.GetBytes($$"""[{"id":"a","max_in_flight":{{written}}}]"""));
+        Assert.Equal(read, Assert.Single(file.Rows).Fields["max_in_flight"]!.ToJsonString());
+    }
+
+    [Fact]
+    public void An_exported_value_that_resembles_damage_is_imported()
+    {
+        using var csv = new StringWriter();
+        SubscriptionCsv.Write([JsonSerializer.SerializeToElement(new { id = "a", transformation = "[none]" })], csv);
+        Assert.Equal("[none]", (string?)Assert.Single(SubscriptionCsv.Read(csv.ToString()).Rows).Fields["transformation"]);
+    }
+
+    [Theory]
     [InlineData("0012", 1)]
     [InlineData("null", 1)]
     [InlineData("mar-12", 1)]

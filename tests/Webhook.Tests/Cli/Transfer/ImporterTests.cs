@@ -174,6 +174,73 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     }
 
     [Fact]
+    public async Task An_exported_value_that_is_no_longer_valid_is_skipped_with_a_warning_and_a_PUT_still_rejects_it()
+    {
+        var expired = TestCertificate.Create("Expired", days: -1);
+        var vault = _node.Services.GetRequiredService<SecretVault>();
+        var valid = SettingsChange.None with { CallbackUrl = Url, MaxInFlight = 2 };
+        await StoreUncheckedAsync("old-client", valid with { ClientCertificate = expired.Pem, ClientKey = vault.Encrypt(new Secret(expired.Key)) });
+        await StoreUncheckedAsync("old-ca", valid with { TrustedCa = expired.Pem });
+        await StoreUncheckedAsync("old-value", valid with { Headers = HeaderCollection.None.With("A", vault.Encrypt(new Secret("a\u200bb"))).With("B", vault.Encrypt(new Secret("b"))) });
+        await StoreUncheckedAsync("old-expression", valid with { Transformation = "abs(user)" });
+        string[] ids = ["old-client", "old-ca", "old-value", "old-expression"];
+        var json = await ExportAsync(ids);
+        foreach (var id in ids)
+        {
+            await PutAsync(id, new { max_in_flight = 1, client_certificate = "", trusted_ca = "", headers = "", transformation = "" });
+        }
+
+        var plans = await ImportAsync(json);
+
+        Assert.Equal(["client_certificate", "trusted_ca", "headers.A", "transformation"], plans.Select(plan => Assert.Single(plan.Skipped)));
+        Assert.All(plans.Take(2), plan => Assert.Contains("expired", plan.Warning, StringComparison.Ordinal));
+        var restored = await Task.WhenAll(ids.Select(ReadAsync));
+        Assert.All(restored, stored => Assert.True(stored.Settings is { MaxInFlight: 2, Tls: null, Transformation: null }));
+        Assert.Equal("B", $"{restored[2].Settings.Headers}");
+        Assert.Equal([Phase.Idle, Phase.Idle, Phase.Idle, Phase.Paused], restored.Select(stored => stored.Phase));
+        var put = await _node.CallAsync(HttpMethod.Put, "/v1/subscriptions/old-ca", JsonSerializer.Serialize(new { trusted_ca = expired.Pem }));
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, put.Status);
+    }
+
+    [Fact]
+    public async Task A_subscription_whose_exported_URL_is_no_longer_valid_is_paused_or_not_created()
+    {
+        await PutAsync("old-url", new { callback_url = Url });
+        var plans = await ImportAsync($"id,callback_url,paused,secret_set\nold-url,{Url}#new,false,false\nold-url-new,{Url}#new,false,false");
+        Assert.Equal([ImportStep.Pause], plans[0].Steps);
+        Assert.Empty(plans[1].Steps);
+        Assert.Contains("not created", plans[1].Warning, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("callback_url", "example.com")]
+    [InlineData("max_in_flight", "many")]
+    [InlineData("contact_email", "Ann")]
+    [InlineData("trusted_ca", "ca.pem")]
+    [InlineData("secret", "hunter2")]
+    public async Task A_mistake_in_an_edited_export_still_stops_the_import(string column, string cell)
+    {
+        var error = await Assert.ThrowsAsync<ApiException>(() => PlanAsync($"id,secret_set,{column}\nedited,false,{cell}"));
+        Assert.Contains($": {column}: ", Assert.Single(error.FieldErrors), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Settings_at_their_limits_fit_into_one_import()
+    {
+        var value = new string('x', 4_096);
+        await PutAsync("large", new { callback_url = Url, authorization = value, transformation = $"{{a: '{value[10..]}'}}", filter = $"user.id != '{value[20..]}'" });
+        for (var i = 0; i < SettingsRules.MaxHeaders; i++)
+        {
+            await PutAsync("large", new { headers = new Dictionary<string, string> { [$"H{i}"] = value } });
+        }
+
+        var json = await ExportAsync("large");
+        await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/large");
+        await ImportAsync(json);
+        Assert.Equal(SettingsRules.MaxHeaders, (await ReadAsync("large")).Settings.Headers?.Count);
+    }
+
+    [Fact]
     public async Task A_CSV_export_rejects_secrets()
     {
         var error = await Assert.ThrowsAsync<ApiException>(() => ExportCommand.WriteAsync(_api, _throttle, Stream.Null, isJson: false, withSecrets: true));
@@ -220,6 +287,10 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
 
     private Task<JsonElement> PutAsync(string id, object settings) =>
         _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+
+    /// <summary>Bypasses the node's checks, as if the settings had been saved while they were valid.</summary>
+    private async Task StoreUncheckedAsync(string id, SettingsChange change) =>
+        Assert.Null((await _node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new PutSubscription(id, change, null), default)).Rejection);
 
     /// <summary>The stored settings, with their secrets decrypted.</summary>
     private async Task<StoredSettings> ReadAsync(string id)

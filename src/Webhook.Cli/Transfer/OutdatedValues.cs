@@ -1,0 +1,82 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Webhook.Domain;
+
+namespace Webhook.Cli.Transfer;
+
+/// <summary>
+/// Removes values from a row that were valid when they were saved, but that the node now rejects: a certificate has expired,
+/// plain HTTP has been turned off, or a rule has become stricter. One such value must not stop a restore.
+/// </summary>
+internal static class OutdatedValues
+{
+    /// <summary>Without one of these, events could go to the wrong endpoint, or reveal data that should be left out.</summary>
+    private static readonly string[] PauseIfSkipped = ["callback_url", "transformation", "filter"];
+
+    /// <summary>Returns the row without the rejected value; null if the value is a mistake that the user must fix.</summary>
+    public static ImportRow? Skip(ImportRow row, ApiProblem problem)
+    {
+        if (problem is not { Kind: ApiProblem.Invalid, Field: { } field })
+        {
+            return null;
+        }
+
+        var fields = row.Fields.DeepClone().AsObject();
+        var secret = field == "headers" ? $"headers.{problem.Detail.Split(':')[0]}" : field;
+        if (ImportSecrets.From(fields).GetValueOrDefault(secret) is not null)
+        {
+            // The import then lists it like a secret that cannot be decrypted.
+            fields[ImportSecrets.Field]![secret] = null;
+            return WithWarning(secret);
+        }
+
+        if (!MayHaveBeenValid(fields, field))
+        {
+            return null;
+        }
+
+        var setting = field.Split('.')[0];
+        fields.Remove(setting);
+        if (setting == TlsSettingsRules.CertificateField)
+        {
+            fields.Remove(TlsSettingsRules.KeyField);
+        }
+
+        return WithWarning(setting);
+
+        ImportRow WithWarning(string name) => row with
+        {
+            Fields = fields,
+            Skipped = [.. row.Skipped, new SkippedValue(name, problem.Detail, PauseIfSkipped.Contains(name))],
+        };
+    }
+
+    private static bool MayHaveBeenValid(JsonObject row, string field)
+    {
+        var path = field.Split('.', 2);
+        var value = path.Length == 1 ? row[field] : (row[path[0]] as JsonObject)?[path[1]];
+        if (value?.GetValueKind() != JsonValueKind.String)
+        {
+            return false;
+        }
+
+        var text = value.GetValue<string>();
+        // Only an export has this flag.
+        var isExported = row.ContainsKey("secret_set");
+        return field switch
+        {
+            TlsSettingsRules.CertificateField or TlsSettingsRules.TrustedCaField =>
+                CertificateView.OfEach(text)?.Any(found => isExported || found.ExpiresAt <= DateTimeOffset.UtcNow) == true,
+            "callback_url" or "oauth.token_url" =>
+                isExported && Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https",
+            "contact_email" => isExported && text.Contains('@', StringComparison.Ordinal),
+            _ => isExported && SubscriptionCsv.IsExportedText(field),
+        };
+    }
+}
+
+/// <summary>A value that an import leaves out.</summary>
+/// <param name="Field">The value's field.</param>
+/// <param name="Reason">Why the node rejects the value.</param>
+/// <param name="NeedsPause">Whether the subscription must not deliver without the value.</param>
+internal sealed record SkippedValue(string Field, string Reason, bool NeedsPause);

@@ -149,7 +149,8 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         try
         {
             using var own = _isolated.Rent(request.SubscriptionId, tls);
-            using var anonymous = request.OmitsClientCertificate ? _createClient(new(null, null, tls.TrustedCa)) : null;
+            // Without its key, the certificate is not presented. The endpoint may still renegotiate to ask for it.
+            using var anonymous = request.OmitsClientCertificate ? _createClient(tls with { ClientKey = null }) : null;
             return await ExchangeAsync(request, anonymous ?? own.Client, own.Client, cancellation);
         }
         catch (CryptographicException)
@@ -309,7 +310,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                     // A failed handshake is how an endpoint refuses a check's request without the certificate.
                     Reached = request.OmitsClientCertificate
                         ? exchange.IsSent || e.InnerException is TlsException { IsCertificateError: false }
-                        : exchange.IsSent && EndpointTls.DescribeAlert(e, request.HasClientCertificate) is null,
+                        : exchange.IsSent && EndpointTls.DescribeLateFailure(e, request.HasClientCertificate) is null,
                     Transcript = exchange.Sent is { } sent
                         ? new HttpTranscript(TranscriptWriter.RequestOf(sent.ToArray()), null)
                         : null,

@@ -110,12 +110,12 @@ internal sealed class EndpointTls
         Stream stream, string host, TlsCredentials? credentials, bool useBrowserSuites, CancellationToken cancellation)
     {
         string? certificateError = null;
-        var (wantsCertificate, isForAnotherHost) = (false, false);
+        var wantsCertificate = false;
+        var isForAnotherHost = false;
         var options = new SslClientAuthenticationOptions
         {
             TargetHost = host,
-            // Allow only one handshake per connection.
-            AllowRenegotiation = false,
+            AllowRenegotiation = credentials?.AllowsRenegotiation == true,
             // .NET's session cache is shared by the whole process, and does not tell trusted CAs apart.
             AllowTlsResume = credentials is null,
             ClientCertificateContext = credentials?.Client,
@@ -205,11 +205,32 @@ internal sealed class EndpointTls
         });
 
     /// <summary>
-    /// Describes the TLS alert that closed the connection, or returns null if there was none. With TLS 1.3, an alert can arrive
-    /// after the handshake.
+    /// Describes a TLS failure after the first handshake, or returns null if there was none. A server can renegotiate with
+    /// TLS 1.2, and refuse the client certificate late with TLS 1.3.
     /// </summary>
-    public static string? DescribeAlert(Exception failure, bool hasCertificate) =>
-        AlertOf(failure) is { } alert ? DescribeHandshakeError(failure, alert is 42 or 116, hasCertificate) : null;
+    public static string? DescribeLateFailure(Exception failure, bool hasCertificate)
+    {
+        if (AlertOf(failure) is { } alert)
+        {
+            var wantsCertificate = alert is 42 or 116;
+            return DescribeHandshakeError(failure, wantsCertificate, hasCertificate);
+        }
+
+        return failure.GetBaseException() switch
+        {
+            // .NET has no error code for this case.
+            IOException e when e.Message.Contains(
+                nameof(SslClientAuthenticationOptions.AllowRenegotiation), StringComparison.Ordinal) =>
+                "TLS handshake failed: the endpoint asked to renegotiate, "
+                + (hasCertificate
+                    ? "which nodes on Windows do not support. Configure it to ask for the certificate in the first handshake."
+                    : "probably because it requires a client certificate. Add one in the settings."),
+            AuthenticationException =>
+                "TLS handshake failed: the endpoint switched to an untrusted or invalid certificate while renegotiating. "
+                + "Configure the server to keep its certificate.",
+            _ => null,
+        };
+    }
 
     private static string DescribeHandshakeError(Exception failure, bool wantsCertificate, bool hasCertificate) =>
         "TLS handshake failed: " + AlertOf(failure) switch

@@ -29,6 +29,12 @@ internal sealed class TlsCredentials : IDisposable
     /// <summary>The client certificate with its key and issuers; null if there is none.</summary>
     public SslStreamCertificateContext? Client { get; }
 
+    /// <summary>
+    /// Whether a server may ask for the client certificate in a second handshake, as IIS does. On Windows, .NET would not
+    /// validate the server's certificate in that handshake.
+    /// </summary>
+    public bool AllowsRenegotiation => _chain.Count > 0 && !OperatingSystem.IsWindows();
+
     public bool HasTrustedCa => _trusted.Count > 0;
 
     /// <summary>Returns a copy of <paramref name="policy"/> that trusts the subscription's CAs instead of the node's.</summary>

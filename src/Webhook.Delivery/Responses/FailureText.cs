@@ -48,7 +48,7 @@ internal static class FailureText
 
         // With TLS 1.3, some servers refuse a certificate by closing the connection after the handshake, without an alert.
         var hint = hasClientCertificate ? " If this happens every time, check that it accepts the client certificate." : "";
-        return EndpointTls.DescribeAlert(failure, hasClientCertificate)
+        return EndpointTls.DescribeLateFailure(failure, hasClientCertificate)
             ?? (isSent
                 ? $"{text} {MayHaveReceived}{hint}"
                 : $"Connection failed ({failure.GetBaseException().GetType().Name}).");

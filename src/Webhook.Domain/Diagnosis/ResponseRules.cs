@@ -84,8 +84,9 @@ public static partial class ResponseRules
                 "plain HTTP request was sent to HTTPS port", "speaking plain HTTP to an SSL-enabled server port",
                 "HTTP request to an HTTPS server"),
             ErrorKind.WrongUrl, "This port accepts only HTTPS. Start the URL with https://."),
-        (a => a.Contains("No required SSL certificate was sent"), ErrorKind.EndpointSetup,
-            "The endpoint requires a client certificate. Add one in the settings."),
+        // Returned by nginx, and by Apache with TLS 1.3.
+        (a => a.Contains("No required SSL certificate was sent", "Cannot perform Post-Handshake Authentication"),
+            ErrorKind.EndpointSetup, "The endpoint requires a client certificate. Add one in the settings."),
         // Returned by nginx and Azure Application Gateway, which complete the handshake first.
         (a => a.Status == 495 || a.Contains("The SSL certificate error"), ErrorKind.EndpointSetup,
             "The endpoint refused the client certificate. Check that the certificate has not expired, that it includes any "

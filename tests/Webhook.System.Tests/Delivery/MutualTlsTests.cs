@@ -1,9 +1,11 @@
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
 using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Tests.Delivery;
 
-/// <summary>Subscriptions with and without their own certificates, on one nginx host that offers session resumption.</summary>
+/// <summary>Subscriptions with and without their own certificates, on nginx with session resumption and on Apache with renegotiation.</summary>
 public sealed class MutualTlsTests : IDisposable
 {
     private static readonly TestCertificate Root = TestCertificate.Create("Root", isCa: true);
@@ -104,6 +106,57 @@ public sealed class MutualTlsTests : IDisposable
         Assert.Empty(downloads.Requests);
     }
 
+    [Theory]
+    [InlineData("TLSv1.2")]
+    [InlineData("TLSv1.3")]
+    public async Task Endpoint_may_ask_for_the_certificate_after_it_has_seen_the_path(string protocol)
+    {
+        await using var apache = await StartApacheAsync(protocol, "<Location /required>\nSSLVerifyClient require\n</Location>");
+        var url = UrlOf(apache, "required");
+        for (var i = 0; i < 2; i++)
+        {
+            var result = await PostAsync("ann", Ann, url);
+            Assert.True(result.Outcome == Outcome.Delivered, result.Error + apache.Log);
+        }
+
+        Assert.Contains("requires a client certificate", (await PostAsync("anonymous", TrustOnly, url)).Error, StringComparison.Ordinal);
+        Assert.Contains("client certificate", (await PostAsync("foreign", WithCertificate(TestCertificate.Create("Stranger")), url)).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_request_without_the_certificate_shows_whether_a_renegotiating_endpoint_requires_it()
+    {
+        await using var apache = await StartApacheAsync(
+            "TLSv1.2", "<Location /required>\nSSLVerifyClient require\n</Location>\n<Location /optional>\nSSLVerifyClient optional\n</Location>");
+        Assert.Equal(Outcome.Failed, await OutcomeAsync("required"));
+        Assert.Equal(Outcome.Delivered, await OutcomeAsync("optional"));
+
+        async Task<Outcome> OutcomeAsync(string path) =>
+            (await _poster.PostAsync(Request("ann", Ann, UrlOf(apache, path)) with { OmitsClientCertificate = true }, CancellationToken.None)).Outcome;
+    }
+
+    [Fact]
+    public async Task Renegotiation_cannot_switch_to_an_untrusted_certificate()
+    {
+        using var key = RSA.Create(2048);
+        var request = new CertificateRequest("CN=127.0.0.1", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        using var second = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var secondPem = $"{second.ExportCertificatePem()}\n";
+        // The path needs a cipher suite for which the server has only the second certificate.
+        await using var apache = await StartApacheAsync("TLSv1.2", $"""
+            SSLCertificateFile {Save("second.pem", secondPem + key.ExportPkcs8PrivateKeyPem())}
+            SSLCipherSuite ECDHE-ECDSA-AES128-GCM-SHA256
+            <Location /switch>
+            SSLCipherSuite ECDHE-RSA-AES128-GCM-SHA256
+            </Location>
+            """);
+
+        var url = UrlOf(apache, "switch");
+        Assert.Contains("switched to an untrusted", (await PostAsync("ann", Ann, url)).Error, StringComparison.Ordinal);
+        Assert.Equal(Outcome.Delivered, (await PostAsync("ann", Ann, UrlOf(apache))).Outcome);
+        Assert.Equal(Outcome.Delivered, (await PostAsync("both", Ann with { TrustedCa = Root.Pem + secondPem }, url)).Outcome);
+    }
+
     private static TlsSettings WithCertificate(TestCertificate client, string issuers = "") =>
         new(client.Pem + issuers, TestVault.Shared.Encrypt(new Secret(client.Key)), Root.Pem);
 
@@ -117,10 +170,28 @@ public sealed class MutualTlsTests : IDisposable
 
     private Task<PostResult> PostAsync(string id, TlsSettings? tls, Uri url) => _poster.PostAsync(Request(id, tls, url), CancellationToken.None);
 
+    private string Save(string name, string text)
+    {
+        var path = Path.Combine(_folder.Path, name);
+        File.WriteAllText(path, text);
+        return path;
+    }
+
+    private Task<ProxyServer> StartApacheAsync(string protocol, string directives)
+    {
+        var server = TestCertificate.Create("server", Root);
+        return ProxyServer.StartApacheAsync($"""
+            SSLProtocol {protocol}
+            SSLCertificateFile {Save("server.pem", server.Pem + server.Key)}
+            SSLCACertificateFile {Save("roots.pem", Root.Pem)}
+            SSLVerifyDepth 2
+            {directives}
+            """);
+    }
+
     private async Task<ProxyServer> StartAsync(string protocol)
     {
-        var roots = Path.Combine(_folder.Path, "roots.pem");
-        await File.WriteAllTextAsync(roots, Root.Pem);
+        var roots = Save("roots.pem", Root.Pem);
         using var certificate = TestCertificate.Create("server", Root).Load();
         const string identity = "return 200 '$ssl_client_s_dn $ssl_protocol resumed=$ssl_session_reused connection=$connection';";
         return await ProxyServer.StartReverseAsync(

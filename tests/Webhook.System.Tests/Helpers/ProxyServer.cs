@@ -67,6 +67,26 @@ internal sealed class ProxyServer : IAsyncDisposable
         },
         file => ["-e", "stderr", "-c", file]);
 
+    /// <summary>Starts Apache with TLS. Unlike nginx, it can renegotiate. Every path returns 200, unless <paramref name="directives"/> prevent it.</summary>
+    public static Task<ProxyServer> StartApacheAsync(string directives) => StartAsync(
+        "apache2",
+        (folder, port) => $"""
+            LoadModule mpm_event_module /usr/lib/apache2/modules/mod_mpm_event.so
+            LoadModule authz_core_module /usr/lib/apache2/modules/mod_authz_core.so
+            LoadModule alias_module /usr/lib/apache2/modules/mod_alias.so
+            LoadModule ssl_module /usr/lib/apache2/modules/mod_ssl.so
+            ServerName 127.0.0.1
+            Listen 127.0.0.1:{port}
+            DefaultRuntimeDir {folder}
+            PidFile {folder}/pid
+            ErrorLog {LogIn(folder)}
+            AliasMatch .* /dev/null
+            SSLEngine on
+            {directives}
+
+            """,
+        file => ["-X", "-f", file]);
+
     public async ValueTask DisposeAsync()
     {
         // Tinyproxy does not always exit on SIGTERM. nginx has worker processes.

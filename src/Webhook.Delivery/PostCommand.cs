@@ -66,30 +66,41 @@ internal sealed class PostCommand
         }
     }
 
+    public bool HasClientCertificate { get; init; }
+
+    public bool HasTrustedCa { get; init; }
+
     /// <summary>The command for a POSIX shell. Globbing and path normalization are off, so the URL is sent unchanged.</summary>
     public string Curl => string.Join(
         " \\\n  ",
         [
             $"curl -X POST -i -g --path-as-is {Quote(_url)}",
             "--http1.1",
+            .. OnlyIf(HasClientCertificate, "--cert '<your certificate file>' --key '<your key file>'"),
+            .. OnlyIf(HasTrustedCa, "--cacert '<your CA file>'"),
             $"-H {Quote($"Content-Type: {_contentType}")}",
             $"-H {Quote($"User-Agent: {WebhookHttpClient.UserAgent}")}",
             .. _headers.Select(header => $"-H {Quote($"{header.Name}: {header.Value}")}"),
             $"--data-binary {Quote(_body)}",
         ]);
 
-    /// <summary>The command for PowerShell, including Windows PowerShell.</summary>
+    /// <summary>The command for PowerShell, including Windows PowerShell. It has no option for a trusted CA.</summary>
     public string PowerShell => string.Join(
         " `\n  ",
-        $"Invoke-WebRequest -UseBasicParsing -Method Post -MaximumRedirection 0 -Uri {QuoteForPowerShell(_url)}",
-        $"-ContentType {QuoteForPowerShell(_contentType)}",
-        $"-UserAgent {QuoteForPowerShell(WebhookHttpClient.UserAgent)}",
-        $"-Headers @{{ {string.Join(
-            "; ", _headers.Select(h => $"{QuoteForPowerShell(h.Name)} = {QuoteForPowerShell(h.Value)}"))} }}",
-        // Pass a non-ASCII body as bytes, or PowerShell would choose its own encoding.
-        Ascii.IsValid(_body)
-            ? $"-Body {QuoteForPowerShell(_body)}"
-            : $"-Body ([Text.Encoding]::UTF8.GetBytes({QuoteForPowerShell(_body)}))");
+        [
+            $"Invoke-WebRequest -UseBasicParsing -Method Post -MaximumRedirection 0 -Uri {QuoteForPowerShell(_url)}",
+            .. OnlyIf(HasClientCertificate, "-Certificate (Get-PfxCertificate '<your .pfx file>')"),
+            $"-ContentType {QuoteForPowerShell(_contentType)}",
+            $"-UserAgent {QuoteForPowerShell(WebhookHttpClient.UserAgent)}",
+            $"-Headers @{{ {string.Join(
+                "; ", _headers.Select(h => $"{QuoteForPowerShell(h.Name)} = {QuoteForPowerShell(h.Value)}"))} }}",
+            // Pass a non-ASCII body as bytes, or PowerShell would choose its own encoding.
+            Ascii.IsValid(_body)
+                ? $"-Body {QuoteForPowerShell(_body)}"
+                : $"-Body ([Text.Encoding]::UTF8.GetBytes({QuoteForPowerShell(_body)}))",
+        ]);
+
+    private static string[] OnlyIf(bool applies, string option) => applies ? [option] : [];
 
     private static string Quote(string text) => $"'{text.Replace("'", "'\\''", StringComparison.Ordinal)}'";
 

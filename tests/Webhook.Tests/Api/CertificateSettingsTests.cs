@@ -26,6 +26,11 @@ public sealed class CertificateSettingsTests
         Assert.Contains("expires on", shown, StringComparison.Ordinal);
         await RunAsync("test", "a");
 
+        await node.SendAsync("a", "event-1");
+        var sent = await node.GetAsync("/v1/subscriptions/a/events/event-1");
+        Assert.Matches("(?s)--cert '<.*--key '<.*--cacert '<", sent.GetProperty("curl").GetString());
+        Assert.Contains("-Certificate", sent.GetProperty("powershell").GetString(), StringComparison.Ordinal);
+
         // Separate files, with a chain whose root comes first.
         var (certificate, key) = (Path.Combine(folder.Path, "client.crt"), Path.Combine(folder.Path, "client.key"));
         await File.WriteAllTextAsync(certificate, client.Pem);
@@ -47,6 +52,7 @@ public sealed class CertificateSettingsTests
         await RunAsync("test", "a");
 
         await RunAsync("set", "a", "--client-certificate", "", "--trusted-ca", "");
+        Assert.DoesNotMatch("--cert|--cacert|-Certificate", $"{await node.GetAsync("/v1/subscriptions/a/events/event-1")}");
         Assert.Contains("is not trusted", $"{await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/a/test")}", StringComparison.Ordinal);
         Assert.Contains("client_key", await ImportAsync(json), StringComparison.Ordinal);
         Assert.False((await node.GetAsync("/v1/subscriptions/a")).TryGetProperty("client_certificate", out _));

@@ -79,9 +79,15 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             return reply.Rejection;
         }
 
+        var subscription = await client.AskAsync(new GetSubscription(id), cancellation);
+        if (subscription.IsRejected)
+        {
+            return subscription.Rejection;
+        }
+
         var (view, payload, attempts, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
-        var (curl, powerShell) = BuildCommands(id, found, view.EventId, view.Number, json.GetRawText());
+        var (curl, powerShell) = BuildCommands(subscription.Value, found, view.EventId, view.Number, json.GetRawText());
         return new EventDetail(
             view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json, attempts,
             curl)
@@ -176,12 +182,12 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
 
     /// <summary>Builds commands that reproduce the POST, or a shell comment if the transformation fails.</summary>
     private (string Curl, string PowerShell) BuildCommands(
-        string id, EventFound found, string eventId, long number, string payload)
+        SubscriptionView subscription, EventFound found, string eventId, long number, string payload)
     {
         if (found.Transformation is { } expression)
         {
             var transformed = PayloadTransformer.Transform(
-                expression, Encoding.UTF8.GetBytes(payload), eventId, isTest: false, id);
+                expression, Encoding.UTF8.GetBytes(payload), eventId, isTest: false, subscription.Id);
             if (transformed.Error is { } error)
             {
                 var comment = $"# The transformation failed, so there is nothing to send. {error.ReplaceLineEndings(" ")}";
@@ -199,7 +205,11 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             eventId,
             (number, found.CompleteUntil),
             payload,
-            clock.GetUtcNow());
+            clock.GetUtcNow())
+        {
+            HasClientCertificate = subscription.ClientCertificate is not null,
+            HasTrustedCa = subscription.TrustedCa is not null,
+        };
         return (command.Curl, command.PowerShell);
     }
 

@@ -55,9 +55,13 @@ public sealed class SettingsWriter(
         }
 
         var current = reply.Value is { Phase: not Phase.Cancelled } active ? active : null;
-        var tokenUrl = change.OAuth.IsGiven ? change.OAuth.Value?.TokenUrl.Or(current?.OAuth?.TokenUrl)
-            : change.Authorization.Value is null ? current?.OAuth?.TokenUrl
-            : null;
+        var tokenUrl = change switch
+        {
+            { OAuth.IsGiven: true } => change.OAuth.Value?.TokenUrl.Or(current?.OAuth?.TokenUrl),
+            // Setting the header removes OAuth.
+            { Authorization.Value: not null } => null,
+            _ => current?.OAuth?.TokenUrl,
+        };
         var (warning, kind) = GetWarning(change, change.CallbackUrl.Or(current?.CallbackUrl), tokenUrl);
         return new SettingsDryRun(warning, imported.Value.Undecryptable) { ErrorKind = kind };
     }
@@ -166,6 +170,7 @@ public sealed class SettingsWriter(
             .. TlsSettingsRules.ExpiryWarnings(
                 CertificateView.OfChain(change.ClientCertificate.Value), CertificateView.OfEach(change.TrustedCa.Value),
                 clock.GetUtcNow()),
+            .. TlsSettingsRules.MissingRootWarnings(change.TrustedCa.Value),
             .. ExpressionChecks.GetWarnings(change),
         ];
         return (string.Join(' ', warnings.OfType<string>()) is { Length: > 0 } warning ? warning : null, kind);

@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Formats.Asn1;
 using System.Security.Cryptography;
+using System.Security.Cryptography.Pkcs;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 
@@ -12,37 +13,62 @@ internal static class PrivateKeys
     /// <summary>Bounds the CPU time that decrypting an uploaded file can take. OWASP recommends this many iterations.</summary>
     public const int MaxIterations = 600_000;
 
-    public const string Unsupported = "The private key is damaged or has an unsupported type. Use an RSA or ECDSA key.";
+    private const string UnsupportedEncryption =
+        "The private key's encryption is not supported. Export it again with default settings, or unencrypted.";
 
     private const int MaxParameterDepth = 6;
     private const int SaltBytes = 8;
 
-    /// <summary>Reads PKCS #8, PKCS #1 or SEC 1. Returns null for anything else.</summary>
-    public static string? Read(byte[] der) =>
-        Import(RSA.Create, key => key.ImportPkcs8PrivateKey(der, out _))
-        ?? Import(ECDsa.Create, key => key.ImportPkcs8PrivateKey(der, out _))
-        ?? Import(RSA.Create, key => key.ImportRSAPrivateKey(der, out _))
-        ?? Import(ECDsa.Create, key => key.ImportECPrivateKey(der, out _));
+    /// <summary>Reads PKCS #8, PKCS #1 or SEC 1.</summary>
+    /// <exception cref="FormatException">The key is damaged or has an unsupported type.</exception>
+    public static string Read(byte[] der) => TryRead(der) ?? throw Unsupported(UnsupportedType(AlgorithmOf(der)));
 
-    /// <summary>Reads the key of a certificate from a PKCS #12 file. Returns null for an unsupported type.</summary>
-    public static string? Read(X509Certificate2 certificate)
+    /// <summary>Reads the key of a certificate from a PKCS #12 file.</summary>
+    /// <exception cref="FormatException">The key has an unsupported type.</exception>
+    public static string Read(X509Certificate2 certificate)
     {
         // Windows exports such a key only in encrypted form.
         const string password = "export";
         using var key = (AsymmetricAlgorithm?)certificate.GetRSAPrivateKey() ?? certificate.GetECDsaPrivateKey();
         var encryption = new PbeParameters(PbeEncryptionAlgorithm.Aes128Cbc, HashAlgorithmName.SHA256, iterationCount: 1);
-        return key is null ? null : Decrypt(key.ExportEncryptedPkcs8PrivateKey(password, encryption), password);
+        return key is null
+            ? throw Unsupported(UnsupportedType(certificate.GetKeyAlgorithm()))
+            : Decrypt(key.ExportEncryptedPkcs8PrivateKey(password, encryption), password)!;
     }
+
+    /// <summary>Names a key algorithm that cannot be used for a client certificate; null for any other OID.</summary>
+    public static string? UnsupportedType(string? oid) => oid switch
+    {
+        "1.2.840.10040.4.1" => "DSA",
+        "1.2.840.113549.1.1.10" => "RSA-PSS",
+        "1.3.101.110" => "X25519",
+        "1.3.101.111" => "X448",
+        "1.3.101.112" => "Ed25519",
+        "1.3.101.113" => "Ed448",
+        "2.16.840.1.101.3.4.3.17" or "2.16.840.1.101.3.4.3.18" or "2.16.840.1.101.3.4.3.19" => "ML-DSA",
+        _ => null,
+    };
+
+    public static FormatException Unsupported(string? type) => new(
+        type is null
+            ? "The private key is damaged or has an unsupported type. Use an RSA or ECDSA key."
+            : $"The private key's type, {type}, is not supported. Use a certificate with an RSA or ECDSA key.");
 
     /// <summary>Reads encrypted PKCS #8. Returns null if the password is wrong.</summary>
     /// <exception cref="AsnContentException">The key is malformed.</exception>
-    /// <exception cref="FormatException">Decrypting the key would take too long.</exception>
-    public static string? Decrypt(byte[] der, string password) =>
-        IsTooSlow(new AsnReader(der, AsnEncodingRules.BER).ReadSequence().ReadSequence(), MaxParameterDepth)
-            ? throw new FormatException(
-                $"The private key is encrypted with over {MaxIterations} iterations. Export it again with default settings.")
-            : Import(RSA.Create, key => key.ImportEncryptedPkcs8PrivateKey(password, der, out _))
-                ?? Import(ECDsa.Create, key => key.ImportEncryptedPkcs8PrivateKey(password, der, out _));
+    /// <exception cref="FormatException">The key's type or encryption is unsupported.</exception>
+    public static string? Decrypt(byte[] der, string password)
+    {
+        CheckEncryption(new AsnReader(der, AsnEncodingRules.BER).ReadSequence().ReadSequence(), MaxParameterDepth);
+        try
+        {
+            return Read(Pkcs8PrivateKeyInfo.DecryptAndDecode(password, der, out _).Encode());
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>
     /// Reads OpenSSL's traditional encryption, whose <c>DEK-Info</c> header names the cipher and the initialization vector. .NET
@@ -58,7 +84,7 @@ internal static class PrivateKeys
             ("AES-128-CBC", 16) => 16,
             ("AES-192-CBC", 16) or ("DES-EDE3-CBC", 8) => 24,
             ("AES-256-CBC", 16) => 32,
-            _ => throw new FormatException("The private key's encryption is not supported. Encrypt it with AES, or not at all."),
+            _ => throw new FormatException(UnsupportedEncryption),
         };
 
         // OpenSSL's EVP_BytesToKey, with MD5 and one iteration.
@@ -69,7 +95,7 @@ internal static class PrivateKeys
         try
         {
             algorithm.Key = derived[..keyBytes];
-            return Read(algorithm.DecryptCbc(encrypted, iv));
+            return TryRead(algorithm.DecryptCbc(encrypted, iv));
         }
         catch (CryptographicException)
         {
@@ -91,6 +117,24 @@ internal static class PrivateKeys
         }
     }
 
+    private static string? TryRead(byte[] der) =>
+        Import(RSA.Create, key => key.ImportPkcs8PrivateKey(der, out _))
+        ?? Import(ECDsa.Create, key => key.ImportPkcs8PrivateKey(der, out _))
+        ?? Import(RSA.Create, key => key.ImportRSAPrivateKey(der, out _))
+        ?? Import(ECDsa.Create, key => key.ImportECPrivateKey(der, out _));
+
+    private static string? AlgorithmOf(byte[] pkcs8)
+    {
+        try
+        {
+            return Pkcs8PrivateKeyInfo.Decode(pkcs8, out _).AlgorithmId.Value;
+        }
+        catch (CryptographicException)
+        {
+            return null;
+        }
+    }
+
     private static string? Import<T>(Func<T> create, Action<T> import)
         where T : AsymmetricAlgorithm
     {
@@ -106,28 +150,32 @@ internal static class PrivateKeys
         }
     }
 
-    /// <summary>In every password-based encryption scheme, the iteration count is the parameters' only large integer.</summary>
-    private static bool IsTooSlow(AsnReader parameters, int depth)
+    /// <summary>Rejects parameters that are too slow, or that would fail like a wrong password, such as scrypt.</summary>
+    private static void CheckEncryption(AsnReader parameters, int depth)
     {
         while (parameters.HasData)
         {
-            if (parameters.PeekTag() == Asn1Tag.Sequence)
+            var tag = parameters.PeekTag();
+            var value = new AsnReader(parameters.ReadEncodedValue(), AsnEncodingRules.BER);
+            if (tag == Asn1Tag.Sequence)
             {
-                if (depth == 0 || IsTooSlow(parameters.ReadSequence(), depth - 1))
-                {
-                    return true;
-                }
+                CheckEncryption(depth > 0 ? value.ReadSequence() : throw new AsnContentException(), depth - 1);
             }
-            else if (parameters.PeekTag() != Asn1Tag.Integer)
+            else if (tag == Asn1Tag.ObjectIdentifier && !IsSupportedEncryption(value.ReadObjectIdentifier()))
             {
-                parameters.ReadEncodedValue();
+                throw new FormatException(UnsupportedEncryption);
             }
-            else if (parameters.ReadInteger() > MaxIterations)
+            // In every supported scheme, the iteration count is the only large integer.
+            else if (tag == Asn1Tag.Integer && value.ReadInteger() > MaxIterations)
             {
-                return true;
+                throw new FormatException(
+                    $"The private key is encrypted with over {MaxIterations} iterations. Export it again with default settings.");
             }
         }
-
-        return false;
     }
+
+    /// <summary>Matches the algorithms of PKCS #5 and #12, AES and DES.</summary>
+    private static bool IsSupportedEncryption(string oid) =>
+        oid.StartsWith("1.2.840.113549.", StringComparison.Ordinal)
+        || oid.StartsWith("2.16.840.1.101.3.4.1.", StringComparison.Ordinal) || oid == "1.3.14.3.2.7";
 }

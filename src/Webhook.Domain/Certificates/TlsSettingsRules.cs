@@ -107,6 +107,22 @@ internal static class TlsSettingsRules
             $"{(certificate.ExpiresAt <= now ? "expired" : "expires")} on {FormatDate(certificate.ExpiresAt)}";
     }
 
+    /// <summary>Warns of each intermediate certificate in a normalized trusted CA that has no issuer there.</summary>
+    public static List<string> MissingRootWarnings(string? trustedCa)
+    {
+        using var certificates = CertificateList.FromPem(trustedCa ?? "");
+        // A cross-signed copy of a root needs no issuer.
+        var roots = certificates.Where(CertificateChain.IsSelfIssued).Select(root => root.GetPublicKeyString()).ToList();
+        return
+        [
+            .. certificates
+                .Where(c => !roots.Contains(c.GetPublicKeyString()) && CertificateChain.FindIssuer(c, certificates) is null)
+                .Select(CertificateView.From)
+                .Select(orphan => $"The trusted CA {orphan.Subject} has no effect, because its root is missing. Add the "
+                    + $"certificate of {orphan.Issuer} that signed it, and any CA above."),
+        ];
+    }
+
     public static string FormatDate(DateTimeOffset time) =>
         time.UtcDateTime.ToString("d MMMM yyyy", CultureInfo.InvariantCulture);
 
@@ -117,13 +133,24 @@ internal static class TlsSettingsRules
         SettingsChange change, CertificateFile given, TlsSettings? stored, DateTimeOffset now)
     {
         var isNew = given.Certificates.Length > 0;
-        var chain = isNew ? given.Certificates : change.ClientCertificate.IsGiven ? null : stored?.ClientCertificate;
-        var key = given.Key ?? (change.ClientKey.IsGiven ? null : stored?.ClientKey);
-        if (chain is null || key is null)
+        var keepsChain = !isNew && !change.ClientCertificate.IsGiven;
+        var keepsKey = given.Key is null && !change.ClientKey.IsGiven;
+        if (stored is null && (keepsChain || (isNew && keepsKey)))
         {
-            return stored is null && SetsHalfOfPair(change) && (isNew || !change.ClientCertificate.IsGiven) ? change
-                : chain is null ? Invalid(CertificateField, "The certificate is missing. Provide it along with its private key.")
-                : Invalid(KeyField, "The private key is missing. Provide it along with the certificate.");
+            // The other half is unknown, so the pair is checked later.
+            return change;
+        }
+
+        var chain = keepsChain ? stored?.ClientCertificate : given.Certificates;
+        if (string.IsNullOrEmpty(chain))
+        {
+            return Invalid(CertificateField, "The certificate is missing. Provide it along with its private key.");
+        }
+
+        var key = keepsKey ? stored?.ClientKey : given.Key;
+        if (key is null)
+        {
+            return Invalid(KeyField, "The private key is missing. Provide it along with the certificate.");
         }
 
         using var certificates = CertificateList.FromPem(Limited(chain));
@@ -132,52 +159,53 @@ internal static class TlsSettingsRules
         {
             return Invalid(
                 KeyField,
-                $"The {(given.Key is null ? "stored " : "")}private key does not match the certificate. Provide the key that the "
+                $"The {(keepsKey ? "stored " : "")}private key does not match the certificate. Provide the key that the "
                 + "certificate was requested with.");
         }
 
-        var ordered = ChainOf(leaf, certificates);
+        var ordered = CertificateChain.Build(leaf, certificates);
         return isNew && FindProblem(ordered, now) is { } problem
             ? Invalid(CertificateField, problem)
             : WithPair(change, CertificateList.ToPem(ordered), key with { Value = Limited(key.Value) });
     }
 
-    /// <summary>Orders a chain from the leaf upwards, and leaves out unrelated certificates.</summary>
-    private static List<X509Certificate2> ChainOf(X509Certificate2 leaf, CertificateList certificates)
-    {
-        List<X509Certificate2> chain = [leaf];
-        while (!IsSelfIssued(chain[^1])
-            && certificates.Where(c => c.Subject == chain[^1].Issuer && !chain.Contains(c)).MaxBy(c => c.NotAfter) is { } issuer)
-        {
-            chain.Add(issuer);
-        }
-
-        return chain;
-    }
-
     private static string? FindProblem(List<X509Certificate2> chain, DateTimeOffset now)
     {
         var leaf = chain[0];
+        if (leaf.NotAfter.ToUniversalTime() <= now)
+        {
+            return $"The certificate expired on {FormatDate(leaf.NotAfter.ToUniversalTime())}. Ask your CA for a new one.";
+        }
+
+        if (leaf.NotBefore.ToUniversalTime() > now + ToleratedSkew)
+        {
+            return $"The certificate is not valid until {TimeText.Utc(leaf.NotBefore.ToUniversalTime())}. "
+                + "Set it after that time.";
+        }
+
+        if (!AllowsClientAuthentication(leaf))
+        {
+            return "The certificate does not allow client authentication. Ask your CA for one with the extended key usage "
+                + "clientAuth and the key usage digitalSignature.";
+        }
+
         using var rsa = leaf.GetRSAPublicKey();
-        var allowsClients =
-            leaf.Extensions.OfType<X509EnhancedKeyUsageExtension>()
-                .All(usage => usage.EnhancedKeyUsages.Cast<Oid>().Any(oid => ClientUsages.Contains(oid.Value)))
-            && leaf.Extensions.OfType<X509KeyUsageExtension>()
-                .All(usage => usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature));
-        return leaf.NotAfter.ToUniversalTime() <= now
-                ? $"The certificate expired on {FormatDate(leaf.NotAfter.ToUniversalTime())}. Ask your CA for a new one."
-            : leaf.NotBefore.ToUniversalTime() > now + ToleratedSkew
-                ? $"The certificate is not valid until {TimeText.Utc(leaf.NotBefore.ToUniversalTime())}. Set it after that time."
-            : !allowsClients
-                ? "The certificate does not allow client authentication. Ask your CA for one with the extended key usage "
-                    + "clientAuth and the key usage digitalSignature."
-            : rsa?.KeySize < MinRsaBits
-                ? $"The certificate's RSA key has only {rsa.KeySize} bits. Use a key with at least {MinRsaBits} bits."
-            : chain.Exists(c => !IsSelfIssued(c) && WeakSignatures.Contains(c.SignatureAlgorithm.Value))
-                ? "The certificate or its issuer is signed with SHA-1 or MD5, which TLS no longer allows. Ask your CA for a "
-                    + "certificate that is signed with SHA-256."
+        if (rsa?.KeySize < MinRsaBits)
+        {
+            return $"The certificate's RSA key has only {rsa.KeySize} bits. Use a key with at least {MinRsaBits} bits.";
+        }
+
+        return chain.Exists(c => !CertificateChain.IsSelfIssued(c) && WeakSignatures.Contains(c.SignatureAlgorithm.Value))
+            ? "The certificate or its issuer is signed with SHA-1 or MD5, which TLS no longer allows. Ask your CA for a "
+                + "certificate that is signed with SHA-256."
             : null;
     }
+
+    private static bool AllowsClientAuthentication(X509Certificate2 certificate) =>
+        certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>()
+            .All(usage => usage.EnhancedKeyUsages.Cast<Oid>().Any(oid => ClientUsages.Contains(oid.Value)))
+        && certificate.Extensions.OfType<X509KeyUsageExtension>()
+            .All(usage => usage.KeyUsages.HasFlag(X509KeyUsageFlags.DigitalSignature));
 
     /// <summary>Keeps only the certificates, so a private key in the same file is never stored.</summary>
     private static string? NormalizeTrust(CertificateFile? file, DateTimeOffset now)
@@ -188,15 +216,22 @@ internal static class TlsSettingsRules
         }
 
         using var certificates = CertificateList.FromPem(Limited(file.Certificates));
-        return certificates.Where(IsSelfIssued).MaxBy(root => root.NotAfter)?.NotAfter.ToUniversalTime() switch
+        if (certificates.Count == 0)
         {
-            null when certificates is [.., var last] => throw new FormatException(
-                $"The root certificate is missing. Add the certificate of {CertificateView.From(last).Issuer} and any CA above."),
-            null => throw new FormatException("No certificate was found. Provide the CA's certificate, not its private key."),
-            { } expiry when expiry <= now => throw new FormatException(
-                $"The CA's certificate expired on {FormatDate(expiry)}. Provide its current certificate."),
-            _ => CertificateList.ToPem(certificates),
-        };
+            throw new FormatException("No certificate was found. Provide the CA's certificate, not its private key.");
+        }
+
+        if (certificates.Where(CertificateChain.IsSelfIssued).MaxBy(c => c.NotAfter) is not { } root)
+        {
+            var top = CertificateView.From(CertificateChain.Build(certificates[0], certificates)[^1]);
+            throw new FormatException($"The root certificate is missing. Add the certificate of {top.Issuer} and any CA above.");
+        }
+
+        var expiry = root.NotAfter.ToUniversalTime();
+        return expiry > now
+            ? CertificateList.ToPem(certificates)
+            : throw new FormatException(
+                $"The CA's certificate expired on {FormatDate(expiry)}. Provide its current certificate.");
     }
 
     private static string Limited(string pem) =>
@@ -204,8 +239,6 @@ internal static class TlsSettingsRules
             ? pem
             : throw new FormatException(
                 $"The PEM text has {pem.Length} characters; the limit is {MaxLength}. Remove the certificates that are unused.");
-
-    private static bool IsSelfIssued(X509Certificate2 certificate) => certificate.Subject == certificate.Issuer;
 
     private static SettingsChange WithPair(SettingsChange change, string? chain, Secret? key) =>
         change with { ClientCertificate = chain, ClientKey = key };

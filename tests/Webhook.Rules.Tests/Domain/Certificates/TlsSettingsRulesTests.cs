@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -65,6 +66,52 @@ public sealed class TlsSettingsRulesTests
         Assert.Contains("expired", Trust(TestCertificate.Create("Old", days: -1).Pem).Rejection!.Detail, StringComparison.Ordinal);
 
         static Result<SettingsChange> Trust(string text) => Normalize(SettingsChange.None with { TrustedCa = text });
+    }
+
+    [Fact]
+    public void The_chain_follows_signatures_when_a_CA_was_renewed_with_a_new_key()
+    {
+        var renewedRoot = TestCertificate.Create("Root", isCa: true, days: 900);
+        var renewedIssuer = TestCertificate.Create("Issuer", Root, isCa: true, days: 900);
+        Assert.Equal(Client.Pem + Issuer.Pem + Root.Pem, ChainOf(renewedIssuer.Pem + renewedRoot.Pem + Root.Pem + Issuer.Pem));
+        Assert.Equal(Client.Pem, ChainOf(renewedIssuer.Pem + Root.Pem));
+
+        static string? ChainOf(string issuers) =>
+            Normalize(SettingsChange.None with { ClientCertificate = issuers + Client.Pem + Client.Key }).Value!.ClientCertificate.Value;
+    }
+
+    [Fact]
+    public void A_trusted_intermediate_without_the_root_that_signed_it_causes_a_warning()
+    {
+        Assert.Empty(TlsSettingsRules.MissingRootWarnings(Issuer.Pem + Root.Pem + Other.Pem));
+        foreach (var root in new[] { Other, TestCertificate.Create("Root", isCa: true) })
+        {
+            Assert.Matches("CN=Issuer.*CN=Root", Assert.Single(TlsSettingsRules.MissingRootWarnings(root.Pem + Issuer.Pem)));
+        }
+    }
+
+    [Fact]
+    public void Files_are_recognized_in_base64_and_with_escaped_characters()
+    {
+        var pem = Client.Pem + Client.Key;
+        var pfx = Client.ToPkcs12(null);
+        string[] texts =
+        [
+            Convert.ToBase64String(pfx),
+            $"\"{Convert.ToBase64String(pfx, Base64FormattingOptions.InsertLineBreaks)}\"\r\n",
+            Convert.ToBase64String(Encoding.UTF8.GetBytes(pem)).TrimEnd('='),
+            PemEncoding.WriteString("CERTIFICATE", pfx),
+            JsonSerializer.Serialize(pem.ReplaceLineEndings("\r\n")),
+            JsonSerializer.Serialize(JsonSerializer.Serialize(pem)),
+            $"CERTIFICATE='{pem.ReplaceLineEndings(@"\n").Replace("/", @"\/", StringComparison.Ordinal)}'",
+        ];
+        using var certificate = Client.Load();
+        Assert.All(texts, text =>
+        {
+            var read = CertificateFile.Read(Encoding.UTF8.GetBytes(text), null);
+            Assert.Equal(Client.Pem, read.Certificates);
+            Assert.True(PrivateKeys.Matches(read.Key!.Value, certificate));
+        });
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Webhook.Cli.Demo;
+using Webhook.Cli.Recovery;
 using Webhook.Cli.Sample;
 using Webhook.Domain;
 
@@ -63,11 +64,13 @@ internal static class CommandLine
     /// <param name="createNode">Creates a node for the commands that need an in-process node.</param>
     /// <param name="createVerifier">Needed only to run <c>database verify</c>.</param>
     /// <param name="readListenUrl">Needed only to run <c>health</c> with a node's settings.</param>
+    /// <param name="createRecoveryNode">Needed only to run <c>database recover</c>.</param>
     public static async Task<int> RunAsync(
-        string[] args, NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null)
+        string[] args, NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
+        RecoveryNodeFactory? createRecoveryNode = null)
     {
         TextLayout.Prepare();
-        var root = Create(createNode, createVerifier, readListenUrl);
+        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode);
         if (args is [var group, "help", .. var rest] && root.Subcommands.Any(c => c.Name == group && c.Subcommands.Count > 0))
         {
             args = ["help", group, .. rest];
@@ -77,9 +80,9 @@ internal static class CommandLine
         var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is not ParseErrorAction)
         {
-            // The demo handles Ctrl+C itself, because its cleanup can take longer than the library's two seconds.
-            var isDemo = parsed.CommandResult.Command.Name == DemoCommand.Name;
-            return await parsed.InvokeAsync(isDemo ? new InvocationConfiguration { ProcessTerminationTimeout = null } : null);
+            // These commands handle Ctrl+C themselves, because stopping a node can take longer than the library's two seconds.
+            var runsNode = parsed.CommandResult.Command.Name is DemoCommand.Name or RecoverCommand.Name;
+            return await parsed.InvokeAsync(runsNode ? new InvocationConfiguration { ProcessTerminationTimeout = null } : null);
         }
 
         foreach (var line in UsageErrors.Format(parsed))
@@ -91,7 +94,8 @@ internal static class CommandLine
     }
 
     public static RootCommand Create(
-        NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null) =>
+        NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
+        RecoveryNodeFactory? createRecoveryNode = null) =>
         new RootCommand("Webhook.Actors. Without a command, starts a node; pass settings as --Webhook:Section:Key=value")
         {
             Url,
@@ -105,7 +109,7 @@ internal static class CommandLine
             LearnerCommands.Create(),
             AuditCommands.Create(),
             OutboxCommands.Create(),
-            DatabaseCommands.Create(createNode, createVerifier),
+            DatabaseCommands.Create(createNode, createVerifier, createRecoveryNode),
             MailCommands.Create(),
             CertificateCommands.Create(),
             SampleCommands.Create(),

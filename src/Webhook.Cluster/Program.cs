@@ -13,4 +13,4 @@ if (args is [DemoNode.Command, .. var settings])
 
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
-    : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read);
+    : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create);

@@ -1,20 +1,21 @@
 using System.CommandLine;
+using Webhook.Cli.Recovery;
 using Webhook.Domain.Verification;
 using Webhook.Messages;
 using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>database migrate | verify | repair | remove | add-key</c>.</summary>
+/// <summary><c>database migrate | verify | recover | repair | remove | add-key</c>.</summary>
 internal static class DatabaseCommands
 {
     private static readonly Argument<string> Id = new("id") { Description = "Subscription id" };
 
     private delegate Task<int> Work(IServiceProvider node, ParseResult parsed, CancellationToken cancellation);
 
-    public static Command Create(NodeFactory createNode, VerifierFactory? createVerifier)
+    public static Command Create(NodeFactory createNode, VerifierFactory? createVerifier, RecoveryNodeFactory? createRecoveryNode)
     {
-        return new Command("database", "Migrate, verify and repair the database")
+        return new Command("database", "Migrate, verify, recover and repair the database")
         {
             OnNode(
                 new(
@@ -22,6 +23,7 @@ internal static class DatabaseCommands
                     "Create missing tables and exit. Takes a node's settings; use it when nodes may not create tables"),
                 "check or create the tables", MigrateAsync),
             DatabaseVerifyCommand.Create(createVerifier),
+            RecoverCommand.Create(createRecoveryNode),
             OnNode(
                 new("repair", "Rebuild corrupt sharding records. Takes a node's settings; loses no events"),
                 "rebuild the sharding records", RepairAsync),

@@ -28,6 +28,37 @@ internal static class DatabaseVerifyCommand
         return verify;
     }
 
+    /// <summary>Verifies every subscription, prints the report, and returns whether the database is sound.</summary>
+    public static async Task<bool> ReportAsync(IDatabaseVerifier verifier, DatabaseReport shared, CancellationToken cancellation)
+    {
+        if (shared.MissingKeys.Count > 0)
+        {
+            // Without its key, the journal would be scanned once for each subscription.
+            PrintEach("Damaged", shared.MissingKeys);
+            Console.WriteLine("An interrupted restore leaves tables without keys. Restore again. No records were checked.");
+            return false;
+        }
+
+        PrintEach("Damaged: sharding", shared.ShardingDamage);
+        PrintEach("Warning", shared.Warnings);
+        var totals = Console.IsOutputRedirected
+            ? await VerifyAsync(verifier, static _ => { }, Console.WriteLine, cancellation)
+            : await VerifyWithProgressAsync(verifier, cancellation);
+        Print(totals with { Warnings = totals.Warnings + shared.Warnings.Count }, shared);
+        return totals.Damaged == 0 && shared.ShardingDamage.Count == 0;
+    }
+
+    public static string Describe(Exception failure) => failure switch
+    {
+        InvalidSettingsException or InvalidDataException or IOException or UnauthorizedAccessException => failure.Message,
+        OperationCanceledException => "The command was interrupted.",
+        _ when Database.IsFault(failure) => $"Reading failed: {DatabaseFault.Describe(failure)}.",
+        _ => $"Unexpected error: {failure}",
+    };
+
+    public static string Count(long count, string noun) =>
+        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
+
     private static async Task<int> RunAsync(VerifierFactory createVerifier, string[] settings, CancellationToken cancellation)
     {
         try
@@ -35,21 +66,7 @@ internal static class DatabaseVerifyCommand
             var verifier = createVerifier(settings);
             Console.WriteLine(TerminalText.Escape($"Verifying {verifier.Location}"));
             var shared = await verifier.VerifySharedDataAsync(cancellation);
-            if (shared.MissingKeys.Count > 0)
-            {
-                // Without its key, the journal would be scanned once for each subscription.
-                PrintEach("Damaged", shared.MissingKeys);
-                Console.WriteLine("An interrupted restore leaves tables without keys. Restore again. No records were checked.");
-                return Damaged;
-            }
-
-            PrintEach("Damaged: sharding", shared.ShardingDamage);
-            PrintEach("Warning", shared.Warnings);
-            var totals = Console.IsOutputRedirected
-                ? await VerifyAsync(verifier, static _ => { }, Console.WriteLine, cancellation)
-                : await VerifyWithProgressAsync(verifier, cancellation);
-            Print(totals with { Warnings = totals.Warnings + shared.Warnings.Count }, shared);
-            return totals.Damaged > 0 || shared.ShardingDamage.Count > 0 ? Damaged : Sound;
+            return await ReportAsync(verifier, shared, cancellation) ? Sound : Damaged;
         }
         catch (Exception e)
         {
@@ -58,14 +75,6 @@ internal static class DatabaseVerifyCommand
             return NotChecked;
         }
     }
-
-    private static string Describe(Exception failure) => failure switch
-    {
-        InvalidSettingsException or InvalidDataException or IOException or UnauthorizedAccessException => failure.Message,
-        OperationCanceledException => "The command was interrupted.",
-        _ when Database.IsFault(failure) => $"Reading failed: {DatabaseFault.Describe(failure)}.",
-        _ => $"Unexpected error: {failure}",
-    };
 
     private static Task<Totals> VerifyWithProgressAsync(IDatabaseVerifier verifier, CancellationToken cancellation) =>
         AnsiConsole.Progress().AutoClear(true)
@@ -169,9 +178,6 @@ internal static class DatabaseVerifyCommand
 
         Console.WriteLine("The loss of the latest records, as in a restore or a failover, may be undetectable.");
     }
-
-    private static string Count(long count, string noun) =>
-        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
     private readonly record struct Totals(
         long Subscriptions, long Damaged, long Warnings, long Secrets, EventBalance Events, DateTimeOffset NewestRecordAt);

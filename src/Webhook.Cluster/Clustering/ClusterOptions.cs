@@ -21,6 +21,9 @@ public sealed class ClusterOptions
     /// <summary>How long an idle subscription stays in memory.</summary>
     public TimeSpan PassivateAfter { get; set; } = TimeSpan.FromMinutes(2);
 
+    /// <summary>The actor system's name. Only nodes and senders that use the same name can connect.</summary>
+    internal string SystemName { get; init; } = NetworkSetup.SystemName;
+
     /// <summary>Whether this is a single node, which never joins another.</summary>
     internal bool IsStandalone => Discovery == Discovery.SeedNodes && SeedNodes is [];
 }

@@ -14,13 +14,16 @@ public static partial class Node
     /// create the SQLite file and the key folder.
     /// </summary>
     /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
-    internal static IDatabaseVerifier CreateVerifier(string[] args)
+    internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, adjust: null);
+
+    /// <inheritdoc cref="CreateVerifier(string[])"/>
+    internal static IDatabaseVerifier CreateVerifier(string[] args, Action<WebhookOptions>? adjust)
     {
         try
         {
             var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
             using var configuration = WebApplication.CreateBuilder(host).Configuration;
-            var (options, _) = ReadOptions(args, configuration, argumentsOnly: false);
+            var (options, _) = ReadOptions(args, configuration, argumentsOnly: false, adjust);
             return CreateVerifier(options);
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)

@@ -95,8 +95,10 @@ public static partial class Node
     /// Whether the node is alone in its process, which may then be killed after a long process pause.
     /// </param>
     /// <param name="argumentsOnly">Whether to ignore settings files and environment variables.</param>
+    /// <param name="adjust">Overrides options before they are validated.</param>
     internal static WebApplication Create(
-        string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool argumentsOnly = false)
+        string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool argumentsOnly = false,
+        Action<WebhookOptions>? adjust = null)
     {
         var builder = WebApplication.CreateBuilder(new WebApplicationOptions
         {
@@ -105,7 +107,7 @@ public static partial class Node
             // The static asset manifest is named after this assembly. The default is the entry assembly, which differs in tests.
             ApplicationName = typeof(Node).Assembly.GetName().Name,
         });
-        var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly);
+        var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly, adjust);
 
         // A standalone node needs no pause guard, because no other node could take over its shards.
         var pauseGuard =
@@ -137,7 +139,7 @@ public static partial class Node
             .AddWebhookApi().AddWebhookDashboard(options.Dashboard, options.SignIn, options.Http.PublicUrl);
         builder.Services.AddWebhookReadiness().AddSingleton<IDatabaseRepair, DatabaseRepair>();
         builder.Services.AddWebhookTelemetry(options.Remoting.PublicAddress, builder.Configuration);
-        builder.Services.AddAkka(NetworkSetup.SystemName, (akka, services) =>
+        builder.Services.AddAkka(options.Cluster.SystemName, (akka, services) =>
         {
             akka.WithWebhookNetwork(options.Cluster, options.Remoting, options.Delivery.Enabled)
                 .WithPersistence(database)
@@ -177,7 +179,7 @@ public static partial class Node
     }
 
     private static (WebhookOptions Options, IReadOnlyList<string> Notes) ReadOptions(
-        string[] args, ConfigurationManager configuration, bool argumentsOnly)
+        string[] args, ConfigurationManager configuration, bool argumentsOnly, Action<WebhookOptions>? adjust)
     {
         // compat: 0.3
         // Find the SQLite file that 0.3.0 would have used. If this version resolves the path differently, startup fails instead
@@ -197,7 +199,7 @@ public static partial class Node
         }
 
         SettingsFiles.FindCertificate(configuration);
-        var (options, errors, warnings) = OptionsReader.Read(configuration);
+        var (options, errors, warnings) = OptionsReader.Read(configuration, adjust);
         List<string> all = [.. SettingArguments.Validate(args), .. SettingArguments.Validate(variables), .. errors];
         if (options is null || all.Count > 0)
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -52,6 +53,15 @@ public static class DiscardedEvents
         return listed == events.Count
             ? $"{text} (ids omitted)"
             : string.Create(CultureInfo.InvariantCulture, $"{text} (list truncated: {events.Count - listed} more)");
+    }
+
+    /// <summary>Returns the event ids in a text from <see cref="Describe"/>, and whether every event has one.</summary>
+    public static (List<string> EventIds, bool IsComplete) ParseIds(string text)
+    {
+        var entries = text.Split(", ");
+        var ids = entries.Select(entry => entry.Split(' ') is [['#', ..], var id] ? id : entry)
+            .Where(id => Ids.CheckEventId(id) is null).ToList();
+        return (ids, ids.Count == entries.Length);
     }
 
     internal static string? DescribeAll(EventQueue held) =>

@@ -33,6 +33,9 @@ public sealed record NodeSetup
     /// <summary>The node's program; this build's unless an earlier one is tried.</summary>
     public string Program { get; init; } = Path.Combine(AppContext.BaseDirectory, "Webhook.Cluster.dll");
 
+    /// <summary>A command that takes a node's settings, such as <c>database recover</c>; empty to run the node.</summary>
+    public IReadOnlyList<string> Command { get; init; } = [];
+
     /// <summary>Words put before the command, such as those that run it in a network namespace; they must end in an exec.</summary>
     public IReadOnlyList<string> Launcher { get; init; } = [];
 

@@ -1,10 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
+using System.Text.RegularExpressions;
+using MySqlConnector;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
+using Webhook.Persistence;
 using static Webhook.Tests.Documentation.OperatorShell;
 
 namespace Webhook.Tests.Documentation;
@@ -14,12 +17,14 @@ public sealed class RestorePageTests : IDisposable
 {
     private const string Key = "operator-key-of-the-restore-test";
 
-    // The page's examples name these subscriptions.
     private const string Unchanged = "customer-1";
     private const string Cancelled = "customer-2";
     private const string Moved = "customer-3";
+    private const string Unfiltered = "customer-4";
     private const string Created = "customer-7";
+    private const string ErasedFromBackup = "attempt-4710";
     private const string Erased = "attempt-4711";
+    private const string Dropped = "attempt-4712";
 
     private const string FormerSecret = "whsec_AfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
     private const string CurrentSecret = "whsec_BfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";
@@ -29,38 +34,53 @@ public sealed class RestorePageTests : IDisposable
     public void Dispose() => _shell.Dispose();
 
     [Theory]
-    [InlineData(false)]
-    [InlineData(true)]
-    public async Task Every_lesson_arrives_and_none_reaches_a_former_URL_or_customer_or_has_former_secrets(bool isVolumeLost)
+    [InlineData(DatabaseProvider.Sqlite, false)]
+    [InlineData(DatabaseProvider.Sqlite, true)]
+    [InlineData(DatabaseProvider.PostgreSql, false)]
+    [InlineData(DatabaseProvider.MySql, false)]
+    public async Task Every_lesson_arrives_and_none_reaches_a_former_URL_or_customer_or_has_former_secrets(string provider, bool isVolumeLost)
     {
-        await using var server = isVolumeLost ? null : await PostgresServer.StartNewAsync();
-        var database = server is null ? NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db")) : await _shell.PreparePostgresAsync(server);
+        await using var postgres = provider == DatabaseProvider.PostgreSql ? await PostgresServer.StartNewAsync() : null;
+        await using var mySql = provider == DatabaseProvider.MySql ? await MySqlServer.StartNewAsync() : null;
+        var (database, backUp, restore) = await PrepareAsync(postgres, mySql);
         var setup = new NodeSetup { Database = database, OperatorKey = Key };
         (_shell.Variables["WEBHOOK_URL"], _shell.Variables["WEBHOOK_KEY"]) = (setup.Url.GetLeftPart(UriPartial.Authority), Key);
+        (_shell.Variables["Webhook__Persistence__Provider"], _shell.Variables["Webhook__Persistence__ConnectionString"]) = database;
+        (_shell.Variables["Webhook__Delivery__AllowHttp"], _shell.Variables["Webhook__Delivery__AllowedNetworks__0"]) = ("true", "127.0.0.0/8");
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        // Processes, because pooled SQLite connections would keep a deleted file open.
+        // A process, because pooled SQLite connections would keep a deleted file open.
         using var node = new NodeProcess(setup);
-        using var silent = new NodeProcess(setup with { Settings = ["--Webhook:Delivery:Enabled=false"] });
         await node.StartAsync();
         await using var service = await BusyService.StartAsync(node.ContactPoint);
         await node.CreateSubscriptionAsync(Unchanged, endpoint.UrlOf(Unchanged), authorization: "Bearer their-token");
         await node.CreateSubscriptionAsync(Cancelled, endpoint.UrlOf("former-customer"));
         await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf("former-url"), authorization: "Bearer former-token", secret: FormerSecret);
+        await node.CreateSubscriptionAsync(Unfiltered, endpoint.UrlOf(Unfiltered));
+        await _shell.RunAsync($"webhook subscription set {Unfiltered} --filter \"user.id == 'nobody'\"\nwebhook subscription pause {Unchanged}");
+        await service.CompleteAsync(AnnsLesson(ErasedFromBackup));
         service.StartLessons(Unchanged, Cancelled, Moved);
         await UntilOutboxIsCurrentAsync();
-        var since = DateTimeOffset.UtcNow.AddMinutes(-10);
-        await _shell.RunAsync(Block("backup.md", isVolumeLost ? "mkdir" : "pg_dump"));
+        await _shell.RunAsync(backUp);
 
         await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf(Moved), authorization: "Bearer current-token", secret: CurrentSecret);
         await node.CreateSubscriptionAsync(Created, endpoint.UrlOf(Created), authorization: "Bearer current-token", secret: CurrentSecret);
-        await _shell.RunAsync($"webhook subscription cancel {Cancelled}");
-        service.StartLessons(Created);
-        await service.CompleteAsync(
-            new LessonCompleted(Unchanged, Erased, new User("2", "Ann", "ann@example.com"), new Lesson("1", "A lesson"), DateTimeOffset.UtcNow));
-        await Eventually.TrueAsync(() => endpoint.Has(Unchanged, Erased) && endpoint.Has(Created, "lesson-1"), "events arrive after the backup");
+        await service.CompleteAsync(AnnsLesson(Erased));
+        await service.CompleteAsync(Lessons.Sample(Unchanged, Dropped));
+        await service.Database.UntilHandedOverAsync();
+        await _shell.RunAsync(
+            $"""
+            webhook subscription cancel {Cancelled}
+            webhook subscription set {Unfiltered} --filter ''
+            webhook event drop {Unchanged} {Dropped}
+            webhook learner erase ann@example.com
+            webhook subscription resume {Unchanged}
+            """);
+        service.StartLessons(Created, Unfiltered);
+        await Eventually.TrueAsync(() => endpoint.Has(Created, "lesson-1"), "events arrive after the backup");
         if (isVolumeLost)
         {
             // The supervisor restarts the node on an empty volume, and its rejections empty the outbox.
+            await _shell.RunAsync("webhook subscription export --output json --with-secrets > hourly.json");
             await StopAsync(node);
             await _shell.RunAsync("rm --recursive volume/*");
             await node.StartAsync();
@@ -68,52 +88,45 @@ public sealed class RestorePageTests : IDisposable
             await service.Database.UntilHandedOverAsync();
         }
 
-        await StepAsync("set -o noclobber");
+        await _shell.RunAsync($"{Block("restore.md", "mkdir")}\necho ann@example.com >> learners.txt");
         await StopAsync(node);
         var before = endpoint.All.Count;
-        await StepAsync(isVolumeLost ? "test -s" : "pg_restore");
-        await _shell.RunAsync(
-            $"webhook database verify --Webhook:Persistence:Provider={database.Provider} '--Webhook:Persistence:ConnectionString={database.ConnectionString}'");
-        await silent.StartAsync();
-        Assert.Contains("delivery is off", await StepAsync("curl"), StringComparison.OrdinalIgnoreCase);
-        // The worst case: the outbox resends before the operator has repaired any subscription.
-        await UntilOutboxIsCurrentAsync();
-        await service.Database.UntilHandedOverAsync();
-        Assert.NotEqual(0, (await _shell.TryAsync(Block("restore.md", "set -o noclobber"))).Code);
+        await _shell.RunAsync(restore);
+        var recover = Block("restore.md", "cd /etc/webhook").Replace("cd /etc/webhook", "", StringComparison.Ordinal);
         if (isVolumeLost)
         {
-            await StepAsync("webhook subscription cancel");
-            await silent.CreateSubscriptionAsync(Created, endpoint.UrlOf(Created));
+            Assert.Contains("no subscriptions", (await _shell.TryAsync(recover)).Error, StringComparison.Ordinal);
+            await _shell.RunAsync("cp hourly.json restore/subscriptions.json");
         }
         else
         {
-            var report = await StepAsync("webhook subscription import");
-            Assert.Contains(Created, report, StringComparison.Ordinal);
-            Assert.DoesNotContain("secrets again", report, StringComparison.Ordinal);
+            await KillRecoveryHalfwayAsync(setup);
         }
 
-        await service.Database.ExecuteAsync(Block("restore.md", "INSERT").Replace(
-            "2026-03-01 01:50:00", since.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture), StringComparison.Ordinal));
-        await StepAsync("webhook outbox list");
-        await Eventually.TrueAsync(async () => await service.Database.ReadAsync(Block("restore.md", "SELECT")) is ["0"], "the backlog is gone");
-        await service.Database.ExecuteAsync(Block("restore.md", "CREATE OR REPLACE FUNCTION"));
-        await StepAsync("webhook learner erase");
-        Assert.Equal(before, endpoint.All.Count);
-        await StopAsync(silent);
-        await node.StartAsync();
-        Assert.DoesNotContain("delivery is off", await StepAsync("curl"), StringComparison.OrdinalIgnoreCase);
-        if (isVolumeLost)
+        var report = await _shell.RunAsync(recover);
+        await service.Database.ExecuteAsync(Repository.Read("docs", "samples", "outbox", "erase-postgresql.sql"));
+        foreach (var statement in report.Split('\n').Where(line => line.StartsWith("  DELETE", StringComparison.Ordinal)))
         {
-            await _shell.RunAsync($"webhook subscription set {Moved} --callback-url {endpoint.UrlOf(Moved)}\nwebhook subscription resume {Moved}");
+            await service.Database.ExecuteAsync(statement);
+        }
+
+        Assert.Equal(before, endpoint.All.Count);
+        await node.StartAsync();
+        // The audit log was lost with the volume, so nothing proves that these changes were the customers' own.
+        var paused = Regex.Matches(report, @"^  (customer-\d): ", RegexOptions.Multiline).Select(match => match.Groups[1].Value).ToList();
+        Assert.Equal(isVolumeLost ? [Unchanged, Moved] : [], paused);
+        foreach (var id in paused)
+        {
+            await _shell.RunAsync($"webhook subscription resume {id}");
         }
 
         await UntilOutboxIsCurrentAsync();
         await service.StopLessonsAsync();
         await Eventually.TrueAsync(() => Missing().Count == 0, () => $"every lesson arrives; missing: {string.Join(", ", Missing())}\n{node.Output}", seconds: 60);
-        Assert.DoesNotContain(endpoint.All.Skip(before), post => post.Subscription is "former-url" or "former-customer" || post.WebhookId == Erased);
+        Assert.DoesNotContain(endpoint.All.Skip(before), post => post.Subscription is "former-url" or "former-customer" || post.WebhookId is ErasedFromBackup or Erased);
+        Assert.True(isVolumeLost || !endpoint.Has(Unchanged, Dropped));
         Assert.All(endpoint.All.Where(post => post.Subscription == Unchanged), post => Assert.Equal("Bearer their-token", post.Headers["Authorization"]));
-        // After a lost volume, the export is empty and has no secrets to restore.
-        Assert.All(endpoint.All.Where(post => !isVolumeLost && post.Subscription is Moved or Created), post =>
+        Assert.All(endpoint.All.Where(post => post.Subscription is Moved or Created), post =>
         {
             var timestamp = long.Parse(post.Headers["webhook-timestamp"], CultureInfo.InvariantCulture);
             Assert.Contains(WebhookSignature.Sign([new Secret(CurrentSecret)], post.WebhookId, timestamp, post.Body), post.Headers["webhook-signature"].Split(' '));
@@ -122,7 +135,7 @@ public sealed class RestorePageTests : IDisposable
 
         List<string> Missing() =>
         [
-            .. new[] { Unchanged, Moved, Created }.SelectMany(id => service.EventsOf(id)
+            .. new[] { Unchanged, Moved, Unfiltered, Created }.SelectMany(id => service.EventsOf(id)
                 .Where(eventId => !endpoint.Has(id, eventId) && !(id == Moved && endpoint.Has("former-url", eventId)))
                 .Select(eventId => $"{id}/{eventId}")),
         ];
@@ -140,5 +153,41 @@ public sealed class RestorePageTests : IDisposable
         return node.ExitedAsync();
     }
 
-    private Task<string> StepAsync(string start) => _shell.RunAsync(Block("restore.md", start));
+    private static LessonCompleted AnnsLesson(string eventId) =>
+        new(Unchanged, eventId, new User("2", "Ann", "ann@example.com"), new Lesson("1", "A lesson"), DateTimeOffset.UtcNow);
+
+    /// <summary>Returns a new database, with the manual's commands that back it up and restore it.</summary>
+    private async Task<(NodeDatabase Database, string BackUp, string Restore)> PrepareAsync(PostgresServer? postgres, MySqlServer? mySql)
+    {
+        if (postgres is not null)
+        {
+            return (await _shell.PreparePostgresAsync(postgres), Block("backup.md", "pg_dump"), Block("restore.md", "pg_restore"));
+        }
+
+        if (mySql is null)
+        {
+            return (NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db")), Block("backup.md", "mkdir"), Block("restore.md", "test -s"));
+        }
+
+        var login = new MySqlConnectionStringBuilder((await mySql.NewDatabaseAsync()).ConnectionString) { Database = "webhook" };
+        await File.WriteAllTextAsync(Path.Combine(_shell.Folder, ".my.cnf"), $"[client]\nhost={login.Server}\nport={login.Port}\npassword={login.Password}\n");
+        var (client, dump) = MySqlServer.IsMariaDb ? ("mariadb", "mariadb-dump") : ("mysql", "mysqldump");
+        return (
+            NodeDatabase.MySql(login.ConnectionString), Block("backup.md", dump),
+            Block("restore.md", "tail").Replace("mysql ", $"{client} ", StringComparison.Ordinal));
+    }
+
+    /// <summary>Kills a recovery as soon as it has verified the database, which leaves its heartbeat behind.</summary>
+    private async Task KillRecoveryHalfwayAsync(NodeSetup setup)
+    {
+        var files = Path.Combine(_shell.Folder, "restore");
+        using var recovery = new NodeProcess(setup with
+        {
+            Command = ["database", "recover", "--keep-running", "--import", $"{files}/subscriptions.json", "--audit", $"{files}/audit.json"],
+        });
+        await recovery.StartAsync(untilReady: false);
+        await Eventually.TrueAsync(() => recovery.Output.Contains("is sound", StringComparison.Ordinal), () => recovery.Output, seconds: 120);
+        recovery.Kill();
+        await recovery.ExitedAsync();
+    }
 }

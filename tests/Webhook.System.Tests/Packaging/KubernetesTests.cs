@@ -135,17 +135,21 @@ public sealed class KubernetesTests : IDisposable
     [Theory]
     [InlineData("verify")]
     [InlineData("migrate")]
+    [InlineData("recover")]
     public void Database_job_runs_the_image_of_the_nodes_with_valid_settings_and_gets_no_traffic(string command)
     {
         var job = Assert.IsType<V1Job>(Assert.Single(Load($"{command}.yaml"))).Spec;
         var (pod, container) = (job.Template.Spec, Assert.Single(job.Template.Spec.Containers));
         Assert.Equal(Node.Image, container.Image);
-        Assert.Equal(["database", command], container.Args);
+        Assert.Equal(["database", command], container.Args.Take(2));
+        var parsed = CommandLine.Create(Cluster.Hosting.Node.Create).Parse([.. container.Args]);
+        Assert.Empty(parsed.Errors.Select(error => error.Message).Concat(parsed.UnmatchedTokens));
+        Assert.Equal(container.Args.Contains("-"), container is { Stdin: true, StdinOnce: true });
         Assert.Equal((0, "Never"), (job.BackoffLimit, pod.RestartPolicy));
         Assert.Null(job.Template.Metadata?.Labels);
         Assert.Equal(KubernetesYaml.Serialize(Pod.SecurityContext), KubernetesYaml.Serialize(pod.SecurityContext));
         Assert.Equal(KubernetesYaml.Serialize(Node.SecurityContext), KubernetesYaml.Serialize(container.SecurityContext));
-        Assert.Equal(Node.VolumeMounts.Select(m => (m.Name, m.MountPath)), container.VolumeMounts.Select(m => (m.Name, m.MountPath)));
+        Assert.Equal(Node.VolumeMounts.Select(m => (m.Name, m.MountPath)), container.VolumeMounts.Where(m => m.Name != "restore").Select(m => (m.Name, m.MountPath)));
         Assert.Equal(container.VolumeMounts.Select(m => m.Name), pod.Volumes.Select(v => v.Name));
         Assert.All(container.Env, variable => Assert.Equal(Node.Env.Single(e => e.Name == variable.Name).Value, variable.Value));
 
@@ -155,7 +159,7 @@ public sealed class KubernetesTests : IDisposable
             : ["Webhook__Persistence__ConnectionString"];
         var settings = EnvironmentOf("job");
         var options = NodeEnvironment.OptionsOf(container.Env.Select(e => e.Name).Concat(files).ToDictionary(name => name, name => settings[name]));
-        Assert.Equal(command == "verify", options.Secrets.IsProtected);
+        Assert.Equal(command != "migrate", options.Secrets.IsProtected);
     }
 
     private static List<object> Load(string file) =>

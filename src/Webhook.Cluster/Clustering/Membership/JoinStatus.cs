@@ -59,9 +59,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
                 + "Either this node is using a copy or a different database, or the cluster cannot write to the database. "
                 + "Check Webhook:Persistence:ConnectionString and Webhook:Cluster:SeedNodes.",
         JoinObstacle.DifferentDeliveryMode =>
-            "Other nodes on this database have a different Webhook:Delivery:Enabled setting. Nodes that deliver never form a "
-                + "cluster with nodes that do not. Check Webhook:Persistence:ConnectionString, or stop all nodes before you "
-                + "change the setting.",
+            "Other nodes on this database have a different Webhook:Delivery:Enabled setting, or \"database recover\" is "
+                + "running. Nodes that deliver never form a cluster with nodes that do not. Check "
+                + "Webhook:Persistence:ConnectionString, or stop all nodes before you change the setting.",
         JoinObstacle.SameAddress =>
             "Another node on this database is announcing the same address as this node. Unless that node stops, this node "
                 + "will exit. Give each node its own address in Webhook:Remoting.",

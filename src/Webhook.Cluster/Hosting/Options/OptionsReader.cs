@@ -17,12 +17,15 @@ public static class OptionsReader
     /// Reads the options from <paramref name="configuration"/> and collects all errors. Each error starts with the setting's name
     /// and a space, then states the problem and the fix. Errors never include an API key or a connection string.
     /// </summary>
-    public static OptionsResult Read(IConfiguration configuration)
+    /// <param name="configuration">The settings.</param>
+    /// <param name="adjust">Overrides options before they are validated.</param>
+    public static OptionsResult Read(IConfiguration configuration, Action<WebhookOptions>? adjust = null)
     {
         var errors = new List<string>();
         var warnings = new List<string>();
         var options = new WebhookOptions();
         new SectionReader(errors, warnings).Fill(options, configuration.GetSection(WebhookOptions.Section));
+        adjust?.Invoke(options);
         AddressDetection.Apply(options, LocalAddress.FindAll, errors, warnings);
 
         // Don't also report an unparsable value as missing.

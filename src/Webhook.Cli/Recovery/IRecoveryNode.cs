@@ -1,0 +1,25 @@
+using Webhook.Domain.Verification;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary>The lone node on which <c>database recover</c> works. It neither accepts nor delivers events.</summary>
+internal interface IRecoveryNode : IAsyncDisposable
+{
+    IDatabaseVerifier Verifier { get; }
+
+    /// <summary>Completes when the started node begins to shut down. The result is whether a signal asked for that.</summary>
+    Task<bool> Stopping { get; }
+
+    /// <summary>Returns the node's URL once it is ready. From then on, it keeps other nodes out.</summary>
+    /// <exception cref="RecoveryException">Another node is running, or this node cannot start.</exception>
+    Task<Uri> StartAsync();
+}
+
+/// <summary>Creates the node without starting it, and without touching the database.</summary>
+/// <param name="settings">Settings in command-line form.</param>
+/// <param name="key">The node's only API key; null to need none.</param>
+/// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
+internal delegate IRecoveryNode RecoveryNodeFactory(string[] settings, string? key);
+
+/// <summary>A recovery cannot continue. The message says why, and what to do.</summary>
+internal sealed class RecoveryException(string message) : Exception(message);

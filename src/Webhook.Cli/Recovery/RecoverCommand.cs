@@ -1,0 +1,123 @@
+using System.CommandLine;
+using System.Security.Cryptography;
+using Webhook.Cli.Transfer;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary><c>database recover</c>: verifies a restored database, and repeats the changes since its backup.</summary>
+internal static class RecoverCommand
+{
+    public const string Name = "recover";
+
+    public static Command Create(RecoveryNodeFactory? createNode)
+    {
+        var export = new Option<string?>("--import")
+        {
+            Description = "File from subscription export --output json --with-secrets, or - for standard input",
+        };
+        var auditLog = new Option<string?>("--audit")
+        {
+            Description = "File from audit list --all --output json, to repeat link revocations and discards",
+        };
+        var learners = new Option<string?>("--erase")
+        {
+            Description = "File with the learners to erase again: one email address or id on each line",
+        };
+        var keepRunning = new Option<bool>("--keep-running")
+        {
+            Description = "Then serve the API and the dashboard on loopback, without API keys, until Ctrl+C",
+        };
+        var command = new Command(
+            Name,
+            "After a restore, verify the database and repeat the changes since the backup. Takes a node's settings. Exit code: "
+                + "0 the nodes may start, 1 they must not")
+        {
+            export, auditLog, learners, keepRunning,
+        };
+        // Unmatched tokens are settings.
+        command.TreatUnmatchedTokensAsErrors = false;
+        command.SetAction(async (parsed, _) =>
+        {
+            try
+            {
+                var input = RecoveryInput.Read(parsed.GetValue(export), parsed.GetValue(auditLog), parsed.GetValue(learners));
+                var report = await RunAsync(createNode!, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning));
+                Console.WriteLine();
+                Console.WriteLine(
+                    report.HasOpenSteps
+                        ? "The database is recovered. Finish the steps above, then start the nodes."
+                        : "The database is recovered. Start the nodes.");
+                return 0;
+            }
+            catch (Exception e)
+            {
+                PrintFailure(e);
+                return 1;
+            }
+        });
+        return command;
+    }
+
+    private static async Task<RecoveryReport> RunAsync(
+        RecoveryNodeFactory createNode, string[] settings, RecoveryInput input, bool keepsRunning)
+    {
+        var key = keepsRunning ? null : RandomNumberGenerator.GetHexString(48);
+        await using var node = createNode(settings, key);
+        Console.WriteLine(TerminalText.Escape($"Recovering {node.Verifier.Location}"));
+        // A node would create whatever tables an interrupted restore left out, so they are checked first.
+        var shared = await node.Verifier.VerifySharedDataAsync(CancellationToken.None);
+        if (shared.MissingKeys.Count > 0 || shared.ShardingDamage.Count > 0)
+        {
+            await DatabaseVerifyCommand.ReportAsync(node.Verifier, shared, CancellationToken.None);
+            throw Damaged();
+        }
+
+        var url = await node.StartAsync();
+        using var api = new ApiConnection(url, key);
+        using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);
+        var work = WorkAsync();
+        if (await Task.WhenAny(work, node.Stopping) != work)
+        {
+            throw new RecoveryException("The recovery was interrupted.");
+        }
+
+        var report = await work;
+        report.Print();
+        if (!report.HasSucceeded)
+        {
+            throw new RecoveryException("The import did not finish.");
+        }
+
+        if (keepsRunning)
+        {
+            Console.WriteLine();
+            Console.WriteLine($"Make your corrections at {url}, in a browser or with --url. Then press Ctrl+C.");
+            if (!await node.Stopping)
+            {
+                throw new RecoveryException("The recovery lost its hold on the database. Check that no node is running.");
+            }
+        }
+
+        return report;
+
+        async Task<RecoveryReport> WorkAsync() =>
+            await Task.Run(() => DatabaseVerifyCommand.ReportAsync(node.Verifier, shared, CancellationToken.None))
+                ? await new Recoverer(api, throttle, input).RunAsync()
+                : throw Damaged();
+    }
+
+    private static RecoveryException Damaged() =>
+        new("The database is damaged, so no changes were repeated. Repair it, or restore an older backup.");
+
+    private static void PrintFailure(Exception failure)
+    {
+        var isExplained = failure is RecoveryException or ApiException or HttpRequestException or TaskCanceledException;
+        Console.Error.WriteLine(isExplained ? TerminalText.Escape(failure.Message) : DatabaseVerifyCommand.Describe(failure));
+        foreach (var error in (failure as ApiException)?.FieldErrors ?? [])
+        {
+            Console.Error.WriteLine($"  {TerminalText.Escape(error)}");
+        }
+
+        Console.Error.WriteLine("Do not start the nodes. Fix the cause, and run this command again.");
+    }
+}

@@ -1,0 +1,102 @@
+using System.Text.Json;
+using Webhook.Cli.Transfer;
+using Webhook.Domain;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary>The files that the operator saved before a restore. Each is null if it was not given.</summary>
+internal sealed record RecoveryInput(
+    ImportFile? Export, IReadOnlyList<AuditChange>? AuditLog, IReadOnlyList<LearnerKey>? Learners)
+{
+    private const string StandardInput = "-";
+    private const string IdPrefix = "id:";
+    private const int MaxFileBytes = 256 * 1024 * 1024;
+
+    /// <exception cref="RecoveryException">A file is missing or malformed.</exception>
+    public static RecoveryInput Read(string? export, string? auditLog, string? learners)
+    {
+        if (new[] { export, auditLog, learners }.Count(path => path == StandardInput) > 1)
+        {
+            throw new RecoveryException("Only one of --import, --audit and --erase can read standard input.");
+        }
+
+        return new RecoveryInput(
+            export is null ? null : ImportFile.Parse(ReadBytes(export)),
+            auditLog is null ? null : ParseAuditLog(ReadText(auditLog)),
+            learners is null ? null : ParseLearners(ReadText(learners)));
+    }
+
+    internal static List<AuditChange> ParseAuditLog(string json)
+    {
+        try
+        {
+            return AuditChange.FromPage(JsonElement.Parse(json));
+        }
+        catch (Exception e) when (e is JsonException or KeyNotFoundException or InvalidOperationException)
+        {
+            throw new RecoveryException(
+                "--audit: The file is incomplete, or is not the output of \"webhook audit list --all --output json\". If you "
+                    + "have no such file, omit the option.");
+        }
+    }
+
+    /// <summary>Reads one learner from each line, as <c>learner erase</c> reads its argument.</summary>
+    internal static List<LearnerKey> ParseLearners(string text) =>
+    [
+        .. text.ReplaceLineEndings("\n").Split('\n').Select(InvisibleCharacters.Trim).Index()
+            .Where(line => line.Item.Length > 0).Select(line => ParseLearner(line.Item, line.Index + 1)),
+    ];
+
+    private static LearnerKey ParseLearner(string text, int line)
+    {
+        if (text.StartsWith(IdPrefix, StringComparison.Ordinal) && text.Length > IdPrefix.Length)
+        {
+            return new LearnerKey(null, text[IdPrefix.Length..]);
+        }
+
+        if (!text.Contains('@'))
+        {
+            return new LearnerKey(null, text);
+        }
+
+        // A replacement character means that the file is not Unicode, so the address would match nothing.
+        return LearnerKey.FindAddresses(text) is [_] && !text.Contains('\ufffd')
+            ? new LearnerKey(text, null)
+            : throw new RecoveryException(
+                $"--erase, line {line}: Expected one email address, in UTF-8. Write {IdPrefix} before an id that contains an @.");
+    }
+
+    /// <summary>Honors a byte order mark, because Windows PowerShell redirects output as UTF-16.</summary>
+    private static string ReadText(string path)
+    {
+        using var reader = new StreamReader(new MemoryStream(ReadBytes(path)));
+        return reader.ReadToEnd();
+    }
+
+    private static byte[] ReadBytes(string path)
+    {
+        try
+        {
+            using var source = path == StandardInput ? Console.OpenStandardInput() : File.OpenRead(path);
+            using var bytes = new MemoryStream();
+            var buffer = new byte[64 * 1024];
+            while (source.Read(buffer) is > 0 and var count)
+            {
+                bytes.Write(buffer, 0, count);
+                if (bytes.Length > MaxFileBytes)
+                {
+                    throw new IOException($"The file is larger than {MaxFileBytes / 1024 / 1024} MiB.");
+                }
+            }
+
+            // A container without an attached input reads nothing, which must not pass for an empty list.
+            return path != StandardInput || bytes.Length > 0
+                ? bytes.ToArray()
+                : throw new RecoveryException("Standard input is empty. Run a container with --interactive.");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new RecoveryException($"Cannot read {path}: {e.Message}");
+        }
+    }
+}

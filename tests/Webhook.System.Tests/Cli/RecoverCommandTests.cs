@@ -1,0 +1,73 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text.RegularExpressions;
+using Webhook.Harness.Nodes;
+
+namespace Webhook.Tests.Cli;
+
+/// <summary>How <c>database recover</c> treats other nodes and senders. The runbook's test covers what it restores.</summary>
+public sealed class RecoverCommandTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Recovery_refuses_to_run_next_to_a_node_and_keeps_nodes_and_senders_out_while_it_runs()
+    {
+        var setup = new NodeSetup { Database = NodeDatabase.Sqlite(_folder.File), OperatorKey = "operator-key-of-the-recovery-test" };
+        setup = setup with { SeedNodes = [setup.ContactPoint] };
+        using var node = new NodeProcess(setup);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("customer-1", "http://127.0.0.1:1/hook");
+
+        var (code, _, error) = await CommandRunner.RunAsync(["database", "recover", .. setup.Arguments(_folder.Path)]);
+        Assert.Equal(1, code);
+        Assert.Contains(setup.ContactPoint, error, StringComparison.Ordinal);
+        Assert.True(await node.IsReadyAsync());
+        node.Terminate();
+        await node.ExitedAsync();
+
+        // A node would reject these remoting settings, which lack a public host name.
+        using var recovery = new NodeProcess(
+            setup with { Command = ["database", "recover", "--keep-running"], Settings = ["--Webhook:Remoting:HostName=0.0.0.0"] });
+        await recovery.StartAsync(untilReady: false);
+        await Eventually.TrueAsync(() => recovery.Output.Contains("Ctrl+C", StringComparison.Ordinal), () => recovery.Output, seconds: 120);
+        using var api = new HttpClient { BaseAddress = new Uri(Regex.Match(recovery.Output, @"http://127\.0\.0\.1:\d+").Value) };
+        Assert.Equal(HttpStatusCode.OK, await StatusAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/pause"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(HttpMethod.Post, "/v1/subscriptions/unknown/events"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(HttpMethod.Post, "/v1/events"));
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await StatusAsync(HttpMethod.Get, "/v1/outboxes/lessons/checkpoint"));
+
+        using var silent = new NodeProcess(setup with { RemotingPort = Ports.Free(), HttpPort = Ports.Free(), Settings = ["--Webhook:Delivery:Enabled=false"] });
+        foreach (var other in new[] { node, silent })
+        {
+            await other.StartAsync(untilReady: false);
+            await Eventually.TrueAsync(() => other.Output.Contains("has not joined", StringComparison.Ordinal), () => other.Output, seconds: 120);
+            Assert.False(await other.IsReadyAsync());
+        }
+
+        silent.Kill();
+        recovery.Terminate();
+        Assert.Equal(0, await recovery.ExitedAsync());
+        await node.UntilReadyAsync(TimeSpan.FromMinutes(2));
+        Assert.Equal("Paused", (await node.ReadSubscriptionAsync("customer-1")).GetProperty("phase").GetString());
+
+        async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path)
+        {
+            using var request = new HttpRequestMessage(method, path) { Content = path.EndsWith("events", StringComparison.Ordinal) ? JsonContent.Create(new { }) : null };
+            using var response = await api.SendAsync(request);
+            return response.StatusCode;
+        }
+    }
+
+    [Fact]
+    public async Task A_missing_database_is_not_created()
+    {
+        var (code, _, error) = await CommandRunner.RunAsync("database", "recover", $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}");
+
+        Assert.Equal(1, code);
+        Assert.Contains("Do not start", error, StringComparison.Ordinal);
+        Assert.Empty(Directory.GetFileSystemEntries(_folder.Path));
+    }
+}

@@ -1,0 +1,259 @@
+using System.Net;
+using System.Text.Json;
+using LinqToDB.Data;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cli;
+using Webhook.Cli.Recovery;
+using Webhook.Cli.Transfer;
+using Webhook.Cluster.Security;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Cli.Recovery;
+
+/// <summary>Recovers copies of one backup. Each subscription is named after what happened to it since.</summary>
+public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFixture<RecovererTests.Incident>, IDisposable
+{
+    private const string OldUrl = "https://example.com/old";
+    private const string NewUrl = "https://example.com/new";
+
+    private readonly TempFolder _folder = new();
+    private readonly Interruption _interruption = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task Every_change_is_repeated_and_only_doubtful_subscriptions_are_paused_wherever_earlier_runs_were_interrupted()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, output) = await RecoverAfterInterruptionsAsync(node, incident.Export, incident.AuditLog, "ann@example.com");
+
+        Assert.Equal(["changed-late", "dropped-many", "returned", "transferred"], report.Paused);
+        Assert.Equal(["changed-late", "dropped-many", "paused", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
+        Assert.Equal(["cancelled"], await InPhaseAsync(node, "Cancelled"));
+        Assert.Equal(["signed-up-late"], report.Missing);
+        Assert.Equal(NewUrl, (await node.GetAsync("/v1/subscriptions/moved")).GetProperty("callback_url").GetString());
+        Assert.True((await node.GetAsync("/v1/subscriptions/signed-up")).GetProperty("authorization_set").GetBoolean());
+        Assert.Equal(["kept"], await QueuedAsync(node, "dropped"));
+        Assert.Empty(await QueuedAsync(node, "erased"));
+        Assert.Contains("subscription_id = 'dropped' AND event_id IN ('after-backup')", output, StringComparison.Ordinal);
+        Assert.DoesNotContain("ann@", output, StringComparison.Ordinal);
+        var revocations = node.Services.GetRequiredService<LinkRevocations>();
+        foreach (var id in new[] { "unlinked", "invited", "transferred", "moved" })
+        {
+            Assert.Equal((id, id != "moved"), (id, await revocations.ReadAsync(id) > 0));
+        }
+    }
+
+    [Fact]
+    public async Task Without_an_audit_log_that_reaches_the_backup_a_changed_URL_stays_paused_wherever_earlier_runs_were_interrupted()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, output) = await RecoverAfterInterruptionsAsync(node, incident.Export, incident.AuditLog[..1], learners: null);
+
+        Assert.Equal(["moved", "resumed", "returned", "transferred"], report.Paused);
+        Assert.Equal(["moved", "paused", "resumed", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
+        Assert.Contains("does not reach back", output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Without_an_export_every_subscription_that_the_audit_log_shows_as_changed_is_paused()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, _) = await RecoverAsync(node, export: null, incident.AuditLog, learners: null);
+
+        Assert.Equal(
+            ["cancelled", "changed-late", "dropped-many", "erased", "moved", "paused", "resumed", "rotated", "transferred"], report.Paused);
+        Assert.Equal(["returned", "signed-up", "signed-up-late"], report.Missing);
+        Assert.True(report.HasOpenSteps);
+    }
+
+    [Fact]
+    public async Task An_export_without_secrets_pauses_the_subscriptions_whose_secrets_are_new()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, _) = await RecoverAsync(node, incident.ExportWithoutSecrets, incident.AuditLog, "ann@example.com");
+
+        Assert.Equal(["changed-late", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
+        Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]), StringComparison.Ordinal);
+    }
+
+    private static async Task<List<string>> InPhaseAsync(ApiNode node, string phase) =>
+    [
+        .. (await node.GetAsync("/v1/export")).GetProperty("subscriptions").EnumerateArray()
+            .Where(s => s.GetProperty(phase == "Paused" ? "paused" : "cancelled").GetBoolean())
+            .Select(s => s.GetProperty("id").GetString()!).Order(StringComparer.Ordinal),
+    ];
+
+    private static async Task<IEnumerable<string?>> QueuedAsync(ApiNode node, string id) =>
+        (await node.GetAsync($"/v1/subscriptions/{id}/events")).GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString());
+
+    private static async Task<(RecoveryReport Report, string Output)> RecoverAsync(ApiNode node, byte[]? export, List<AuditChange> auditLog, string? learners)
+    {
+        using var console = new CapturedConsole();
+        using var api = new ApiConnection(node.Http.BaseAddress!, key: null);
+        using var throttle = new RequestThrottle(TextWriter.Null, TimeProvider.System);
+        var input = new RecoveryInput(
+            export is null ? null : ImportFile.Parse(export), auditLog, learners is null ? null : RecoveryInput.ParseLearners(learners));
+        var report = await new Recoverer(api, throttle, input).RunAsync();
+        report.Print();
+        return (report, console.Output);
+    }
+
+    /// <summary>Lets each run make one more change than the run before it, until a run finishes.</summary>
+    private async Task<(RecoveryReport Report, string Output)> RecoverAfterInterruptionsAsync(ApiNode node, byte[] export, List<AuditChange> auditLog, string? learners)
+    {
+        for (var changes = 0; ; changes++)
+        {
+            _interruption.ChangesLeft = changes;
+            try
+            {
+                if (await RecoverAsync(node, export, auditLog, learners) is { Report.HasSucceeded: true } result)
+                {
+                    Assert.InRange(changes, 5, 100);
+                    return result;
+                }
+            }
+            catch (ApiException e) when (e.Status == HttpStatusCode.InternalServerError)
+            {
+                // The next run continues.
+            }
+        }
+    }
+
+    private Task<ApiNode> RestoreAsync()
+    {
+        incident.CopyBackupTo(_folder);
+        return ApiNode.StartAsync(_folder, services => services.AddSingleton<IStartupFilter>(_interruption), "--Webhook:Delivery:Enabled=false");
+    }
+
+    private sealed class Interruption : IStartupFilter
+    {
+        private int _changesLeft = int.MaxValue;
+
+        public int ChangesLeft { set => _changesLeft = value; }
+
+        public Action<IApplicationBuilder> Configure(Action<IApplicationBuilder> next) => app =>
+        {
+            app.Use((context, handle) =>
+            {
+                var isChange = !HttpMethods.IsGet(context.Request.Method) && !context.Request.Path.Value!.EndsWith("/dry-run", StringComparison.Ordinal);
+                if (!isChange || Interlocked.Decrement(ref _changesLeft) >= 0)
+                {
+                    return handle(context);
+                }
+
+                context.Response.StatusCode = StatusCodes.Status500InternalServerError;
+                return Task.CompletedTask;
+            });
+            next(app);
+        };
+    }
+
+    /// <summary>A backup, and the files that an operator saved after further changes.</summary>
+    public sealed class Incident : IAsyncLifetime, IDisposable
+    {
+        private readonly TempFolder _live = new();
+        private readonly TempFolder _backup = new();
+        private ApiNode _node = null!;
+
+        internal byte[] Export { get; private set; } = [];
+
+        internal byte[] ExportWithoutSecrets { get; private set; } = [];
+
+        internal List<AuditChange> AuditLog { get; private set; } = [];
+
+        public async Task InitializeAsync()
+        {
+            await using var node = _node = await ApiNode.StartAsync(_live, "--Webhook:Delivery:Enabled=false");
+            string[] existing = ["unchanged", "moved", "rotated", "cancelled", "returned", "transferred", "paused", "resumed", "unlinked", "dropped", "dropped-many", "erased", "changed-late"];
+            await Task.WhenAll(existing.Select(id => PutAsync(id, new { callback_url = OldUrl, authorization = "Bearer old" })));
+            await Task.WhenAll(node.SendAsync("dropped", "before-backup"), node.SendAsync("dropped", "kept"), node.SendAsync("returned", "held"));
+            await node.OkAsync(
+                HttpMethod.Post, "/v1/subscriptions/erased/events",
+                """{"user":{"id":"7","name":"Ann","email":"ann@example.com"},"lesson":{"id":"1","title":"A"},"completed_at":"2026-01-01T00:00:00Z"}""", "anns");
+            await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/returned");
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed/pause");
+            await ReadAuditLogAsync(latest: "resumed");
+            await node.Services.GetRequiredService<Database>().ReadAsync(connection => connection.ExecuteAsync($"VACUUM INTO '{_backup.File}'"));
+
+            await ChangeAsync();
+            (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));
+            await PutAsync("changed-late", new { callback_url = NewUrl });
+            await PutAsync("signed-up-late", new { callback_url = NewUrl });
+            AuditLog = await ReadAuditLogAsync(latest: "signed-up-late");
+        }
+
+        public Task DisposeAsync() => Task.CompletedTask;
+
+        public void Dispose()
+        {
+            _live.Dispose();
+            _backup.Dispose();
+        }
+
+        internal void CopyBackupTo(TempFolder folder)
+        {
+            File.Copy(_backup.File, folder.File);
+            var keys = Directory.CreateDirectory(Path.Combine(folder.Path, "keys"));
+            foreach (var key in new DirectoryInfo(Path.Combine(_live.Path, "keys")).GetFiles())
+            {
+                key.CopyTo(Path.Combine(keys.FullName, key.Name));
+            }
+        }
+
+        private async Task ChangeAsync()
+        {
+            await PutAsync("moved", new { callback_url = NewUrl });
+            await PutAsync("rotated", new { authorization = "Bearer new" });
+            await PutAsync("signed-up", new { callback_url = NewUrl, authorization = "Bearer new" });
+            await PutAsync("returned?discard=false", new { callback_url = NewUrl });
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/transferred");
+            await PutAsync("transferred", new { callback_url = NewUrl });
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused/pause");
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed/resume");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/unlinked/links");
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/invited/link", """{"invite":true}""");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/invited/links");
+            await _node.SendAsync("dropped", "after-backup");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/before-backup");
+            await _node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/dropped/events/after-backup");
+            var events = Enumerable.Range(0, 35).Select(i => $"{i}-{new string('x', 120)}").ToList();
+            await Task.WhenAll(events.Select(eventId => _node.SendAsync("dropped-many", eventId)));
+            await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/dropped-many/drop", JsonSerializer.Serialize(new { events }));
+            Assert.Equal(0, (await CommandRunner.RunAsync("learner", "erase", "ann@example.com", "--yes", "--url", $"{_node.Http.BaseAddress}")).Code);
+        }
+
+        private Task<JsonElement> PutAsync(string id, object settings) => _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));
+
+        private async Task<byte[]> ExportAsync(bool withSecrets)
+        {
+            using var api = new ApiConnection(_node.Http.BaseAddress!, key: null);
+            using var throttle = new RequestThrottle(TextWriter.Null, TimeProvider.System);
+            using var file = new MemoryStream();
+            await ExportCommand.WriteAsync(api, throttle, file, isJson: true, withSecrets);
+            return file.ToArray();
+        }
+
+        private async Task<List<AuditChange>> ReadAuditLogAsync(string latest)
+        {
+            List<AuditChange> log = [];
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    var (_, json, _) = await CommandRunner.RunAsync("audit", "list", "--all", "--output", "json", "--url", $"{_node.Http.BaseAddress}");
+                    log = RecoveryInput.ParseAuditLog(json);
+                    return log is [var newest, ..] && newest.Subscription == latest;
+                },
+                "the audit log is written");
+            return log;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cli.Recovery;
+using Webhook.Cluster.Security;
+using Webhook.Domain;
+
+namespace Webhook.Tests.Cli.Recovery;
+
+public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<SharedNode>
+{
+    [Fact]
+    public void A_list_of_learners_may_come_from_Windows()
+    {
+        using var folder = new TempFolder();
+        File.WriteAllText(folder.File, " zoë@example.com\r\n\r\n17\r\nid:ann@example.com\r\n", Encoding.Unicode);
+        Assert.Equal(
+            [new LearnerKey("zoë@example.com", null), new(null, "17"), new(null, "ann@example.com")],
+            RecoveryInput.Read(null, null, folder.File).Learners!);
+    }
+
+    [Theory]
+    [InlineData("ann@example.com, bob@example.com")]
+    [InlineData("zo\ufffd@example.com")]
+    public void A_line_that_does_not_name_one_learner_is_rejected_without_quoting_it(string line)
+    {
+        var error = Assert.Throws<RecoveryException>(() => RecoveryInput.ParseLearners($"17\n\n{line}")).Message;
+        Assert.Contains("line 3", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("example", error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("at  by  change")]
+    [InlineData("""{"subscriptions":[]}""")]
+    [InlineData("""{"changes":[{"at":"2026-01-01T00:00:00Z","change":"drop"}""")]
+    [InlineData("""{"changes":[null]}""")]
+    [InlineData("""{"changes":[{"at":"2026-01-01T00:00:00Z","change":"drop","subscription":"o'brien"}]}""")]
+    public void Anything_but_an_intact_JSON_audit_log_is_rejected(string text) =>
+        Assert.Contains("--output json", Assert.Throws<RecoveryException>(() => RecoveryInput.ParseAuditLog(text)).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Only_one_file_can_be_standard_input() => Assert.Throws<RecoveryException>(() => RecoveryInput.Read("-", "-", null));
+
+    [Theory]
+    [InlineData("#4 first, second, #5 a:b", "first second a:b", true)]
+    [InlineData("#4 first, #5", "first", false)]
+    [InlineData("#1-#90, #95 (ids omitted)", "", false)]
+    [InlineData("#1, #3 (list truncated: 2 more)", "", false)]
+    public void An_audit_entry_says_whether_it_names_every_discarded_event(string text, string ids, bool isComplete)
+    {
+        var parsed = DiscardedEvents.ParseIds(text);
+        Assert.Equal((ids, isComplete), (string.Join(' ', parsed.EventIds), parsed.IsComplete));
+    }
+
+    [Fact]
+    public async Task Audit_list_with_all_joins_every_page()
+    {
+        // Older than the other tests' entries, so that their first page stays the same.
+        var at = DateTimeOffset.UtcNow.AddDays(-20);
+        var entries = Enumerable.Range(0, 1_001).Select(i => new AuditEntry("test", "pause", "long-log", $"{i}", AuditEntry.Done) { Id = AuditEntry.FirstIdAt(at) + i });
+        await shared.Node.Services.GetRequiredService<AuditTable>().WriteAsync([.. entries], default);
+
+        var (_, json, _) = await CommandRunner.RunAsync("audit", "list", "--all", "--subscription", "long-log", "--output", "json", "--url", $"{shared.Node.Http.BaseAddress}");
+
+        Assert.Equal(1_001, RecoveryInput.ParseAuditLog(json).Distinct().Count());
+    }
+}

@@ -1,16 +1,19 @@
+using System.Diagnostics;
 using Webhook.Chaos.Fleet;
 using Webhook.Chaos.Ledger;
 using Webhook.Chaos.Report;
+using Webhook.Harness.Nodes;
 
 namespace Webhook.Chaos.Faults;
 
-/// <summary>Backs up the database under load, kills all nodes a while later, and restores the backup.</summary>
+/// <summary>Backs up the database under load, kills all nodes a while later, and follows the restore runbook.</summary>
 internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outboxes outboxes, bool startsOnEmptyDatabase)
 {
     /// <summary>Longer than the time between checkpoints, so that the backup lacks one.</summary>
     private static readonly TimeSpan BackupAge = TimeSpan.FromSeconds(12);
 
     private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan CommandTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>How many journal records were written after the backup had finished.</summary>
     public long LostRecords { get; private set; }
@@ -20,13 +23,17 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
 
     public async Task<StepOutcome> InjectAsync(CancellationToken cancellation)
     {
-        var backup = Path.GetTempFileName();
+        var folder = Directory.CreateTempSubdirectory("webhook-restore-").FullName;
+        var (backup, export, auditLog) = (Path.Combine(folder, "backup"), Path.Combine(folder, "subscriptions.json"), Path.Combine(folder, "audit.json"));
         try
         {
             var started = DateTimeOffset.UtcNow;
             await database.Primary.BackUpAsync(backup);
             var finished = DateTimeOffset.UtcNow;
-            await Task.Delay(BackupAge, cancellation);
+            await Task.WhenAll(
+                Task.Delay(BackupAge, cancellation),
+                SaveAsync(export, ["subscription", "export", "--with-secrets"], cancellation),
+                SaveAsync(auditLog, ["audit", "list", "--all"], cancellation));
             await Task.WhenAll(fleet.Nodes.Select(KillAsync));
             Gap = (started, DateTimeOffset.UtcNow);
             LostRecords = await JournalAuditor.CountWrittenSinceAsync(database.ConnectionString, finished, cancellation);
@@ -39,11 +46,12 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
             }
 
             await database.Primary.RestoreAsync(backup);
+            await RecoverAsync(export, auditLog, cancellation);
             return new(DateTimeOffset.UtcNow);
         }
         finally
         {
-            File.Delete(backup);
+            Directory.Delete(folder, recursive: true);
             foreach (var node in fleet.Nodes)
             {
                 node.Release();
@@ -56,5 +64,34 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
         node.Hold();
         node.Process.Kill();
         return node.ExitsAsync(ExitTimeout);
+    }
+
+    private async Task SaveAsync(string file, string[] command, CancellationToken cancellation)
+    {
+        var setup = fleet.Nodes[0].Process.Setup;
+        var start = new ProcessStartInfo("dotnet", [setup.Program, .. command, "--output", "json"])
+        {
+            RedirectStandardOutput = true,
+            Environment = { ["WEBHOOK_URL"] = $"{setup.Url}", ["WEBHOOK_KEY"] = setup.OperatorKey, ["no_proxy"] = "*" },
+        };
+        using var process = Process.Start(start)!;
+        await File.WriteAllTextAsync(file, await process.StandardOutput.ReadToEndAsync(cancellation), cancellation);
+        await process.WaitForExitAsync(cancellation);
+        if (process.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{string.Join(' ', command)} exited with code {process.ExitCode}.");
+        }
+    }
+
+    /// <summary>No subscription has changed since the backup, so a recovery that pauses one leaves its events undelivered.</summary>
+    private async Task RecoverAsync(string export, string auditLog, CancellationToken cancellation)
+    {
+        using var recovery = new NodeProcess(
+            fleet.Nodes[0].Process.Setup with { Command = ["database", "recover", "--import", export, "--audit", auditLog], LogFile = null });
+        await recovery.StartAsync(untilReady: false, cancellation: cancellation);
+        if (await recovery.ExitedAsync(CommandTimeout) != 0)
+        {
+            throw new InvalidOperationException($"database recover failed:{Environment.NewLine}{recovery.Output}");
+        }
     }
 }

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Webhook.Domain;
 
 namespace Webhook.Cli;
 
@@ -28,19 +29,7 @@ internal static class SubscriptionSetCommand
                 "Custom header name; the value is read from standard input, one line per header. \"X-Api-Key:\" removes the "
                 + "header; \"X-Api-Key: value\" sets it, but exposes the value in process lists",
         };
-        var transformation = new Option<string?>("--transformation")
-        {
-            Description = "Payload transformation (JMESPath); \"\" removes it, - reads it from standard input",
-        };
-        var filter = new Option<string?>("--filter")
-        {
-            Description =
-                "Condition (JMESPath) that leaves an event out if false; \"\" removes it, - reads it from standard input",
-        };
-        var contact = new Option<string?>("--contact-email")
-        {
-            Description = "Email address to notify when delivery stops or recovers; \"\" removes it",
-        };
+        var texts = SettingsTable.Texts.ToDictionary(setting => setting.Name, CreateOption);
         var tokenUrl = new Option<string?>("--oauth-token-url")
         {
             Description =
@@ -67,30 +56,14 @@ internal static class SubscriptionSetCommand
         {
             Description = "Fail without changes if the subscription already exists",
         };
-        var command = new Command("set", "Create or update a subscription; omitted settings are unchanged")
-        {
-            id,
-            callback,
-            authorization,
-            maxInFlight,
-            secret,
-            headers,
-            transformation,
-            filter,
-            contact,
-            tokenUrl,
-            clientId,
-            clientSecret,
-            scope,
-            audience,
-            discard,
-            isNew,
-        };
         var certificates = new CertificateArguments();
-        foreach (var option in certificates.Options)
-        {
-            command.Add(option);
-        }
+        var command = new Command("set", "Create or update a subscription; omitted settings are unchanged") { id };
+        Option[] options =
+        [
+            callback, authorization, maxInFlight, secret, headers, .. texts.Values, tokenUrl, clientId, clientSecret, scope,
+            audience, discard, isNew, .. certificates.Options,
+        ];
+        Array.ForEach(options, command.Add);
 
         command.SetAction(parsed =>
         {
@@ -105,9 +78,7 @@ internal static class SubscriptionSetCommand
                 || !StdinSecret.TryRead(parsed, secret, out var signing)
                 || !StdinSecret.TryRead(parsed, clientSecret, out var client)
                 || !certificates.TryRead(parsed, out var pem)
-                || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders)
-                || !StdinSecret.TryReadAll(parsed, transformation, out var expression)
-                || !StdinSecret.TryReadAll(parsed, filter, out var condition))
+                || !StdinSecret.TryReadHeaders(parsed, headers, out var customHeaders))
             {
                 return Task.FromResult(1);
             }
@@ -120,23 +91,35 @@ internal static class SubscriptionSetCommand
                 scope = parsed.GetValue(scope),
                 audience = parsed.GetValue(audience),
             };
-            var body = new
+            var fields = new Dictionary<string, object?>
             {
-                callback_url = parsed.GetValue(callback),
-                authorization = header,
-                max_in_flight = parsed.GetValue(maxInFlight),
-                secret = signing,
-                headers = customHeaders.Count == 0 ? null : customHeaders,
-                transformation = expression,
-                filter = condition,
-                client_certificate = pem.Certificate,
-                client_key = pem.Key,
-                trusted_ca = pem.TrustedCa,
-                contact_email = parsed.GetValue(contact),
-                oauth = oauth is { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } ? null
-                    : oauth.token_url?.Length == 0 ? ""
-                    : (object)oauth,
+                ["callback_url"] = parsed.GetValue(callback),
+                ["authorization"] = header,
+                ["max_in_flight"] = parsed.GetValue(maxInFlight),
+                ["secret"] = signing,
+                ["headers"] = customHeaders.Count == 0 ? null : customHeaders,
+                ["client_certificate"] = pem.Certificate,
+                ["client_key"] = pem.Key,
+                ["trusted_ca"] = pem.TrustedCa,
+                ["oauth"] = oauth switch
+                {
+                    { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } => null,
+                    { token_url: "" } => "",
+                    _ => oauth,
+                },
             };
+            foreach (var (name, option) in texts)
+            {
+                if (!StdinSecret.TryReadAll(parsed, option, out var text))
+                {
+                    return Task.FromResult(1);
+                }
+
+                fields[name] = text;
+            }
+
+            // A null would remove the setting.
+            var body = fields.Where(field => field.Value is not null).ToDictionary();
             var query = parsed.GetValue(discard) is { } discards ? $"?discard={(discards ? "true" : "false")}" : "";
             return ApiConnection.RunAsync(
                 parsed,
@@ -148,4 +131,9 @@ internal static class SubscriptionSetCommand
         });
         return command;
     }
+
+    private static Option<string?> CreateOption(TextSettingField setting) => new($"--{setting.Name.Replace('_', '-')}")
+    {
+        Description = $"{setting.Help}; \"\" removes it, - reads it from standard input",
+    };
 }

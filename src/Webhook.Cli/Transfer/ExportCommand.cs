@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Webhook.Domain;
 
 namespace Webhook.Cli.Transfer;
 
@@ -42,7 +43,8 @@ internal static class ExportCommand
         }
 
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
-        var (subscriptions, missing) = (new List<JsonElement>(), new List<string>());
+        var subscriptions = new List<JsonElement>();
+        var missing = new List<string>();
         for (string? after = ""; after is not null;)
         {
             var page = await throttle.SendAsync(() => ReadPageAsync(api, after, withSecrets));
@@ -98,9 +100,9 @@ internal static class ExportCommand
     private static string WithRemovals(JsonElement exported)
     {
         var fields = JsonObject.Create(exported)!;
-        foreach (var name in ((string[])["authorization", "secret"]).Where(name => !(bool)fields[$"{name}_set"]!))
+        foreach (var secret in SettingsTable.StandaloneSecrets.Where(secret => (bool?)fields[secret.ExportName] == false))
         {
-            fields[name] = null;
+            fields[secret.Name] = null;
         }
 
         // An import keeps the headers in headers_set.

@@ -24,7 +24,8 @@ internal sealed class ImportPlan
     private const string ClientKey = TlsSettingsRules.KeyField;
     private const string OAuthSecretSet = "client_secret_set";
 
-    private static readonly string[] Flags = ["paused", "cancelled", "authorization_set", "secret_set", "client_key_set"];
+    private static readonly string[] Flags =
+        ["paused", "cancelled", .. SettingsTable.All.OfType<SettingField<Secret>>().Select(secret => secret.ExportName)];
 
     private readonly JsonObject _row;
 
@@ -215,17 +216,17 @@ internal sealed class ImportPlan
             .Select(field => KeyValuePair.Create(field.Key, field.Value?.DeepClone())));
     }
 
-    private bool IsChange(string name, JsonNode? value) => (name, value) switch
+    private bool IsChange(string name, JsonNode? value) => (SettingsTable.Find(name), value) switch
     {
-        ("authorization" or "secret", null) => (bool?)_active[$"{name}_set"] == true,
-        (Certificate, _) => DiffersFromPem(value, _active[name]?["pem"]),
-        (TlsSettingsRules.TrustedCaField, _) =>
+        ({ Name: Certificate }, _) => DiffersFromPem(value, _active[name]?["pem"]),
+        ({ Name: TlsSettingsRules.TrustedCaField }, _) =>
             DiffersFromPem(value, string.Concat((_active[name] as JsonArray ?? []).Select(ca => ca!["pem"]))),
-        ("headers", null) => HeaderNames(_active).Any(),
-        ("headers", JsonObject headers) => headers.Count > 0,
-        ("oauth", JsonObject oauth) => oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
-        ("callback_url" or "max_in_flight" or "transformation" or "filter" or "contact_email" or "oauth", _) =>
-            !JsonNode.DeepEquals(value, _active[name]),
+        (SettingField<HeaderCollection>, null) => HeaderNames(_active).Any(),
+        (SettingField<HeaderCollection>, JsonObject headers) => headers.Count > 0,
+        (SettingField<OAuthChange>, JsonObject oauth) =>
+            oauth.Any(field => !JsonNode.DeepEquals(field.Value, _active[name]?[field.Key])),
+        ({ IsSecret: false }, _) => !JsonNode.DeepEquals(value, _active[name]),
+        ({ Name: not ClientKey } secret, null) => HasSecret(_active, secret),
         _ => true,
     };
 
@@ -241,8 +242,9 @@ internal sealed class ImportPlan
 
     private List<string> FindMissingSecrets(IReadOnlyList<string> undecryptable)
     {
-        var missing = ((string[])["authorization", "secret"])
-            .Where(name => (bool?)_row[$"{name}_set"] == true && _row[name] is null && (bool?)_active[$"{name}_set"] != true)
+        var missing = SettingsTable.StandaloneSecrets
+            .Where(secret => HasSecret(_row, secret) && _row[secret.Name] is null && !HasSecret(_active, secret))
+            .Select(secret => secret.Name)
             .ToList();
         var knownHeaders = HeaderNames(_active).Concat((_row["headers"] as JsonObject ?? []).Select(header => header.Key));
         missing.AddRange(HeaderNames(_row).Except(knownHeaders, StringComparer.OrdinalIgnoreCase).Select(n => $"headers.{n}"));
@@ -303,6 +305,8 @@ internal sealed class ImportPlan
                 + "them, or --discard false to deliver them to the new URL."
             : null;
     }
+
+    private static bool HasSecret(JsonObject subscription, SettingField secret) => (bool?)subscription[secret.ExportName] == true;
 
     private static IEnumerable<string> HeaderNames(JsonObject subscription) =>
         (subscription["headers_set"] as JsonArray ?? []).Select(name => $"{name}");

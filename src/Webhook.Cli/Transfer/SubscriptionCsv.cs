@@ -23,18 +23,14 @@ internal static partial class SubscriptionCsv
 
     private const string QuoteSeparators = "Put a value in quotes if it contains a separator.";
 
-    public static readonly string[] NumberColumns = ["max_in_flight"];
+    public static readonly string[] NumberColumns = [.. SettingsTable.All.OfType<SettingField<int?>>().Select(s => s.Name)];
 
-    private static readonly string[] Exported =
-    [
-        "id", "callback_url", "max_in_flight", "transformation", "contact_email", "oauth.token_url", "oauth.client_id",
-        "oauth.scope", "oauth.audience", "paused", "cancelled", "authorization_set", "secret_set", "headers_set",
-        "oauth.client_secret_set", "filter", "client_certificate", "client_key_set", "trusted_ca",
-    ];
+    private static readonly string[] Exported = ListExportedColumns();
 
     private static readonly SearchValues<char> Quoted = SearchValues.Create(",;\t\"\r\n");
 
-    private static readonly string[] Secrets = ["authorization", "secret", "oauth.client_secret", "client_key"];
+    private static readonly string[] Secrets =
+        [.. SettingsTable.All.OfType<SettingField<Secret>>().Select(secret => secret.Name), "oauth.client_secret"];
 
     private static readonly Dictionary<string, string> Columns = Exported.Concat(Secrets).ToDictionary(Normalize);
 
@@ -53,8 +49,8 @@ internal static partial class SubscriptionCsv
     [GeneratedRegex(@"^headers?\s*[.:]\s*(.+)$", RegexOptions.IgnoreCase)]
     private static partial Regex HeaderColumn { get; }
 
-    /// <summary>Whether a column or a group of columns, such as <c>oauth</c>, has this field name.</summary>
-    public static bool HasField(string name) => name == "headers" || Columns.Values.Any(column => column.Split('.')[0] == name);
+    /// <summary>Whether the name is a column, or a group of columns such as <c>oauth</c>.</summary>
+    public static bool HasField(string name) => SettingsTable.Find(name) is not null || Exported.Contains(name);
 
     public static bool IsExportedText(string field) => Exported.Contains(field) && !NumberColumns.Contains(field);
 
@@ -100,6 +96,22 @@ internal static partial class SubscriptionCsv
         return ImportFile.Invalid(1, "No header row was found. The file needs column names, such as id and callback_url.");
     }
 
+    /// <summary>Scripts may rely on the columns' positions, so the settings since 0.8.0 follow the flags.</summary>
+    private static string[] ListExportedColumns()
+    {
+        var original = SettingsTable.All.Where(setting => setting.Since < SettingsTable.V080).ToList();
+        var byIsFlag = original.SelectMany(ColumnsOf).ToLookup(IsFlag);
+        var later = SettingsTable.All.Except(original).SelectMany(ColumnsOf);
+        return ["id", .. byIsFlag[false], "paused", "cancelled", .. byIsFlag[true], .. later];
+
+        static string[] ColumnsOf(SettingField setting) => setting is SettingField<OAuthChange>
+            ? ["oauth.token_url", "oauth.client_id", "oauth.scope", "oauth.audience", "oauth.client_secret_set"]
+            : [setting.ExportName];
+    }
+
+    private static bool IsFlag(string column) =>
+        column is "paused" or "cancelled" || column.EndsWith("_set", StringComparison.Ordinal);
+
     private static ImportFile Read(Record header, IEnumerable<Record> records, bool ignoreUnknown)
     {
         if (header.BrokenCell is { } broken)
@@ -108,7 +120,9 @@ internal static partial class SubscriptionCsv
         }
 
         var columns = Array.ConvertAll(header.Cells, FindColumn);
-        var (rows, errors, ignored) = (new List<ImportRow>(), new List<ImportError>(), new List<string>());
+        var rows = new List<ImportRow>();
+        var errors = new List<ImportError>();
+        var ignored = new List<string>();
         foreach (var (i, name) in header.Cells.Index().Where(cell => cell.Item.Length > 0))
         {
             if (columns[i] is null && ignoreUnknown)
@@ -180,7 +194,8 @@ internal static partial class SubscriptionCsv
         {
             if (cell.Length > 0 && column?.Split('.', 2) is { } path)
             {
-                (path.Length == 1 ? fields : fields[path[0]] ??= new JsonObject())[path[^1]] = ToValue(column, cell);
+                var parent = path.Length == 1 ? fields : fields[path[0]] ??= new JsonObject();
+                parent[path[^1]] = ToValue(column, cell);
             }
         }
 
@@ -204,7 +219,8 @@ internal static partial class SubscriptionCsv
         using var parser = new CsvParser(new StringReader(text), format);
         for (var line = 1; parser.Read(); line = parser.RawRow + 1)
         {
-            var (cells, groups) = (parser.Record!, quoting.Match(parser.RawRecord).Groups);
+            var cells = parser.Record!;
+            var groups = quoting.Match(parser.RawRecord).Groups;
             yield return new Record(
                 line, Array.ConvertAll(cells, FromCell), Array.ConvertAll(cells, TextFormula.IsMatch),
                 groups["last"].Success ? null : groups["intact"].Captures.Count);
@@ -213,10 +229,12 @@ internal static partial class SubscriptionCsv
 
     private static string Normalize(string name) => string.Concat(name.Where(char.IsLetterOrDigit)).ToUpperInvariant();
 
-    private static string? FindColumn(string name) =>
-        Normalize(name) is "SUBSCRIPTION" or "SUBSCRIPTIONID" ? "id"
-        : HeaderColumn.Match(name) is { Success: true } header ? $"headers.{header.Groups[1].Value}"
-        : Columns.GetValueOrDefault(Normalize(name));
+    private static string? FindColumn(string name) => Normalize(name) switch
+    {
+        "SUBSCRIPTION" or "SUBSCRIPTIONID" => "id",
+        _ when HeaderColumn.Match(name) is { Success: true } header => $"headers.{header.Groups[1].Value}",
+        var normalized => Columns.GetValueOrDefault(normalized),
+    };
 
     /// <summary>A cell of the wrong type stays text, and is rejected later like the same value in JSON.</summary>
     private static JsonNode ToValue(string column, string cell) => column switch
@@ -226,8 +244,8 @@ internal static partial class SubscriptionCsv
         _ when NumberColumns.Contains(column) && ParseNumber(cell) is { } number => number,
         "headers_set" => new JsonArray(
             [.. cell.Split([' ', ','], StringSplitOptions.RemoveEmptyEntries).Select(name => (JsonNode)name)]),
-        "paused" or "cancelled" or "authorization_set" or "secret_set" or "oauth.client_secret_set" or "client_key_set"
-            when True.Concat(False).Contains(cell.ToUpperInvariant()) => True.Contains(cell.ToUpperInvariant()),
+        _ when IsFlag(column) && True.Contains(cell.ToUpperInvariant()) => true,
+        _ when IsFlag(column) && False.Contains(cell.ToUpperInvariant()) => false,
         _ => cell,
     };
 

@@ -154,7 +154,7 @@ public sealed class SettingsWriter(
     /// <summary>The checks that the subscription's rules cannot make.</summary>
     private CommandRejected? CheckOnNode(SettingsChange change) =>
         ExpressionChecks.Check(change)
-        ?? SettingsAddedIn080.Check(change, () => versions.FindOlderThan(SettingsAddedIn080.Version) is not null);
+        ?? SettingsTable.CheckMembers(change, version => versions.FindOlderThan(version) is not null);
 
     /// <summary>Takes the URLs that apply after the change, because a blocked URL is reported even if it is unchanged.</summary>
     private (string? Warning, ErrorKind Kind) GetWarning(SettingsChange change, string? callbackUrl, string? tokenUrl)

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.History;
@@ -37,7 +38,7 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
         }
 
         return (await client.AskAsync(new GetSettings(id), cancellation)).Map(stored =>
-            ExportedSubscription.From(id, stored.Settings, stored.Phase) with
+            ExportedSubscription.From(id, stored.Phase, setting => setting.Stored(stored.Settings)) with
             {
                 // Reactivating a subscription never restores its secrets.
                 EncryptedSecrets = stored.Phase == Phase.Cancelled ? [] : vault.ExportAll(id, stored.Settings, clock.GetUtcNow()),
@@ -66,6 +67,13 @@ public sealed record ExportedSubscription(
     bool SecretSet,
     IReadOnlyList<string> HeadersSet)
 {
+    /// <summary>A setting without a property here fails the export, instead of missing from it.</summary>
+    private static readonly JsonSerializerOptions Json = new()
+    {
+        PropertyNamingPolicy = JsonNamingPolicy.SnakeCaseLower,
+        UnmappedMemberHandling = JsonUnmappedMemberHandling.Disallow,
+    };
+
     /// <summary>The JMESPath condition that leaves out the events for which it is false.</summary>
     public string? Filter { get; init; }
 
@@ -85,27 +93,24 @@ public sealed record ExportedSubscription(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public Dictionary<string, string?>? EncryptedSecrets { get; init; }
 
-    internal static ExportedSubscription From(SubscriptionView view) => new(
-        view.Id, view.CallbackUrl, view.MaxInFlight, view.Transformation, view.ContactEmail, Export(view.OAuth),
-        view.Phase == Phase.Paused, view.Phase == Phase.Cancelled, view.AuthorizationSet, view.SecretSet, view.HeadersSet ?? [])
-    {
-        Filter = view.Filter,
-        ClientCertificate = view.ClientCertificate?.Pem,
-        TrustedCa = view.TrustedCa is { } trusted ? string.Concat(trusted.Select(ca => ca.Pem)) : null,
-    };
+    internal static ExportedSubscription From(SubscriptionView view) => From(view.Id, view.Phase, setting => setting.Shown(view));
 
-    internal static ExportedSubscription From(string id, SubscriptionSettings settings, Phase phase) => new(
-        id, settings.CallbackUrl, settings.MaxInFlight, settings.Transformation, settings.ContactEmail,
-        Export(settings.OAuth?.View), phase == Phase.Paused, phase == Phase.Cancelled, settings.Authorization is not null,
-        settings.SigningSecret is not null, [.. settings.Headers?.Names ?? []])
+    internal static ExportedSubscription From(string id, Phase phase, Func<SettingField, object?> read)
     {
-        Filter = settings.Filter,
-        ClientCertificate = settings.Tls?.ClientCertificate,
-        TrustedCa = settings.Tls?.TrustedCa,
-    };
+        var fields = SettingsTable.All.ToDictionary(setting => setting.ExportName, setting => Export(setting, read(setting)));
+        fields["id"] = id;
+        fields["paused"] = phase == Phase.Paused;
+        fields["cancelled"] = phase == Phase.Cancelled;
+        return JsonSerializer.SerializeToElement(fields, Json).Deserialize<ExportedSubscription>(Json)!;
+    }
 
-    private static ExportedOAuth? Export(OAuthView? oauth) =>
-        oauth is null ? null : new ExportedOAuth(oauth.TokenUrl, oauth.ClientId, oauth.Scope, oauth.Audience, true);
+    private static object? Export(SettingField setting, object? value) => (setting, value) switch
+    {
+        (SettingField<Secret>, _) => value is Secret or true,
+        (SettingField<HeaderCollection>, null) => Array.Empty<string>(),
+        (_, OAuthView oauth) => new ExportedOAuth(oauth.TokenUrl, oauth.ClientId, oauth.Scope, oauth.Audience, true),
+        _ => value,
+    };
 }
 
 /// <summary>An OAuth client without its secret.</summary>

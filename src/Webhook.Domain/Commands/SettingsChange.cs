@@ -69,23 +69,12 @@ public sealed record SettingsChange(
 
     /// <summary>The API names of the fields in this change, separated by commas.</summary>
     [JsonIgnore]
-    public string Given => string.Join(", ", new[]
-    {
-        CallbackUrl.IsGiven ? "callback_url" : null,
-        Authorization.IsGiven ? "authorization" : null,
-        MaxInFlight.IsGiven ? "max_in_flight" : null,
-        SigningSecret.IsGiven ? "secret" : null,
-        Headers.IsGiven ? "headers" : null,
-        Transformation.IsGiven ? "transformation" : null,
-        Filter.IsGiven ? "filter" : null,
-        ContactEmail.IsGiven ? "contact_email" : null,
-        OAuth.IsGiven ? "oauth" : null,
-        ClientCertificate.IsGiven ? TlsSettingsRules.CertificateField : null,
-        ClientKey.IsGiven ? TlsSettingsRules.KeyField : null,
-        TrustedCa.IsGiven ? TlsSettingsRules.TrustedCaField : null,
-        EncryptedSecrets is null ? null : "encrypted_secrets",
-        Pause ? "pause" : null,
-    }.OfType<string>());
+    public string Given => string.Join(
+        ", ",
+        SettingsTable.All.Where(setting => setting.IsGivenIn(this)).Select(setting => setting.Name)
+            .Append(EncryptedSecrets is null ? null : "encrypted_secrets")
+            .Append(Pause ? "pause" : null)
+            .OfType<string>());
 
     /// <summary>
     /// Maps each secret in the change. <paramref name="select"/> receives the new secret and its counterpart in

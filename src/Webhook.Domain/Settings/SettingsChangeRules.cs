@@ -107,12 +107,14 @@ internal static class SettingsChangeRules
             MaxInFlight = change.MaxInFlight.Or(old.MaxInFlight) ?? 1,
             SigningSecret = secret,
             Headers = HeadersAfter(old.Headers, change),
-            Transformation = NotBlank(change.Transformation.Or(old.Transformation)),
-            Filter = NotBlank(change.Filter.Or(old.Filter)),
-            ContactEmail = NotBlank(change.ContactEmail.Or(old.ContactEmail)),
             OAuth = NotBlank(change.Authorization.Value) is null ? OAuthAfter(old.OAuth, change.OAuth) : null,
             Tls = TlsSettingsRules.After(old.Tls, change),
         };
+        foreach (var text in SettingsTable.Texts.Where(text => text.IsGivenIn(change)))
+        {
+            settings = text.Store(settings, NotBlank(text.Given(change).Value));
+        }
+
         var replaced = secret is null ? null : change.PreviousSecret ?? old.SigningSecret;
         return secret == old.SigningSecret
             ? settings

@@ -63,13 +63,15 @@ public static partial class SettingsRules
     public static SettingsChange Trim(SettingsChange change)
     {
         ArgumentNullException.ThrowIfNull(change);
+        foreach (var text in SettingsTable.Texts)
+        {
+            change = text.Give(change, text.Given(change).Select(InvisibleCharacters.Trim));
+        }
+
         return change.SelectSecrets(
             static (given, _) => given.IsEncrypted ? given : new Secret(InvisibleCharacters.Trim(given.Value))) with
         {
             CallbackUrl = change.CallbackUrl.Select(InvisibleCharacters.Trim),
-            Transformation = change.Transformation.Select(InvisibleCharacters.Trim),
-            Filter = change.Filter.Select(InvisibleCharacters.Trim),
-            ContactEmail = change.ContactEmail.Select(InvisibleCharacters.Trim),
             OAuth = change.OAuth.Select(static client => client with
             {
                 TokenUrl = client.TokenUrl.Select(InvisibleCharacters.Trim),
@@ -87,9 +89,7 @@ public static partial class SettingsRules
     public static CommandRejected? Check(SettingsChange change, bool allowHttp, bool isNew) =>
         CheckUrl(change.CallbackUrl, allowHttp, isNew)
         ?? CheckMaxInFlight(change.MaxInFlight.Value)
-        ?? CheckTransformation(change.Transformation.Value)
-        ?? CheckFilter(change.Filter.Value)
-        ?? CheckEmail(change.ContactEmail.Value)
+        ?? SettingsTable.Texts.Select(text => text.Check(text.Given(change).Value)).FirstOrDefault(error => error is not null)
         ?? CheckOAuth(change, allowHttp)
         ?? CheckSecrets(change);
 
@@ -260,25 +260,35 @@ public static partial class SettingsRules
             ? Invalid(field, $"The expression has {expression.Length} characters; the limit is {MaxTransformationLength}.")
             : null;
 
-    private static CommandRejected? CheckEmail(string? email) =>
+    internal static CommandRejected? CheckEmail(string? email) =>
         string.IsNullOrWhiteSpace(email) || EmailAddress.IsValid(email)
             ? null
             : Invalid(
                 "contact_email",
                 "Expected a single email address, such as webhooks@example.com, without a name or surrounding characters.");
 
-    private static CommandRejected? CheckOAuth(SettingsChange change, bool allowHttp) =>
-        change.OAuth.Value is not { } client ? null
-        : !string.IsNullOrWhiteSpace(change.Authorization.Value?.Value)
-            ? Invalid(
+    private static CommandRejected? CheckOAuth(SettingsChange change, bool allowHttp)
+    {
+        if (change.OAuth.Value is not { } client)
+        {
+            return null;
+        }
+
+        if (!string.IsNullOrWhiteSpace(change.Authorization.Value?.Value))
+        {
+            return Invalid(
                 "oauth",
-                "OAuth cannot be combined with authorization, because both set the Authorization header. Use only one of them.")
-        : (string.IsNullOrWhiteSpace(client.TokenUrl.Value)
-                ? null
-                : CheckUrl("oauth.token_url", client.TokenUrl.Value, allowHttp, "client_id and client_secret"))
+                "OAuth cannot be combined with authorization, because both set the Authorization header. Use only one of them.");
+        }
+
+        var urlError = string.IsNullOrWhiteSpace(client.TokenUrl.Value)
+            ? null
+            : CheckUrl("oauth.token_url", client.TokenUrl.Value, allowHttp, "client_id and client_secret");
+        return urlError
             ?? CheckValue("oauth.client_id", "", Plaintext(client.ClientId))
             ?? CheckValue("oauth.scope", "", Plaintext(client.Scope))
             ?? CheckValue("oauth.audience", "", Plaintext(client.Audience));
+    }
 
     private static CommandRejected? CheckMaxInFlight(int? value) =>
         value is < 1 or > 32 ? Invalid("max_in_flight", $"{value} is out of range. Use 1 (in order) to 32.") : null;

@@ -113,7 +113,7 @@ public static class SubscriptionMessages
     // compat: 0.3
     /// <summary>Whether the change includes settings that 0.3.0 would ignore while reporting success.</summary>
     private static bool HasSettingsAddedIn040(PutSubscription put) =>
-        put.Change is { Headers.IsGiven: true } or { Transformation.IsGiven: true } or { ContactEmail.IsGiven: true };
+        SettingsTable.AddedIn(SettingsTable.V040).Any(setting => setting.IsGivenIn(put.Change));
 
     // compat: 0.5
     /// <summary>Whether the change sets an OAuth audience, which 0.5.0 would ignore while reporting success.</summary>
@@ -122,7 +122,8 @@ public static class SubscriptionMessages
     // compat: 0.7
     /// <summary>Whether the change includes fields that 0.7.0 would ignore while reporting success.</summary>
     private static bool HasFieldsAddedIn080(PutSubscription put) =>
-        put.Change is { Pause: true } or { PreviousSecret: not null } || SettingsAddedIn080.FirstSetBy(put.Change) is not null;
+        put.Change is { Pause: true } or { PreviousSecret: not null }
+        || SettingsTable.AddedIn(SettingsTable.V080).Any(setting => setting.IsSetBy(put.Change));
 
     private static RecordFormat Put(string manifest) => RecordFormat.Of<PutSubscription, PutDto>(
         manifest, SubscriptionMessagesJson.Default.PutDto, PutDto.From, static shape => shape.ToCommand());

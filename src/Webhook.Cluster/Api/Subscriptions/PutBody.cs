@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Webhook.Cluster.Api.Requests;
 using Webhook.Cluster.Problems;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
@@ -59,28 +60,11 @@ internal sealed record PutBody(
     private const int MaxBytes = 160 * 1024;
 
     private const string ExpectedString = "Expected a valid Unicode string, or null.";
-
-    /// <summary>For each field name, a function that applies the field's value to a settings change.</summary>
-    private static readonly Dictionary<string, Func<SettingsChange, JsonElement, SettingsChange>> Readers = new()
-    {
-        ["callback_url"] = (change, value) => change with { CallbackUrl = ReadText(value) },
-        ["authorization"] = (change, value) => change with { Authorization = ReadSecret(value) },
-        ["max_in_flight"] = (change, value) => change with { MaxInFlight = ReadNumber(value) },
-        ["secret"] = (change, value) => change with { SigningSecret = ReadSecret(value) },
-        ["headers"] = (change, value) => change with { Headers = ReadHeaders(value) },
-        ["transformation"] = (change, value) => change with { Transformation = ReadText(value) },
-        ["filter"] = (change, value) => change with { Filter = ReadText(value) },
-        ["contact_email"] = (change, value) => change with { ContactEmail = ReadText(value) },
-        ["oauth"] = (change, value) => change with { OAuth = ReadOAuth(value) },
-        ["client_certificate"] = (change, value) => change with { ClientCertificate = ReadText(value) },
-        ["client_key"] = (change, value) => change with { ClientKey = ReadSecret(value) },
-        ["trusted_ca"] = (change, value) => change with { TrustedCa = ReadText(value) },
-        ["encrypted_secrets"] = (change, value) => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
-        ["pause"] = (change, value) => change with { Pause = ReadFlag(value) },
-    };
+    private const string PauseField = "pause";
 
     /// <summary>The allowed field names.</summary>
-    public static readonly string[] Fields = [.. Readers.Keys];
+    public static readonly string[] Fields =
+        [.. SettingsTable.All.Select(setting => setting.Name), ExportedSecrets.Field, PauseField];
 
     /// <summary>Reads the request for the subscription <paramref name="id"/>.</summary>
     public static async Task<(SettingsChange Change, IResult? Problem)> ReadAsync(string id, HttpContext context)
@@ -104,7 +88,7 @@ internal sealed record PutBody(
         {
             try
             {
-                change = Readers[field.Name](change, field.Value);
+                change = ReadField(change, field.Name, field.Value);
             }
             catch (FormatException e)
             {
@@ -115,12 +99,34 @@ internal sealed record PutBody(
         return (change, null);
     }
 
+    private static SettingsChange ReadField(SettingsChange change, string name, JsonElement value) =>
+        SettingsTable.Find(name) switch
+        {
+            SettingField<string> text => text.Give(change, ReadText(value)),
+            SettingField<Secret> secret => secret.Give(change, ReadSecret(value)),
+            SettingField<int?> number => number.Give(change, ReadNumber(value)),
+            SettingField<HeaderCollection> headers => headers.Give(change, ReadHeaders(value)),
+            SettingField<OAuthChange> oauth => oauth.Give(change, ReadOAuth(value)),
+            _ when name == ExportedSecrets.Field => change with { EncryptedSecrets = ReadEncryptedSecrets(value) },
+            _ when name == PauseField => change with { Pause = ReadFlag(value) },
+            _ => throw new NotSupportedException($"There is no reader for {name}."),
+        };
+
     /// <summary>Reads a string. Returns null for JSON null and for a blank string.</summary>
-    private static string? ReadText(JsonElement value, string error = ExpectedString) =>
-        value.ValueKind == JsonValueKind.Null ? null
-        : !JsonBody.TryReadText(value, out var text) ? throw new FormatException(error)
-        : string.IsNullOrWhiteSpace(text) ? null
-        : text;
+    private static string? ReadText(JsonElement value, string error = ExpectedString)
+    {
+        if (value.ValueKind == JsonValueKind.Null)
+        {
+            return null;
+        }
+
+        if (!JsonBody.TryReadText(value, out var text))
+        {
+            throw new FormatException(error);
+        }
+
+        return string.IsNullOrWhiteSpace(text) ? null : text;
+    }
 
     private static Secret? ReadSecret(JsonElement value, string error = ExpectedString) =>
         ReadText(value, error) is { } text ? new Secret(text) : null;
@@ -128,9 +134,12 @@ internal sealed record PutBody(
     private static int? ReadNumber(JsonElement value)
     {
         const string error = "Expected an integer from 1 (in order) to 32, or null.";
-        return value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number) ? number
-            : ReadText(value, error) is null ? null
-            : throw new FormatException(error);
+        if (value.ValueKind == JsonValueKind.Number && value.TryGetInt32(out var number))
+        {
+            return number;
+        }
+
+        return ReadText(value, error) is null ? null : throw new FormatException(error);
     }
 
     private static bool ReadFlag(JsonElement value) => value.ValueKind switch

@@ -1,0 +1,51 @@
+using Webhook.Domain.Commands;
+
+namespace Webhook.Domain;
+
+/// <summary>One entry of the <see cref="SettingsTable"/>.</summary>
+/// <param name="Name">The name in the API, the audit log and exports.</param>
+/// <param name="Since">The first version that has the setting. Older nodes would silently ignore it.</param>
+/// <param name="Stored">Reads the value from stored settings; null if it is not set.</param>
+/// <param name="Shown">Reads the same value from a view. For a secret, it reads whether the secret is set.</param>
+internal abstract record SettingField(
+    string Name, Version Since, Func<SubscriptionSettings, object?> Stored, Func<SubscriptionView, object?> Shown)
+{
+    public bool IsSecret => this is SettingField<Secret> or SettingField<HeaderCollection>;
+
+    /// <summary>An export says only whether a secret is set.</summary>
+    public string ExportName => IsSecret ? $"{Name}_set" : Name;
+
+    /// <summary>Whether the change sets or removes the setting.</summary>
+    public abstract bool IsGivenIn(SettingsChange change);
+
+    /// <summary>Whether the change gives the setting a value.</summary>
+    public abstract bool IsSetBy(SettingsChange change);
+}
+
+/// <summary>A setting that a change carries as <typeparamref name="T"/>, which decides how it is parsed and exported.</summary>
+internal record SettingField<T>(
+    string Name, Version Since, Func<SettingsChange, Optional<T>> Given, Func<SettingsChange, Optional<T>, SettingsChange> Give,
+    Func<SubscriptionSettings, object?> Stored, Func<SubscriptionView, object?> Shown)
+    : SettingField(Name, Since, Stored, Shown)
+{
+    public override bool IsGivenIn(SettingsChange change) => Given(change).IsGiven;
+
+    public override bool IsSetBy(SettingsChange change) =>
+        Given(change).Value is { } value && (value is not string text || !string.IsNullOrWhiteSpace(text));
+}
+
+/// <summary>Optional text that is trimmed, stored and shown, and that depends on no other setting.</summary>
+internal sealed record TextSettingField(
+    string Name, Version Since, Func<SettingsChange, Optional<string>> Given,
+    Func<SettingsChange, Optional<string>, SettingsChange> Give, Func<SubscriptionSettings, object?> Stored,
+    Func<SubscriptionView, object?> Shown)
+    : SettingField<string>(Name, Since, Given, Give, Stored, Shown)
+{
+    public required Func<SubscriptionSettings, string?, SubscriptionSettings> Store { get; init; }
+
+    /// <summary>Validates the text, which is null if the change omits or removes it.</summary>
+    public required Func<string?, CommandRejected?> Check { get; init; }
+
+    /// <summary>Describes the setting's option of <c>subscription set</c>.</summary>
+    public required string Help { get; init; }
+}

@@ -1,24 +1,16 @@
 using System.Text.Json;
-using System.Text.RegularExpressions;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Subscriptions;
 
-/// <summary>Tries a transformation and a filter on the sample events before they are saved.</summary>
-internal static partial class ExpressionChecks
+/// <summary>Checks a transformation and a filter against the payload's schema and the sample events.</summary>
+internal static class ExpressionChecks
 {
-    private const string LiteralAdvice =
-        "Put numbers in backticks and text in single quotes, as in score_percent >= `80` && lesson.id == '1000'.";
-
-    /// <summary>Matches <c>== "text"</c>, which compares with a field of that name.</summary>
-    [GeneratedRegex("""[=!]=\s*"[^"]*"(?!\s*\.)""")]
-    private static partial Regex QuotedText { get; }
-
-    /// <summary>Matches the comparison of an id with a number.</summary>
-    [GeneratedRegex(@"\b(user\.id|user\.ext_uid|lesson\.id|via_path_id)\s*[=!]=\s*`\d")]
-    private static partial Regex NumericId { get; }
+    private const string ConditionAdvice =
+        "Write a condition, such as score_percent >= `80`. Before passing an optional field to a function, give it a default, as "
+        + "in starts_with(user.ext_uid || '', 'A').";
 
     /// <summary>Returns the first error. An expression that is too long is left to <see cref="SettingsRules"/>.</summary>
     public static CommandRejected? Check(SettingsChange change) =>
@@ -35,35 +27,40 @@ internal static partial class ExpressionChecks
             return null;
         }
 
-        return PayloadFilter.Evaluate(expression, SampleLesson.Payload) is { Error: { } error } failed
-            ? new CommandRejected(
-                CommandError.Invalid, "filter",
-                failed.Position is { } position
-                    ? $"Character {position}: {error} {LiteralAdvice}"
-                    : $"The filter fails on the sample event. {error} Write a condition, such as score_percent >= `80`. Before "
-                        + "passing an optional field to a function, give it a default, as in "
-                        + "starts_with(user.ext_uid || '', 'A').")
-            : null;
+        if (PayloadFilter.Evaluate(expression, SampleLesson.Payload) is not { Error: { } error } failed)
+        {
+            return null;
+        }
+
+        var advice = ExpressionAdvice.For(expression, isFilter: true);
+        var detail = failed.Position is { } position
+            ? $"Character {position}: {error} {advice}"
+            : $"The filter fails on the sample event. {error} {advice ?? ConditionAdvice}";
+        return new CommandRejected(CommandError.Invalid, "filter", detail.TrimEnd());
     }
 
-    /// <summary>Returns a warning for valid syntax that rarely means what its author intended.</summary>
-    public static string? GetFilterSyntaxWarning(string expression) =>
-        QuotedText.IsMatch(expression)
-            ? "In the filter, double quotes name a field. To compare with text, use single quotes, as in lesson.id == '1000'."
-        : NumericId.IsMatch(expression)
-            ? "The filter compares an id with a number, but ids are text. Use single quotes, as in lesson.id == '1000'."
-        : null;
+    private static string? GetFilterWarning(string? expression)
+    {
+        if (string.IsNullOrWhiteSpace(expression))
+        {
+            return null;
+        }
 
-    private static string? GetFilterWarning(string? expression) =>
-        string.IsNullOrWhiteSpace(expression) ? null
-        : GetFilterSyntaxWarning(expression) is { } warning ? warning
-        : PayloadFilter.Evaluate(expression, SampleLesson.Payload).Value is null
-            && !expression.Contains("custom_fields", StringComparison.Ordinal)
-            ? "The filter returns null for the sample event, and only false leaves an event out. Check the field names. "
-                + LiteralAdvice
-        : PayloadFilter.Evaluate(expression, SampleLesson.Shortest).Error is { } error
+        if (ExpressionAdvice.For(expression, isFilter: true) is { } advice)
+        {
+            return $"Check the filter. {advice}";
+        }
+
+        if (PayloadFilter.Evaluate(expression, SampleLesson.Payload).Value is null
+            && !expression.Contains("custom_fields", StringComparison.Ordinal))
+        {
+            return "The filter returns null for the sample event, and only false leaves an event out.";
+        }
+
+        return PayloadFilter.Evaluate(expression, SampleLesson.Shortest).Error is { } error
             ? $"The filter fails for events that have only the required fields, so they will be sent. {error}"
-        : null;
+            : null;
+    }
 
     /// <summary>
     /// Returns a warning if the transformation fails or yields nulls for an event with only the required fields. Most real
@@ -80,6 +77,11 @@ internal static partial class ExpressionChecks
         {
             return "The transformation is a condition, but a transformation cannot leave events out. Events for which it returns "
                 + "null are parked and fill the queue, and any other result is sent. Use the filter setting instead.";
+        }
+
+        if (ExpressionAdvice.For(expression, isFilter: false) is { } advice)
+        {
+            return $"Check the transformation. {advice}";
         }
 
         var transformed = PayloadTransformer.Transform(expression, SampleLesson.Shortest);
@@ -113,7 +115,7 @@ internal static partial class ExpressionChecks
             return null;
         }
 
-        return PayloadTransformer.Transform(expression, SampleLesson.Payload) is { PreviewError: { } error } failed
+        return TransformationPreview.Apply("", expression, SampleLesson.Payload, eventId: null) is { Error: { } error } failed
             ? new CommandRejected(
                 CommandError.Invalid, "transformation",
                 failed.Position is { } position

@@ -18,10 +18,14 @@ internal static class TransformationPreview
             return new Preview(ParseJson(payload), null, null);
         }
 
-        var transformed = PayloadTransformer.Transform(
-            InvisibleCharacters.Trim(expression), payload, eventId, subscriptionId: id);
-        return new Preview(
-            transformed.Error is null ? ParseJson(transformed.Body) : null, transformed.PreviewError, transformed.Position);
+        expression = InvisibleCharacters.Trim(expression);
+        var transformed = PayloadTransformer.Transform(expression, payload, eventId, subscriptionId: id);
+        if (transformed.PreviewError is not { } error)
+        {
+            return new Preview(ParseJson(transformed.Body), null, null);
+        }
+
+        return new Preview(null, $"{error} {ExpressionAdvice.For(expression, isFilter: false)}".TrimEnd(), transformed.Position);
     }
 
     private static JsonElement ParseJson(ReadOnlyMemory<byte> json)

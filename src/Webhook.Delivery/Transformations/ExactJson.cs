@@ -63,6 +63,16 @@ internal static class ExactJson
         }
     }
 
+    /// <summary>Compares numbers by value, at any depth.</summary>
+    public static bool AreEqual(JToken left, JToken right) => (left, right) switch
+    {
+        ({ Type: JTokenType.Integer or JTokenType.Float }, { Type: JTokenType.Integer or JTokenType.Float })
+            when left.Type != right.Type => left.Value<double>() == right.Value<double>(),
+        (JArray a, JArray b) => a.Count == b.Count && a.Zip(b, AreEqual).All(isEqual => isEqual),
+        (JObject a, JObject b) => a.Count == b.Count && a.Properties().All(p => b[p.Name] is { } v && AreEqual(p.Value, v)),
+        _ => JToken.DeepEquals(left, right),
+    };
+
     /// <summary>A number's original text, or the shortest form of a computed number.</summary>
     public static string TextOf(JToken number) =>
         number.Annotation<NumberText>()?.Text

@@ -67,7 +67,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         Push(new JmesPathLiteral(ExactJson.Read(document.RootElement)));
     }
 
-    public void OnRawString(string value) => Push(new JmesPathRawString(value));
+    public void OnRawString(string value) => Push(new JmesPathRawString(value)).Name = value;
 
     public void OnCurrentNode() => Push(new JmesPathCurrentNodeExpression());
 
@@ -99,18 +99,19 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 
     public void OnNotExpression() => Wrap(static part => new JmesPathNotExpression(part));
 
-    public void OnComparisonEqual() => Compare(static (left, right) => new JmesPathEqualOperator(left, right));
+    public void OnComparisonEqual() => Compare("==", static (left, right) => new Equality(left, right, expected: true));
 
-    public void OnComparisonNotEqual() => Compare(static (left, right) => new JmesPathNotEqualOperator(left, right));
+    public void OnComparisonNotEqual() => Compare("!=", static (left, right) => new Equality(left, right, expected: false));
 
-    public void OnComparisonGreater() => Order(static (left, right) => new JmesPathGreaterThanOperator(left, right));
+    public void OnComparisonGreater() => Order(">", static (left, right) => new JmesPathGreaterThanOperator(left, right));
 
     public void OnComparisonGreaterOrEqual() =>
-        Order(static (left, right) => new JmesPathGreaterThanOrEqualOperator(left, right));
+        Order(">=", static (left, right) => new JmesPathGreaterThanOrEqualOperator(left, right));
 
-    public void OnComparisonLesser() => Order(static (left, right) => new JmesPathLessThanOperator(left, right));
+    public void OnComparisonLesser() => Order("<", static (left, right) => new JmesPathLessThanOperator(left, right));
 
-    public void OnComparisonLesserOrEqual() => Order(static (left, right) => new JmesPathLessThanOrEqualOperator(left, right));
+    public void OnComparisonLesserOrEqual() =>
+        Order("<=", static (left, right) => new JmesPathLessThanOrEqualOperator(left, right));
 
     public void OnArithmeticUnaryPlus() => Wrap(static part => new JmesPathUnaryPlusExpression(part));
 
@@ -165,9 +166,8 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
     public void PopMultiSelectHash()
     {
         var items = _items.Pop();
-        Push(
-            new JmesPathMultiSelectHash(items.ToDictionary(item => item.Name, item => (JmesPathExpression)item.Value)),
-            [.. items.Select(item => item.Value)]);
+        var hash = new JmesPathMultiSelectHash(items.ToDictionary(item => item.Name, item => (JmesPathExpression)item.Value));
+        Push(hash, [.. items.Select(item => item.Value)]).Keys = [.. items.Select(item => item.Name)];
     }
 
     public void PushMultiSelectList() => _items.Push([]);
@@ -199,7 +199,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         MeteredExpression[] arguments = [.. _items.Pop().Select(item => item.Value)];
         try
         {
-            Push(new JmesPathFunctionExpression(_functions, name, arguments), arguments);
+            Push(new JmesPathFunctionExpression(_functions, name, arguments), arguments).Name = name;
             _parts.Peek().IsCopied = true;
         }
         catch (Exception e) when (e is not TransformationException)
@@ -208,7 +208,7 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         }
     }
 
-    private void Push(JmesPathExpression part, params ReadOnlySpan<MeteredExpression> inner)
+    private MeteredExpression Push(JmesPathExpression part, params MeteredExpression[] inner)
     {
         var depth = 1;
         foreach (var child in inner)
@@ -218,9 +218,10 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
 
         _parts.Push(
             depth <= MaxDepth
-                ? new MeteredExpression(part, _meter, depth)
+                ? new MeteredExpression(part, _meter, depth) { Operands = inner }
                 : throw new TransformationException($"The expression is nested more than {MaxDepth} levels deep. Simplify it.")
         );
+        return _parts.Peek();
     }
 
     private MeteredExpression PopCopied()
@@ -245,16 +246,16 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         _parts.Peek().IsConditional = left.IsConditional || right.IsConditional;
     }
 
-    private void Compare(Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build)
+    private void Compare(string comparator, Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build)
     {
         var right = PopCopied();
         var left = PopCopied();
-        Push(build(left, right), left, right);
+        Push(build(left, right), left, right).Name = comparator;
         _parts.Peek().IsConditional = true;
     }
 
-    private void Order(Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build) =>
-        Compare((left, right) => build(new OrderedOperand(left), new OrderedOperand(right)));
+    private void Order(string comparator, Func<JmesPathExpression, JmesPathExpression, JmesPathExpression> build) =>
+        Compare(comparator, (left, right) => build(new OrderedOperand(left), new OrderedOperand(right)));
 
     private TransformationException SyntaxErrorAt(int line, int column, string near)
     {
@@ -275,6 +276,17 @@ internal sealed partial class ExpressionBuilder : IJmesPathGenerator
         new($"{what} is not supported. Use standard JMESPath, as specified at jmespath.org.", PositionOf(text));
 
     private int? PositionOf(string text) => _text.IndexOf(text, StringComparison.Ordinal) is >= 0 and var at ? at + 1 : null;
+
+    /// <summary><c>==</c> or <c>!=</c>. For the library, the 85.0 that <c>avg()</c> returns differs from 85.</summary>
+    private sealed class Equality(JmesPathExpression left, JmesPathExpression right, bool expected) : JmesPathExpression
+    {
+        protected override JmesPathArgument Transform(JToken json) =>
+            ExactJson.AreEqual(left.Transform(json).AsJToken(), right.Transform(json).AsJToken()) == expected
+                ? JmesPathArgument.True
+                : JmesPathArgument.False;
+
+        protected override string Format() => $"{left} {(expected ? "==" : "!=")} {right}";
+    }
 
     /// <summary>
     /// An operand of <c>&lt;</c>, <c>&lt;=</c>, <c>&gt;</c> or <c>&gt;=</c>. Ordering null must give null, but the library orders

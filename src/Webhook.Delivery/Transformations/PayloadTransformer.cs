@@ -51,7 +51,7 @@ public static class PayloadTransformer
     {
         try
         {
-            return TransformationExpression.Parse(expression).IsConditional;
+            return TransformationExpression.Parse(expression).Root.IsConditional;
         }
         catch (TransformationException)
         {

@@ -22,8 +22,7 @@ internal sealed class TransformationExpression(MeteredExpression expression, Wor
 
     private readonly Lock _gate = new();
 
-    /// <inheritdoc cref="MeteredExpression.IsConditional" />
-    public bool IsConditional => expression.IsConditional;
+    public MeteredExpression Root => expression;
 
     /// <exception cref="TransformationException">The expression is invalid or unsupported.</exception>
     public static TransformationExpression Parse(string text) => Parsed.GetValue(text, ExpressionBuilder.Build);

@@ -98,9 +98,9 @@ internal sealed class TransformationFunctions : IFunctionRepository
     {
         public override JToken Execute(params JmesPathFunctionArgument[] args)
         {
-            if (args[0].Token.Type != JTokenType.String)
+            if (args[0].Token is JArray items)
             {
-                return base.Execute(args);
+                return new JValue(items.Any(item => ExactJson.AreEqual(item, args[1].Token)));
             }
 
             // The library's contains() finds a number's digits in a string, which the JMESPath specification does not allow.

@@ -87,6 +87,14 @@ internal sealed class MeteredExpression(JmesPathExpression inner, WorkMeter mete
 
     public int Depth => depth;
 
+    public MeteredExpression[] Operands { get; init; } = [];
+
+    /// <summary>A function's name, a comparison's operator, or a string's text. The library does not expose them.</summary>
+    public string? Name { get; set; }
+
+    /// <summary>The key of each operand, if the node builds an object.</summary>
+    public string[] Keys { get; set; } = [];
+
     /// <summary>Whether the node's result is copied or compared, rather than just passed along.</summary>
     public bool IsCopied { get; set; }
 

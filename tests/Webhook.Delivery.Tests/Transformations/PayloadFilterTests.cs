@@ -24,6 +24,16 @@ public class PayloadFilterTests
         GuideText.Section("Write a condition").Code.SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)),
         condition => Assert.NotNull(PayloadFilter.Evaluate(condition, SampleLesson.Payload).Value));
 
+    [Theory]
+    [InlineData("avg([`80`, `90`]) == `85`")]
+    [InlineData("!(avg([`80`, `90`]) != lesson.retake_score)")]
+    [InlineData("contains(`[85]`, avg([`80`, `90`]))")]
+    [InlineData("{a: [score * `8`]} == `{\"a\": [7]}`")]
+    [InlineData("avg([`80`, `91`]) != `85`")]
+    [InlineData("`9007199254740993` != `9007199254740992`")]
+    public void Numbers_compare_by_value(string expression) =>
+        Assert.True(PayloadFilter.Evaluate(expression, SampleLesson.Payload).Value);
+
     [Fact]
     public void An_unscored_lesson_is_neither_passed_nor_failed() =>
         Assert.Equal(default, PayloadFilter.Evaluate("score_percent >= lesson.retake_score", SampleLesson.Shortest));

@@ -20,6 +20,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Window.SaysAsync("not true or false");
         await Window.Labelled("Condition").FillAsync("points > `3`");
         await Window.SaysAsync("gives null for 2 events");
+        await Window.SaysAsync("There is no field points");
         await Window.Labelled("Selected lessons").CheckAsync();
         await Window.Labelled("Lesson IDs").FillAsync("100");
         await Window.SaysAsync("leaves out every recent event");

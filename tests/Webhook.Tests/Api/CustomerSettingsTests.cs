@@ -51,6 +51,7 @@ public sealed class CustomerSettingsTests(SharedNode shared) : IClassFixture<Sha
     [Theory]
     [InlineData("{content: join(' ', [user.ext_uid, 'completed', lesson.title])}", "The transformation fails for events that have only the required fields")]
     [InlineData("{learner: user.ext_uid, course: lesson.title, score: score_percent}", "the transformation sends null as learner, score.")]
+    [InlineData("{learner: user.id, course: lesson.titel}", "Did you mean lesson.title?")]
     [InlineData("{learner: user.id, score: score_percent || `0`}", null)]
     [InlineData("score_percent >= lesson.retake_score && @ || null", "Use the filter setting")]
     public async Task Transformation_that_needs_optional_fields_or_acts_as_a_filter_gets_a_warning(string transformation, string? warning)

@@ -85,7 +85,7 @@ public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, S
     [Theory]
     [InlineData("lesson.id == \"1000\"", "single quotes")]
     [InlineData("lesson.id == `1000`", "ids are text")]
-    [InlineData("scorePercent >= `80`", "returns null")]
+    [InlineData("scorePercent >= `80`", "Did you mean score_percent?")]
     [InlineData("starts_with(user.ext_uid, 'A')", "will be sent")]
     [InlineData("user.custom_fields.\"Cost Center\" == 'A'", null)]
     [InlineData(Passed, null)]

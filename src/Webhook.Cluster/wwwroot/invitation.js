@@ -41,18 +41,18 @@ const portalOf = step => `subscriptions/${step.subscription}`;
 
 const test = async () => {
   clearErrors();
-  byId('again').disabled = true;
+  byId('test').disabled = true;
   byId('outcome').className = 'result tone-quiet';
   show('outcome', 'Sending a test event …');
   show('next', null);
   const outcome = await post('test');
-  byId('again').disabled = false;
+  byId('test').disabled = false;
   show('outcome', outcome?.text);
   if (!outcome) return;
   byId('outcome').className = `result tone-${outcome.tone}`;
   show('next', outcome.tone === 'good'
-    ? 'Results will be delivered as learners complete lessons. In the portal, you can follow deliveries, create a signing secret and check your endpoint.'
-    : 'Your settings are saved. To correct the URL or the Authorization header, open the portal and choose Settings.');
+    ? 'Results will be delivered as learners complete lessons. In the portal, you can follow deliveries and check your endpoint.'
+    : 'Your settings are saved. Check that your endpoint has the signing secret. To correct the URL or the Authorization header, open the portal and choose Settings.');
 };
 
 const verify = async () => {
@@ -66,6 +66,9 @@ const showCreated = step => {
   byId('created').hidden = false;
   byId('portal').href = portalOf(step);
   show('warning', step.warning);
+  byId('secret').value = step.secret ?? '';
+  byId('signing').hidden = byId('secret-shown').hidden = !step.secret;
+  byId('secret-gone').hidden = !!step.secret;
   if (step.portal) {
     byId('link').value = step.portal.link;
     byId('expiry').setAttribute('datetime', step.portal.valid_until);
@@ -87,24 +90,27 @@ form.addEventListener('submit', async event => {
   if (!step) return;
   form.reset();
   showCreated(step);
-  test();
+  // No test yet: an endpoint that verifies signatures would fail it until it has the secret.
   if (form.dataset.verifies === 'yes' && fields.contact_email.trim()) verify();
 });
-byId('again').addEventListener('click', test);
-byId('link').addEventListener('focus', event => event.target.select());
-byId('copy').addEventListener('click', async () => {
-  try {
-    await navigator.clipboard.writeText(byId('link').value);
-    show('copied', 'Copied. Paste the link into your password manager or notes.');
-  } catch {
-    byId('link').focus();
-    show('copied', 'Clipboard access is blocked. Copy the selected link manually.');
-  }
-});
+byId('test').addEventListener('click', test);
+for (const row of document.querySelectorAll('.copy')) {
+  const [input, button] = row.children;
+  const status = row.nextElementSibling;
+  input.addEventListener('focus', () => input.select());
+  button.addEventListener('click', async () => {
+    try {
+      await navigator.clipboard.writeText(input.value);
+      status.textContent = 'Copied. Keep it in a safe place, such as your password manager.';
+    } catch {
+      input.focus();
+      status.textContent = 'Clipboard access is blocked. Copy the selected text manually.';
+    }
+  });
+}
 
 post('open').then(step => {
   if (step?.portal) {
-    show('outcome', null);
     showCreated(step);
   } else if (step?.created) {
     location.replace(new URL(portalOf(step), document.baseURI));

@@ -10,6 +10,8 @@ public static class WebhookSignature
 {
     private const string SecretPrefix = "whsec_";
 
+    public static string GenerateSecret() => SecretPrefix + Convert.ToBase64String(RandomNumberGenerator.GetBytes(32));
+
     /// <summary>
     /// Returns the <c>webhook-signature</c> header: <c>v1,&lt;base64&gt;</c> for each secret, separated by spaces.
     /// </summary>

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net.Http.Json;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.Playwright;
@@ -27,21 +29,30 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
         await phone.Page.GotoAsync(link.PathAndQuery + link.Fragment);
         await phone.Labelled("Callback URL").FillAsync("example.com/hook");
         await phone.Labelled("Authorization header (optional)").FillAsync("Bearer of-this-test");
-        await phone.By(AriaRole.Button, "Save and send test").ClickAsync();
+        await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
         await Expect(phone.Labelled("Callback URL")).ToHaveAttributeAsync("aria-invalid", "true");
         await phone.AssertAccessibleAsync();
         await phone.AssertNoSidewaysScrollAsync();
 
         await phone.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
-        await phone.By(AriaRole.Button, "Save and send test").ClickAsync();
+        await phone.By(AriaRole.Button, "Create webhook").ClickAsync();
+        await phone.SaysAsync("shown only once");
+        var secret = await phone.By(AriaRole.Textbox, "Signing secret").InputValueAsync();
+        await phone.AssertAccessibleAsync();
+        await phone.AssertNoSidewaysScrollAsync();
+        await phone.By(AriaRole.Button, "Send test").ClickAsync();
         await phone.SaysAsync("Test delivered");
+        var test = Assert.Single(Endpoint.All);
+        byte[] signed = [.. Encoding.UTF8.GetBytes($"{test.WebhookId}.{test.Headers["webhook-timestamp"]}."), .. test.Body];
+        var signature = HMACSHA256.HashData(Convert.FromBase64String(secret["whsec_".Length..]), signed);
+        Assert.Equal($"v1,{Convert.ToBase64String(signature)}", test.Headers["webhook-signature"]);
         await phone.By(AriaRole.Link, "Open portal").ClickAsync();
         await phone.OpenDialogAsync("Check my endpoint");
         await phone.SaysAsync("several test events");
         Assert.Equal("Bearer of-this-test", Assert.Single(Endpoint.All).Headers["Authorization"]);
 
         await phone.By(AriaRole.Button, "Run check").ClickAsync();
-        await phone.SaysAsync("4 of 6 checks passed");
+        await phone.SaysAsync("5 of 10 checks passed");
         await phone.SaysAsync("Anyone who knows this URL");
         await phone.AssertAccessibleAsync();
         await Customers.ChangedAsync("invited-1", "create", by: "customer's link");
@@ -55,15 +66,17 @@ public sealed class InvitationPageTests(DashboardCluster cluster, Chromium chrom
         await Window.Page.GotoAsync(AsRewrittenByAGateway(invitation));
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("well"));
         await Window.Labelled("Contact email (optional)").FillAsync("ann");
-        await Window.By(AriaRole.Button, "Save and send test").ClickAsync();
+        await Window.By(AriaRole.Button, "Create webhook").ClickAsync();
         await Expect(Window.Labelled("Contact email (optional)")).ToBeFocusedAsync();
         await Window.Labelled("Contact email (optional)").FillAsync(" ann@example.com ");
-        await Window.By(AriaRole.Button, "Save and send test").ClickAsync();
-        await Window.SaysAsync("Test delivered");
+        await Window.By(AriaRole.Button, "Create webhook").ClickAsync();
+        await Window.SaysAsync("shown only once");
         await Window.AssertAccessibleAsync();
 
         // A phone may reload the page while the customer switches to another app.
         await Window.Page.ReloadAsync();
+        await Window.SaysAsync("If you did not save it");
+        await Expect(Window.Page.Locator("#secret")).ToHaveValueAsync("");
         var saved = await Window.ClipboardAfterAsync(async () =>
         {
             await Window.By(AriaRole.Button, "Copy link").ClickAsync();

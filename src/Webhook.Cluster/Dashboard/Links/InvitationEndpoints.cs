@@ -7,6 +7,7 @@ using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
@@ -59,8 +60,8 @@ internal static class InvitationEndpoints
     }
 
     /// <summary>
-    /// Creates the subscription, starts a portal session, and returns a portal link for later visits. Both have the invitation's
-    /// issuer and revocation count, and its lifetime starts again for them.
+    /// Creates the subscription with a signing secret, starts a portal session, and returns a portal link for later visits.
+    /// The session and the link have the invitation's issuer and revocation count, and its lifetime starts again for them.
     /// </summary>
     private static async Task<IResult> AcceptAsync(
         HttpContext context, [AsParameters] LinkReader reader, SubscriptionOperations operations, LinkIssuer links,
@@ -74,10 +75,12 @@ internal static class InvitationEndpoints
         }
 
         var (id, issuedBy, revocations) = invitation;
+        var secret = WebhookSignature.GenerateSecret();
         var change = SettingsChange.None with
         {
             CallbackUrl = new Optional<string>(!string.IsNullOrWhiteSpace(url), url),
             Authorization = new Secret(authorization ?? ""),
+            SigningSecret = new Secret(secret),
             ContactEmail = new Optional<string>(!string.IsNullOrWhiteSpace(contact), contact),
         };
         switch (await operations.AcceptInvitationAsync(Invited(context, invitation), id, change))
@@ -90,7 +93,7 @@ internal static class InvitationEndpoints
                     await Session.AddAsync(context, CustomerSession.Create(link, until, clock.GetUtcNow()));
                 }
 
-                return Results.Ok(new Step(id, true, await ReissueAsync(context, links, link, until), view.Warning));
+                return Results.Ok(new Step(id, true, await ReissueAsync(context, links, link, until), view.Warning, secret));
             case { Rejection.Reason: CommandError.Exists }:
                 return Used;
             case { Rejection: { Reason: CommandError.Invalid } invalid }:
@@ -188,7 +191,9 @@ internal static class InvitationEndpoints
     /// <param name="Created">Whether the subscription exists and this browser can open its portal.</param>
     /// <param name="Portal">The portal link for the customer to keep.</param>
     /// <param name="Warning">Why the saved settings are unlikely to work.</param>
-    private sealed record Step(string Subscription, bool Created, IssuedLink? Portal = null, string? Warning = null);
+    /// <param name="Secret">The signing secret, only in the response that creates the subscription.</param>
+    private sealed record Step(
+        string Subscription, bool Created, IssuedLink? Portal = null, string? Warning = null, string? Secret = null);
 
     /// <summary>A step's result for display.</summary>
     /// <param name="Tone">The severity, as the suffix of a <c>tone-</c> CSS class.</param>

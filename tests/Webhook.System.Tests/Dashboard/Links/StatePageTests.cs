@@ -83,7 +83,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await window.Page.GotoAsync(LocalPart(invitation.GetProperty("link").GetString()!));
         await window.Labelled("Callback URL").FillAsync(endpoint.Url);
         await window.Labelled("Contact email (optional)").FillAsync("invited@example.com");
-        await window.By(AriaRole.Button, "Save and send test").ClickAsync();
+        await window.By(AriaRole.Button, "Create webhook").ClickAsync();
         await window.SaysAsync("sent to invited@example.com");
 
         async Task EnterAsync(string address)

@@ -8,6 +8,9 @@ namespace Webhook.Cluster.Telemetry;
 /// </summary>
 internal sealed partial class HealthGauges : IHealthCheckPublisher
 {
+    /// <summary>Sent to other nodes, which compare it.</summary>
+    public const string Starting = "The node is starting.";
+
     /// <summary>How often the checks run in the background.</summary>
     public static readonly TimeSpan Period = TimeSpan.FromSeconds(10);
 
@@ -24,15 +27,24 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
                 "webhook.health", Checks, description: "Result of each health check on this node: 1 if healthy, otherwise 0");
     }
 
-    /// <summary>Descriptions of the checks that failed in the latest run.</summary>
-    public IReadOnlyList<string> Faults =>
-        _report is { } report
-            ?
+    /// <summary>Descriptions of the checks that failed in the latest run, or only <see cref="Starting"/>.</summary>
+    public IReadOnlyList<string> Faults
+    {
+        get
+        {
+            // Several checks fail until the node has joined, and that result outlives the join by up to one period.
+            if (_report is not { } report || (!_wasReady && IsJoining(report)))
+            {
+                return [Starting];
+            }
+
+            return
             [
                 .. report.Entries.Where(check => check.Value.Status != HealthStatus.Healthy)
                     .Select(check => $"{check.Key}: {check.Value.Description ?? "not healthy"}"),
-            ]
-            : [];
+            ];
+        }
+    }
 
     public Task PublishAsync(HealthReport report, CancellationToken cancellationToken)
     {
@@ -46,6 +58,9 @@ internal sealed partial class HealthGauges : IHealthCheckPublisher
 
         return Task.CompletedTask;
     }
+
+    private static bool IsJoining(HealthReport report) =>
+        report.Entries.TryGetValue("member", out var member) && member.Status != HealthStatus.Healthy;
 
     private void LogChanges(HealthReport report)
     {

@@ -16,8 +16,8 @@ internal sealed record MemberAction(Operation Operation, string Verb, string Con
     public static readonly MemberAction Down = new(
         Operation.Down,
         "Down",
-        "Mark a node as down only if it is dead. A node that is still running exits without a handoff. Its subscriptions "
-            + "restart on the remaining nodes.",
+        "The cluster removes a dead node automatically, so mark a node as down only if that has failed. A node that is still "
+            + "running exits without a handoff. Its subscriptions restart on the remaining nodes.",
         "is marked as down.",
         "has been removed.");
 }

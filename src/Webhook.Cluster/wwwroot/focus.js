@@ -55,3 +55,12 @@
     else hold(ancestor);
   }).observe(document.documentElement, { subtree: true, childList: true, attributeFilter: ['disabled', 'hidden'] });
 })();
+
+// Moves to the place in a long form that shows this error, and returns whether there is one.
+window.focusError = (formId, text) => {
+  const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, [role=alert])`)]
+    .find(element => element.textContent.includes(text));
+  (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
+  place?.scrollIntoView({ block: 'center' });
+  return !!place;
+};

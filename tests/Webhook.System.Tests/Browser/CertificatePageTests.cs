@@ -39,7 +39,8 @@ public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chro
         await Window.OpenDialogAsync("Settings");
         await Window.Labelled("Callback URL").FillAsync($"https://localhost:{endpoint.Url.Port}/");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
-        await Window.SaysAsync("Callback URL: Stored credentials are not sent to a new host");
+        await Expect(Window.Labelled("Callback URL")).ToHaveAttributeAsync("aria-invalid", "true");
+        await Window.SaysAsync("Stored credentials are not sent to a new host");
         await Window.By(AriaRole.Button, "Remove client certificate").ClickAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Customers.UntilAsync("certified-1", view => !view.TryGetProperty("client_certificate", out _), "the certificate is removed");

@@ -22,7 +22,8 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.OpenTabAsync("Attempts");
         await Window.SaysAsync("No attempts yet");
         await ChangeUrlAsync("ftp://example.com");
-        await Window.SaysAsync("Callback URL: The ftp scheme");
+        await Assertions.Expect(Window.Labelled("Callback URL")).ToHaveAccessibleDescriptionAsync(new System.Text.RegularExpressions.Regex("ftp scheme"));
+        await Assertions.Expect(Window.Labelled("Callback URL")).ToBeFocusedAsync();
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("Changes saved");

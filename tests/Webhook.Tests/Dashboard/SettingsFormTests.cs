@@ -20,7 +20,7 @@ public sealed class SettingsFormTests
     {
         var form = new SettingsForm(View) { CallbackUrl = $" {View.CallbackUrl} " };
         form.Headers.Add(new SecretInput("", isSet: false));
-        Assert.Equal((SettingsChange.None, (string?)null), (form.Change, form.Problem));
+        Assert.Equal((SettingsChange.None, (CommandRejected?)null), (form.Change, form.Problem));
 
         form.Transformation = "";
         form.Authorization.Value = "Bearer new";
@@ -98,7 +98,7 @@ public sealed class SettingsFormTests
     {
         var form = new SettingsForm(View);
         form.Headers.Add(new SecretInput(name, isSet: false) { Value = value });
-        Assert.Contains(problem, form.Problem, StringComparison.Ordinal);
+        Assert.Contains(problem, form.Problem?.Detail, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -12,13 +12,22 @@ namespace Webhook.Cluster.Dashboard.Subscription;
 /// <summary>The message shown to the user after an action.</summary>
 public sealed record ChangeResult(Severity Severity, string Text, ErrorKind ErrorKind = ErrorKind.Other)
 {
+    /// <summary>The rejection that the message describes, if any.</summary>
+    internal CommandRejected? Rejection { get; private init; }
+
+    /// <summary>The error to show at a form's input; null unless the error is about one of <paramref name="fields"/>.</summary>
+    internal string? DetailFor(params string[] fields) => fields.Contains(Rejection?.Field) ? Rejection!.Detail : null;
+
     /// <summary>Describes a result. Pass the <c>From</c> overload for its reply type, which the compiler then requires.</summary>
     internal static ChangeResult From<T>(Result<T> result, Func<T, ChangeResult> describe)
         where T : class => result.IsRejected ? From(result.Rejection) : describe(result.Value);
 
     internal static ChangeResult From(CommandRejected rejected) => new(
         Severity.Error, rejected.Field is { } field ? $"{LabelFor(field)}: {rejected.Detail}" : rejected.Detail,
-        rejected.ErrorKind);
+        rejected.ErrorKind)
+    {
+        Rejection = rejected,
+    };
 
     internal static ChangeResult From(SubscriptionView view) =>
         view.Warning is { } warning

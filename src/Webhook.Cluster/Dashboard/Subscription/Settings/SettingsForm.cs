@@ -47,19 +47,10 @@ internal sealed class SettingsForm(SubscriptionView view)
     public string? UrlWarning => SettingsWarnings.ForUrl(InvisibleCharacters.Trim(CallbackUrl));
 
     /// <summary>The validation error that prevents saving, or null.</summary>
-    public string? Problem =>
-        Headers.Find(header => !header.IsSet && string.IsNullOrWhiteSpace(header.Name) && header.Change.IsGiven) is not null
-            ? "Enter a name for the new header, such as X-Api-Key."
-        : Headers.Find(header => !header.IsSet && !string.IsNullOrWhiteSpace(header.Name) && !header.Change.IsGiven) is { } empty
-            ? $"Enter a value for {empty.Name.Trim()}, or remove the header."
-        : Headers
-            .GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
-            .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1)
-            is { } twice
-            ? $"{twice.Key} is listed twice. Remove the duplicate."
-        : ClientCertificate.Problem is { } certificate ? $"Client certificate: {certificate}"
-        : TrustedCa.Problem is { } trusted ? $"Trusted CA: {trusted}"
-        : null;
+    public CommandRejected? Problem =>
+        Invalid("headers", FindHeaderProblem())
+        ?? Invalid("client_certificate", ClientCertificate.Problem)
+        ?? Invalid("trusted_ca", TrustedCa.Problem);
 
     /// <summary>The current input as a draft.</summary>
     public SettingsDraft Draft =>
@@ -102,6 +93,23 @@ internal sealed class SettingsForm(SubscriptionView view)
 
     internal static Optional<string> IfEdited(string typed, string? stored) =>
         InvisibleCharacters.Trim(typed) == (stored ?? "") ? default(Optional<string>) : typed;
+
+    private static CommandRejected? Invalid(string field, string? problem) =>
+        problem is null ? null : new CommandRejected(CommandError.Invalid, field, problem);
+
+    private string? FindHeaderProblem()
+    {
+        if (Headers.Find(header => !header.IsSet && string.IsNullOrWhiteSpace(header.Name) == header.Change.IsGiven) is { } half)
+        {
+            return half.Change.IsGiven
+                ? "Enter a name for the new header, such as X-Api-Key."
+                : $"Enter a value for {half.Name.Trim()}, or remove the header.";
+        }
+
+        var twice = Headers.GroupBy(header => header.Name.Trim(), StringComparer.OrdinalIgnoreCase)
+            .FirstOrDefault(same => same.Key.Length > 0 && same.Count() > 1);
+        return twice is null ? null : $"{twice.Key} is listed twice. Remove the duplicate.";
+    }
 }
 
 /// <summary>The model of the OAuth fields.</summary>

@@ -79,6 +79,13 @@ customElements.define('url-field', class extends HTMLElement {
 
 addEventListener('popstate', () => { for (const field of fields) field.read(true); });
 
+// The date fields' dropdown closes like a menu.
+const closeDates = event => {
+  const dates = document.querySelector('.dates[open]');
+  if (dates && (event.key === 'Escape' || !dates.contains(event.target))) dates.open = false;
+};
+for (const type of ['click', 'keyup']) addEventListener(type, closeDates);
+
 // Captures the click before Blazor's router, which ignores a click whose default is prevented.
 addEventListener('click', event => {
   const link = event.target.closest('a[href]');

@@ -28,7 +28,13 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await TabToAsync(Rows.GetByRole(AriaRole.Button, new() { Name = "Show event lesson-2" }));
         await Window.Page.Keyboard.PressAsync("Enter");
         await Window.SaysAsync("so it is parked");
-        await Window.SaysAsync("no such lesson here");
+        var attempts = Window.By(AriaRole.Table, "Attempts");
+        await Expect(attempts.Locator("pre")).ToContainTextAsync("no such lesson here");
+        var first = attempts.GetByRole(AriaRole.Button, new() { Name = "#1", Exact = true });
+        await TabToAsync(first);
+        await Window.Page.Keyboard.PressAsync("Enter");
+        await Expect(first).ToHaveAttributeAsync("aria-expanded", "true");
+        await Expect(attempts.Locator("tr").Last).ToContainTextAsync("no such lesson here");
         await Window.SaysAsync("\"name\": \"Ann Ander\"");
         await Window.AssertAccessibleAsync();
 
@@ -109,6 +115,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("events-4", v => v.GetProperty("delivered").GetInt64() == 2, "both are delivered");
         await OpenAsync("events-4");
         await Expect(Rows.First).ToContainTextAsync("A Sample Lesson");
+        await Window.Page.GetByText("Any date").ClickAsync();
         await Window.Labelled("End date").FillAsync("2001-01-01");
         await Window.SaysAsync("No events in this date range");
         await Window.SaysAsync("by their delivery date");

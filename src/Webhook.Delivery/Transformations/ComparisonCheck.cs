@@ -101,7 +101,7 @@ internal static partial class ComparisonCheck
     };
 
     private static decimal? ParseNumber(string text) =>
-        decimal.TryParse(text.TrimEnd('%', ' '), NumberStyles.Float, CultureInfo.InvariantCulture, out var number) ? number : null;
+        decimal.TryParse(text.TrimEnd('%', ' '), NumberStyles.Float, CultureInfo.InvariantCulture, out var value) ? value : null;
 
     private static string? CompareValues(Shape subject, Shape other, bool isEquality)
     {

@@ -127,7 +127,7 @@ internal static partial class ExpressionAdvice
     }
 
     /// <param name="pattern">Matches the mistake.</param>
-    /// <param name="correct">Returns the replacement, or the match itself if it is no mistake. Null if there is no simple fix.</param>
+    /// <param name="correct">Returns the replacement, or the match if it is correct. Null if there is no simple fix.</param>
     /// <param name="advice">The rule that the mistake breaks.</param>
     private sealed class Mistake(string pattern, MatchEvaluator? correct, string advice)
     {

@@ -39,8 +39,8 @@ public sealed partial class ClusterPage
             if (lost > 0)
             {
                 return ("bad", $"{DisplayText.Format(lost)} of {DisplayText.Format(all, "node")} {(lost == 1 ? "is" : "are")} "
-                    + $"unreachable from {ShardText.HostPort(_view.Self)}. Failover is automatic: a dead node is removed, and the "
-                    + "other nodes take over its subscriptions, usually within a minute.");
+                    + $"unreachable from {ShardText.HostPort(_view.Self)}. Failover is automatic: a dead node is removed, and "
+                    + "the other nodes take over its subscriptions, usually within a minute.");
             }
 
             var members = all switch

@@ -29,8 +29,8 @@ public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLim
     /// <summary>If false, no attempt or test starts, so the retry state never changes by itself.</summary>
     public bool IsDeliveryEnabled { get; init; } = true;
 
-    /// <summary>Whether a filter expression is false for an event. The node supplies the JMESPath implementation.</summary>
-    public Func<string, AcceptEvent, bool> LeavesOut { get; init; } = static (_, _) => false;
+    /// <summary>Applies a filter expression to an event. The node supplies the JMESPath implementation.</summary>
+    public Func<string, AcceptEvent, FilterOutcome> EvaluateFilter { get; init; } = static (_, _) => FilterOutcome.Passed;
 
     /// <summary>The cutoff for deleting summaries, given the cutoff for deleting records.</summary>
     public DateTimeOffset SummariesBefore(DateTimeOffset recordsBefore) =>

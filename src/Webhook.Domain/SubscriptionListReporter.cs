@@ -3,9 +3,9 @@ using System.Text.Json.Serialization;
 namespace Webhook.Domain;
 
 /// <summary>
-/// Keeps the subscription's row in the subscription list up to date. Most changes are written immediately. The queued count
-/// and the last delivery change with every event, so they are written only after they have been stale for five seconds. The last
-/// delivery counts as stale once it is off by a minute.
+/// Keeps the subscription's row in the subscription list up to date. Most changes are written immediately. The queued count,
+/// the last delivery and the filter's results can change with every event, so they are written only after they have been stale
+/// for five seconds. The last delivery counts as stale once it is off by a minute.
 /// </summary>
 internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfter, ISubscriptionEffects effects)
 {
@@ -25,7 +25,10 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     /// <summary>The last delivery in the stored row, in UTC ticks; 0 for none.</summary>
     private long _deliveredAt;
 
-    /// <summary>The record number at which the row was last written only to update the last delivery.</summary>
+    /// <summary>The filter's results in the stored row.</summary>
+    private FilterResults? _filterResults;
+
+    /// <summary>The record number at which the row was last written only because it was stale.</summary>
     private long _refreshedSequence;
 
     private bool _isTimerSet;
@@ -51,6 +54,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         {
             _lastChecked = durable;
             _deliveredAt = durable.DeliveredAt?.UtcTicks ?? 0;
+            _filterResults = durable.FilterResults;
             _assumedUntil = (now + passivateAfter).UtcTicks;
         }
     }
@@ -84,7 +88,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         if (!always && _fields == fields && (undelivered > 0 || _undelivered == 0))
         {
             _wasCorrect |= undelivered == _undelivered;
-            if (!_isTimerSet && (Math.Abs(undelivered - _undelivered) > (isSending ? 1 : 0) || IsDeliveryStale(durable)))
+            if (!_isTimerSet && (Math.Abs(undelivered - _undelivered) > (isSending ? 1 : 0) || IsStale(durable)))
             {
                 SetTimer();
             }
@@ -94,6 +98,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
 
         (_fields, _undelivered, _assumedUntil) = (fields, undelivered, 0);
         _deliveredAt = durable.DeliveredAt?.UtcTicks ?? 0;
+        _filterResults = durable.FilterResults;
         effects.UpdateList(new SubscriptionListRow(
             id,
             Truncation.Shorten(durable.Settings!.Host, MaxTextLength),
@@ -109,6 +114,13 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             LastError = fields.LastError is null ? null : Truncation.Shorten(DescribeError(durable), MaxTextLength),
             LastDeliveredAt = durable.DeliveredAt,
             OldestQueuedAt = durable.Held.OldestQueuedAt,
+            Facts = new ListedFacts(
+                fields.IsEndpointWorking,
+                fields.Deferred,
+                durable.Held.Bytes,
+                FilterFacts.From(durable.FilterResults),
+                CertificateExpiries.From(
+                    CertificateView.OfChain(fields.Tls?.ClientCertificate), CertificateView.OfEach(fields.Tls?.TrustedCa))),
         });
     }
 
@@ -122,7 +134,7 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
     public void CountTimerFired(SubscriptionState durable, DateTimeOffset now)
     {
         _isTimerSet = false;
-        if (IsDeliveryStale(durable))
+        if (IsStale(durable))
         {
             Report(durable, now, always: true);
             _refreshedSequence = durable.Sequence;
@@ -137,17 +149,18 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
         }
     }
 
-    /// <summary>Writes the row if its queued count is wrong, even by one, or if its last delivery is stale.</summary>
+    /// <summary>Writes the row if its queued count is wrong, even by one, or if it is stale.</summary>
     public void CorrectCount(SubscriptionState durable, DateTimeOffset now)
     {
-        if (durable.Held.Queued.Count != _undelivered || IsDeliveryStale(durable))
+        if (durable.Held.Queued.Count != _undelivered || IsStale(durable))
         {
             Report(durable, now, always: true);
         }
     }
 
-    private bool IsDeliveryStale(SubscriptionState durable) =>
-        durable.DeliveredAt?.UtcTicks - _deliveredAt >= DeliveryPrecision.Ticks;
+    private bool IsStale(SubscriptionState durable) =>
+        durable.DeliveredAt?.UtcTicks - _deliveredAt >= DeliveryPrecision.Ticks
+        || FilterFacts.From(durable.FilterResults) != FilterFacts.From(_filterResults);
 
     private void SetTimer()
     {
@@ -177,12 +190,18 @@ internal sealed class SubscriptionListReporter(string id, TimeSpan passivateAfte
             durable.Generation,
             durable.FailingSince?.UtcTicks ?? 0,
             durable.Settings.ContactEmail is not null,
-            durable.LastError ?? LastRefusal(durable));
+            durable.LastError ?? LastRefusal(durable),
+            durable.LastError is null,
+            durable.Held.Deferred.Count,
+            durable.FilterResults?.LeftOut >= StatusRules.MinLeftOut,
+            durable.Settings.Filter,
+            durable.Settings.Tls);
     }
 
     /// <summary>The fields whose change triggers an immediate write. Times are UTC ticks, with 0 for none.</summary>
     private readonly record struct RowFields(
-        Phase Phase, int Parked, string Url, long DueAt, int Generation, long FailingSince, bool HasContact, string? LastError);
+        Phase Phase, int Parked, string Url, long DueAt, int Generation, long FailingSince, bool HasContact, string? LastError,
+        bool IsEndpointWorking, int Deferred, bool FilterPassesNothing, string? Filter, TlsSettings? Tls);
 }
 
 /// <summary>A subscription's entry in the subscription list.</summary>
@@ -206,6 +225,19 @@ public sealed record SubscriptionListRow(
     int Generation,
     long SequenceNumber)
 {
+    /// <summary>
+    /// The kind of the worst problem. Without problems, <c>healthy</c>, <c>paused</c>, <c>cancelled</c>, or <c>unknown</c> until
+    /// an entry that an older version wrote has been refreshed.
+    /// </summary>
+    public string Status { get; init; } = StatusRules.Unknown;
+
+    /// <summary>The open problems, worst first.</summary>
+    public IReadOnlyList<SubscriptionProblem> Problems { get; init; } = [];
+
+    /// <summary>Null if an older version wrote the row last.</summary>
+    [JsonIgnore]
+    public ListedFacts? Facts { get; init; }
+
     /// <summary>The time of the first failure since the last delivery, in UTC; null if there was none.</summary>
     public DateTimeOffset? FailingSince { get; init; }
 

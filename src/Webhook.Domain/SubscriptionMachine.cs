@@ -86,6 +86,11 @@ public sealed partial class SubscriptionMachine
         {
             case SubscriptionQuery query:
                 _effects.Reply(replyTo, SubscriptionViews.Query(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
+                if (query is GetSubscription { RefreshList: true })
+                {
+                    _list.Report(Durable, now, always: true);
+                }
+
                 break;
             case SubscriptionCommand command when InFlight.IsStopping:
                 _effects.Reply(replyTo, TemporaryRejection(command));
@@ -470,7 +475,7 @@ public sealed partial class SubscriptionMachine
         && !(command is AcceptEvent e
             && (AcceptanceRules.IsKnown(Ahead, e.EventId)
                 || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)
-                || AcceptanceRules.IsFiltered(_policy, Ahead, e)));
+                || AcceptanceRules.ApplyFilter(_policy, Ahead, e) == FilterOutcome.LeftOut));
 
     /// <summary>Sends the oldest durable notification to the operators' subscription, one at a time.</summary>
     private void SendNextNotification()

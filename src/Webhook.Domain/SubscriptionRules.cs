@@ -104,6 +104,7 @@ public static class SubscriptionRules
             Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
+            FilterResults = FilterResults.After(next, e),
             Deduplication = next.Deduplication.Add(new DeduplicationEntry(e.EventId, held.Hash, e.At, held.PayloadRecord)),
         };
         return next.IsSuspended ? WithNewControlVersion(EndSuspension(accepted, e.At)) : accepted;
@@ -114,6 +115,7 @@ public static class SubscriptionRules
     {
         LastNumber = Math.Max(next.LastNumber, e.Number),
         Filtered = next.Filtered + 1,
+        FilterResults = FilterResults.After(next, e),
         Deduplication = next.Deduplication.Add(
             new DeduplicationEntry(e.EventId, PayloadHash.Compute(e.Payload.Span), e.At, next.Sequence)),
     };
@@ -257,6 +259,7 @@ public static class SubscriptionRules
         {
             Generation = next.Generation + 1,
             Settings = e.Settings,
+            FilterResults = FilterResults.After(next, e.Settings, e.At),
             IsCancelled = false,
             CancelledAt = null,
             IsPaused = false,
@@ -267,9 +270,11 @@ public static class SubscriptionRules
     /// Applies new settings. If they change the request, retries and refusals are reset, since they applied to the old endpoint.
     /// </summary>
     private static SubscriptionState Changed(SubscriptionState next, SettingsChanged e) =>
-        e.IsOtherEndpoint
-            ? ResetRefusals(ResetRetries(next)) with { Settings = e.Settings }
-            : next with { Settings = e.Settings };
+        (e.IsOtherEndpoint ? ResetRefusals(ResetRetries(next)) : next) with
+        {
+            Settings = e.Settings,
+            FilterResults = FilterResults.After(next, e.Settings, e.At),
+        };
 
     /// <summary>Ends a suspension, but still honors the endpoint's <c>Retry-After</c>.</summary>
     private static SubscriptionState EndSuspension(SubscriptionState next, DateTimeOffset at) =>

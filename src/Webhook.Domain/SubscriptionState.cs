@@ -102,6 +102,9 @@ public sealed record SubscriptionState
     /// <summary>The number of events that a filter has left out since <see cref="CreationRecord"/>.</summary>
     public long Filtered { get; init; }
 
+    /// <summary>What the current filter has done; null if there is nothing to record.</summary>
+    public FilterResults? FilterResults { get; init; }
+
     /// <summary>When the last delivery was recorded; null if there was none.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 

@@ -148,6 +148,7 @@ public static class SubscriptionViews
             Transformation = settings.Transformation,
             Filter = settings.Filter,
             Filtered = state.Filtered,
+            FilterResults = state.FilterResults,
             ContactEmail = settings.ContactEmail,
             OAuth = settings.OAuth?.View,
             ClientCertificate = CertificateView.OfChain(settings.Tls?.ClientCertificate),

@@ -32,18 +32,22 @@ internal static class SubscriptionCommands
         var after = new Option<string?>("--after") { Description = "Start after this id" };
         var limit = new Option<int>("--limit") { Description = "Maximum number of results", DefaultValueFactory = _ => 100 };
         var rejected = new Option<bool?>("--rejected") { Description = "Only subscriptions with unresolved rejections" };
-        var command = new Command("list", "List subscriptions by id") { phase, rejected, after, limit };
+        var problem = new Option<string?>("--problem")
+        {
+            Description = "Filter by open problem: any, none, or a kind such as failing, parked or filter_passes_nothing",
+        };
+        var command = new Command("list", "List subscriptions by id") { problem, phase, rejected, after, limit };
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
                 parsed,
-                api => api.GetAsync($"/v1/subscriptions{ApiPath.Query(parsed, phase, rejected, after, limit)}"),
+                api => api.GetAsync($"/v1/subscriptions{ApiPath.Query(parsed, problem, phase, rejected, after, limit)}"),
                 ConsoleOutput.SubscriptionList));
         return command;
     }
 
     private static Command Show()
     {
-        var command = new Command("show", "Show a subscription and its recent attempts") { Id };
+        var command = new Command("show", "Show a subscription's problems, settings and recent attempts") { Id };
         command.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             async api =>

@@ -27,16 +27,28 @@ internal static class ConsoleOutput
     public static void SubscriptionList(JsonElement page)
     {
         var rows = page.GetProperty("subscriptions").EnumerateArray().ToList();
-        Rows(rows, "id", "host", "phase", "undelivered", "parked", "due_at", "last_error", "rejected");
+        string[] columns = ["id", "host", "phase", "undelivered", "parked", "due_at", "last_error", "rejected"];
+        Print(new TextTable(
+            [.. columns, "status"], rows.ConvertAll<string[]>(row => [.. columns.Select(c => Column(row, c)), StatusOf(row)])));
         NextPageHint(page, "--after");
     }
 
-    /// <summary>Prints a subscription, with its retry state summarized on one line.</summary>
+    /// <summary>Prints a subscription, with one line for each problem and for its retry state.</summary>
     public static void Subscription(JsonElement subscription)
     {
         var fields = FieldsOf(
             subscription,
-            except: ["retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason", "parked_reason", "rejected"]);
+            except:
+            [
+                "status", "problems", "filter_results", "retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason",
+                "parked_reason", "rejected",
+            ]);
+        if (subscription.TryGetProperty("problems", out var problems))
+        {
+            fields.Insert(1, ("status", Column(subscription, "status")));
+            fields.InsertRange(2, problems.EnumerateArray().Select(problem => ("problem", DescribeProblem(problem))));
+        }
+
         fields.AddRange(
             from field in subscription.EnumerateObject()
             where field.Name is "client_certificate" or "trusted_ca"
@@ -266,6 +278,16 @@ internal static class ConsoleOutput
         Console.Error.WriteLine(
             TerminalText.Escape(position.ValueKind == JsonValueKind.Null ? error : $"Character {position}: {error}"));
     }
+
+    /// <summary>The kinds of all open problems, or the status if there are none.</summary>
+    private static string StatusOf(JsonElement row) =>
+        row.TryGetProperty("problems", out var problems) && problems.GetArrayLength() > 0
+            ? string.Join(", ", problems.EnumerateArray().Select(problem => Column(problem, "kind")))
+            : Column(row, "status");
+
+    private static string DescribeProblem(JsonElement problem) =>
+        $"{Column(problem, "kind")}: {Column(problem, "message")}"
+        + (problem.TryGetProperty("since", out var since) ? $" Since {FormatValue("since", since)}" : "");
 
     private static void Message(string prefix, JsonElement message)
     {

@@ -18,11 +18,14 @@ internal static class ReaderView
                 view.Undelivered, view.Parked, view.Delivered, view.NextDueAt, view.Retry is { } retry ? Strip(retry) : null,
                 view.Node)
             {
+                Status = view.Status,
+                Problems = view.Problems,
                 FailingSince = view.FailingSince,
                 HeadersSet = view.HeadersSet,
                 Transformation = view.Transformation,
                 Filter = view.Filter,
                 Filtered = view.Filtered,
+                FilterResults = view.FilterResults,
                 ContactEmail = view.ContactEmail,
                 OAuth = view.OAuth,
                 ClientCertificate = view.ClientCertificate,

@@ -41,9 +41,9 @@ internal static class DeliverySetup
         {
             Statement = persistence.Statement,
             IsDeliveryEnabled = options.Enabled,
-            LeavesOut = IsFilteredOut,
+            EvaluateFilter = EvaluateFilter,
         };
 
-    private static bool IsFilteredOut(string filter, AcceptEvent e) =>
-        PayloadFilter.Evaluate(filter, e.Payload, e.EventId, e.SubscriptionId).LeavesOut;
+    private static FilterOutcome EvaluateFilter(string filter, AcceptEvent e) =>
+        PayloadFilter.Evaluate(filter, e.Payload, e.EventId, e.SubscriptionId).Outcome;
 }

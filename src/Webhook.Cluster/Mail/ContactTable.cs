@@ -10,8 +10,8 @@ using Webhook.Persistence;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// Stores each subscription's contact verification status, the address notified last, and the time of the last parked-events
-/// email. Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
+/// Stores each subscription's contact verification status, the address notified last, and its <see cref="SentNotices"/>.
+/// Addresses are stored as hashes (<see cref="CustomerLinks.HashContact"/>), so a new address starts out unverified.
 /// </summary>
 public sealed class ContactTable(Database database)
 {
@@ -22,7 +22,8 @@ public sealed class ContactTable(Database database)
         Name,
         engine => $"id {engine.IdType} NOT NULL PRIMARY KEY, confirmed {AddressType}, "
             + $"declined {AddressType}, told {AddressType}, parked_told_at {NumberType}, verification_sent_to {AddressType}, "
-            + $"verification_sent_at {NumberType}, verification_count {NumberType}",
+            + $"verification_sent_at {NumberType}, verification_count {NumberType}, "
+            + "filter_told_at bigint NULL, certificate_told_for bigint NULL",
         AddColumnsAsync);
 
     /// <summary>The column type for a hashed email address; empty if there is none.</summary>
@@ -56,18 +57,33 @@ public sealed class ContactTable(Database database)
             cancellationToken);
     }
 
-    /// <summary>
-    /// Records that the current contact was notified. If the subscription has parked events, also records when.
-    /// </summary>
+    /// <summary>Records what the current contact has been told.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public Task SaveNotifiedAsync(SubscriptionView view, DateTimeOffset at, CancellationToken cancellationToken)
+    public Task SaveNotifiedAsync(SubscriptionView view, SentNotices sent, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(view);
-        var (id, contact, hasParked, now) = (view.Id, CustomerLinks.HashContact(view) ?? "", view.Parked > 0, at.UtcTicks);
+        var id = view.Id;
+        var contact = CustomerLinks.HashContact(view) ?? "";
+        var parked = sent.ParkedAt?.UtcTicks ?? 0;
+        var filter = sent.FilterAt?.UtcTicks ?? 0;
+        var expiry = sent.CertificateExpiry?.UtcTicks ?? 0;
         return WriteAsync(
             connection => connection.GetTable<ContactRecord>().InsertOrUpdateAsync(
-                () => new ContactRecord { Id = id, NotifiedContact = contact, ParkedNotifiedAt = hasParked ? now : 0 },
-                row => new ContactRecord { NotifiedContact = contact, ParkedNotifiedAt = hasParked ? now : row.ParkedNotifiedAt },
+                () => new ContactRecord
+                {
+                    Id = id,
+                    NotifiedContact = contact,
+                    ParkedNotifiedAt = parked,
+                    FilterNotifiedAt = filter,
+                    NotifiedExpiry = expiry,
+                },
+                row => new ContactRecord
+                {
+                    NotifiedContact = contact,
+                    ParkedNotifiedAt = parked,
+                    FilterNotifiedAt = filter,
+                    NotifiedExpiry = expiry,
+                },
                 cancellationToken),
             cancellationToken);
     }
@@ -85,7 +101,8 @@ public sealed class ContactTable(Database database)
 
         await WriteAsync(
             connection => connection.GetTable<ContactRecord>().Where(r => r.Id == row.Id)
-                .Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0).UpdateAsync(cancellationToken),
+                .Set(r => r.NotifiedContact, "").Set(r => r.ParkedNotifiedAt, 0)
+                .Set(r => r.FilterNotifiedAt, 0).Set(r => r.NotifiedExpiry, 0).UpdateAsync(cancellationToken),
             cancellationToken);
         return true;
     }
@@ -133,6 +150,9 @@ public sealed class ContactTable(Database database)
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_to", AddressType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "verification_sent_at", NumberType, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "verification_count", NumberType, cancellationToken);
+        // compat: 0.8
+        await TableDefinition.AddColumnAsync(connection, Name, "filter_told_at", "bigint NULL", cancellationToken);
+        await TableDefinition.AddColumnAsync(connection, Name, "certificate_told_for", "bigint NULL", cancellationToken);
     }
 
     private async Task<ContactRecord?> ReadAsync(string id, CancellationToken cancellationToken)
@@ -182,6 +202,14 @@ internal sealed class ContactRecord
     /// <summary>UTC ticks.</summary>
     [Column("parked_told_at")]
     public long ParkedNotifiedAt { get; set; }
+
+    /// <summary>UTC ticks.</summary>
+    [Column("filter_told_at")]
+    public long? FilterNotifiedAt { get; set; }
+
+    /// <summary>The certificate's expiry, in UTC ticks.</summary>
+    [Column("certificate_told_for")]
+    public long? NotifiedExpiry { get; set; }
 
     [Column("verification_sent_to"), NotNull]
     public string VerificationSentTo { get; set; } = "";

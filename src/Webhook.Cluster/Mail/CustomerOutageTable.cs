@@ -23,6 +23,7 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
         string after, int limit, DateTimeOffset now, CancellationToken cancellationToken)
     {
         var notifiedBefore = now - CustomerNotices.ParkedInterval;
+        var expiresBefore = now + CustomerNotices.CertificateNoticePeriod;
         await database.EnsureAsync(Definition, cancellationToken);
         await database.EnsureAsync(ContactTable.Definition, cancellationToken);
         return await list.ReadAsync<IReadOnlyList<CustomerOutageRow>>(
@@ -43,6 +44,9 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                             || (r.Row.HasContact == 1
                                 && (r.Row.Phase == nameof(Phase.Suspended)
                                     || (r.Row.FailingSince != null && r.Row.Undelivered > 0)
+                                    || r.Row.FilterLeftOut >= StatusRules.MinLeftOut
+                                    || r.Row.ClientCertificateExpiresAt <= expiresBefore
+                                    || r.Row.TrustedCaExpiresAt <= expiresBefore
                                     || (r.Row.Parked > 0
                                         && (r.Contact.Id == null
                                             || r.Contact.ParkedNotifiedAt <= notifiedBefore.UtcTicks
@@ -51,7 +55,9 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
                 return found.ConvertAll(r => new CustomerOutageRow(
                     r.Row.ToRow(),
                     r.Outage?.Id is null ? null : r.Outage.ToOutage(),
-                    TimeOf(r.Contact?.ParkedNotifiedAt ?? 0)));
+                    new SentNotices(
+                        TimeOf(r.Contact?.ParkedNotifiedAt ?? 0), TimeOf(r.Contact?.FilterNotifiedAt ?? 0),
+                        TimeOf(r.Contact?.NotifiedExpiry ?? 0))));
             },
             cancellationToken);
     }
@@ -112,6 +118,5 @@ public sealed class CustomerOutageTable(Database database, SubscriptionListTable
 /// <summary>A subscription with its email notification state.</summary>
 /// <param name="Subscription">The subscription's row in the list, which may be slightly out of date.</param>
 /// <param name="Known">The record of the latest outage that the customer was emailed about, if any.</param>
-/// <param name="ParkedNotifiedAt">When an email last reported parked events; null if never.</param>
-public sealed record CustomerOutageRow(
-    SubscriptionListRow Subscription, CustomerOutage? Known, DateTimeOffset? ParkedNotifiedAt);
+/// <param name="Sent">What the contact has been told about other problems.</param>
+public sealed record CustomerOutageRow(SubscriptionListRow Subscription, CustomerOutage? Known, SentNotices Sent);

@@ -1,6 +1,5 @@
 using MimeKit;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -9,7 +8,7 @@ using Webhook.Domain.Notifications;
 namespace Webhook.Cluster.Mail;
 
 /// <summary>
-/// Emails customers about outages, recoveries and parked events. Once a minute, one node scans the subscription list and records
+/// Emails customers about their subscriptions' problems. Once a minute, one node scans the subscription list and records
 /// each email after sending it, so a duplicate is possible only if the node dies between those two steps.
 /// </summary>
 internal sealed partial class MailSweep(
@@ -17,7 +16,7 @@ internal sealed partial class MailSweep(
     CustomerOutageTable outages,
     ContactTable contacts,
     SubscriptionClient subscriptions,
-    UnresolvedRejections rejections,
+    StatusReader statuses,
     LinkIssuer links,
     MailWriter writer,
     MailOptions options,
@@ -137,9 +136,8 @@ internal sealed partial class MailSweep(
     private async Task<bool> NotifyAsync(CustomerOutageRow found, MailServer server, CancellationToken cancellationToken)
     {
         var row = found.Subscription;
-        var phase = Enum.TryParse<Phase>(row.Phase, out var parsed) ? parsed : Phase.Idle;
         var now = Clock.GetUtcNow();
-        var (notice, after) = NoticeFor(found, row.HasContact, new(phase, row.FailingSince, row.Undelivered, row.Parked), now);
+        var (notice, after) = NoticeFor(found, row.HasContact, StatusFacts.From(row, policy), now);
         if (notice is null)
         {
             await SaveAsync(found, after, cancellationToken);
@@ -158,8 +156,8 @@ internal sealed partial class MailSweep(
             return false;
         }
 
-        (notice, after) = NoticeFor(
-            found, view.ContactEmail is not null, new(view.Phase, view.FailingSince, view.Undelivered, view.Parked), now);
+        var facts = StatusFacts.From(view);
+        (notice, after) = NoticeFor(found, view.ContactEmail is not null, facts, now);
         if (notice is not { } due)
         {
             await SaveAsync(found, after, cancellationToken);
@@ -177,8 +175,9 @@ internal sealed partial class MailSweep(
             }
 
             var news = new NoticeDetails(
-                due, await rejections.AddToAsync(view, cancellationToken), attempts.Attempts, status == ContactStatus.Confirmed);
-            using var mail = writer.Write(news, found.ParkedNotifiedAt, after, address, link, now);
+                due, await statuses.AddToAsync(view, cancellationToken), attempts.Attempts, status == ContactStatus.Confirmed,
+                policy.Retention);
+            using var mail = writer.Write(news, found.Sent.ParkedAt, after, address, link, now);
             if (!await SendAsync(server, mail, row.Id, cancellationToken))
             {
                 return true;
@@ -187,21 +186,20 @@ internal sealed partial class MailSweep(
 
         // The email has been sent, so record it even if the sweep is being cancelled.
         await SaveAsync(found, after, CancellationToken.None);
-        await contacts.SaveNotifiedAsync(view, now, CancellationToken.None);
+        await contacts.SaveNotifiedAsync(view, CustomerNotices.After(found.Sent, due, facts, now), CancellationToken.None);
         return address is not null;
     }
 
     private (CustomerNotice? Notice, CustomerOutage? After) NoticeFor(
-        CustomerOutageRow found, bool hasContact, DeliveryHealth health, DateTimeOffset now)
+        CustomerOutageRow found, bool hasContact, StatusFacts facts, DateTimeOffset now)
     {
         if (!hasContact)
         {
             return (null, null);
         }
 
-        var (notice, after) = CustomerNotices.Next(found.Known, health, now, policy);
-        var isParkedDue = CustomerNotices.IsParkedDue(health.Parked, health.Phase, found.ParkedNotifiedAt, now);
-        return (notice ?? (isParkedDue ? CustomerNotice.Parked : null), after);
+        var (notice, after) = CustomerNotices.Next(found.Known, facts, now, policy);
+        return (notice ?? CustomerNotices.NextForProblems(found.Sent, facts, now, policy), after);
     }
 
     private Task SaveAsync(CustomerOutageRow found, CustomerOutage? after, CancellationToken cancellationToken) =>

@@ -21,11 +21,11 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
     /// </summary>
     public static readonly TimeSpan LinkLifetime = CustomerLinks.LifetimeRange.Max;
 
-    private const string QueueIsFull = "The queue is full, so new events are being rejected and may never reach you.";
+    private const int MaxFilterLength = 200;
 
     private string[] SupportNotes => brand.Support is null ? [] : [$"Need help? Contact {brand.Support}"];
 
-    /// <summary>Composes an outage, recovery or parked-events email.</summary>
+    /// <summary>Composes an email about a problem or a recovery.</summary>
     /// <param name="details">What happened.</param>
     /// <param name="parkedNotifiedAt">When an email last reported parked events; null if never.</param>
     /// <param name="outage">The outage record as it will be after this email is sent, if there is one.</param>
@@ -36,18 +36,28 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
         NoticeDetails details, DateTimeOffset? parkedNotifiedAt, CustomerOutage? outage, MailboxAddress to, IssuedLink link,
         DateTimeOffset now)
     {
-        var (notice, view, attempts, isConfirmed) = details;
+        var (notice, view, attempts, isConfirmed, _) = details;
         // Unless the email is about parked events, find the most recent failure of an event that was not delivered since.
         var latest = (notice == CustomerNotice.Parked ? view.ParkedReason : null)
             ?? attempts.DistinctBy(a => a.EventId).FirstOrDefault(a => a.Outcome != Outcome.Delivered);
-        var content = ContentOf(notice, view, latest?.Outcome);
+        var content = ContentOf(details, latest?.Outcome, now);
         var facts = new List<(string, string)>();
-        if (notice != CustomerNotice.Recovered && latest is not null)
+        if (notice is CustomerNotice.Outage or CustomerNotice.OutageReminder or CustomerNotice.Parked && latest is not null)
         {
             facts.AddRange(Explain(latest, isConfirmed, "Reason", "Response"));
         }
 
-        facts.Add(("Queued events", Format(view.Undelivered)));
+        // A filter can name learners, so only verified contacts see it.
+        if (notice == CustomerNotice.FilterPassesNothing && isConfirmed)
+        {
+            facts.Add(("Filter", Truncation.Shorten(view.Filter!, MaxFilterLength)));
+        }
+
+        if (view.Undelivered > 0 || notice is not (CustomerNotice.FilterPassesNothing or CustomerNotice.CertificateExpiring))
+        {
+            facts.Add(("Queued events", Format(view.Undelivered)));
+        }
+
         if (view.Parked > 0)
         {
             facts.Add(("Parked events", Format(view.Parked)));
@@ -63,7 +73,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             content with
             {
                 LinkText = isConfirmed ? content.LinkText : "View delivery status",
-                Sentences = [.. content.Sentences, .. DescribeRejections(view)],
+                Sentences = [.. content.Sentences, .. DescribeOtherProblems(notice, view)],
                 Facts = facts,
                 Link = link.Link,
                 Notes = [.. isConfirmed ? ConfirmedNotes(link) : UnconfirmedNotes(link), .. SupportNotes],
@@ -73,6 +83,9 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
         {
             CustomerNotice.Parked => parkedNotifiedAt,
             CustomerNotice.Outage => view.FailingSince,
+            CustomerNotice.FilterPassesNothing => view.FilterResults?.LeftOutSince,
+            CustomerNotice.CertificateExpiring =>
+                CustomerNotices.After(default, notice, StatusFacts.From(view), now).CertificateExpiry,
             _ => outage?.NotifiedAt,
         };
         mail.MessageId = MessageId(
@@ -116,23 +129,26 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             },
             now);
 
-    /// <summary>Omits the reason, which can quote a field's name, because the recipient may be a stranger.</summary>
-    private static IEnumerable<string> DescribeRejections(SubscriptionView view)
-    {
-        if (view.Full)
+    /// <summary>Omits a rejection's reason, which can quote a field's name, because the recipient may be a stranger.</summary>
+    private static IEnumerable<string> DescribeOtherProblems(CustomerNotice notice, SubscriptionView view) =>
+        view.Problems!.Where(problem => !IsAbout(notice, problem.Kind)).Select(problem => problem.Kind switch
         {
-            yield return QueueIsFull;
-        }
+            ProblemKind.QueueFull when problem.IsSevere =>
+                "The queue is full, so new events are being rejected and may never reach you.",
+            ProblemKind.Rejected => $"{view.Rejected!.Describe()} {view.Rejected.DescribePeriod()}. Rejected events are never "
+                + "queued; the platform must send them again.",
+            _ => problem.Message,
+        });
 
-        if (view.Rejected is { } rejected)
-        {
-            yield return $"{rejected.Describe()} {rejected.DescribePeriod()}. Rejected events are never queued; the platform "
-                + "must send them again.";
-        }
-    }
+    private static bool IsAbout(CustomerNotice notice, ProblemKind kind) => (notice, kind) is
+        (CustomerNotice.Outage or CustomerNotice.OutageReminder, ProblemKind.Suspended or ProblemKind.Failing)
+        or (CustomerNotice.Parked, ProblemKind.Parked)
+        or (CustomerNotice.FilterPassesNothing, ProblemKind.FilterPassesNothing)
+        or (CustomerNotice.CertificateExpiring, ProblemKind.CertificateExpiring);
 
-    private static MailContent ContentOf(CustomerNotice notice, SubscriptionView view, Outcome? latest)
+    private static MailContent ContentOf(NoticeDetails details, Outcome? latest, DateTimeOffset now)
     {
+        var (notice, view, _, _, _) = details;
         var host = HostName.ToUnicode(new Uri(view.CallbackUrl));
         var since = view.FailingSince is { } time ? $" since {Format(time)}" : "";
         return notice switch
@@ -142,7 +158,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 [
                     $"{host} is accepting events again.",
                     view.Undelivered == 0
-                        ? "All queued events have been delivered."
+                        ? "No events are queued."
                         : "The remaining queued events are being delivered, oldest first.",
                 ],
                 "Open customer portal"),
@@ -156,6 +172,22 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                     "Parked events are kept, but not retried until you replay them.",
                 ],
                 "Review and replay"),
+            CustomerNotice.FilterPassesNothing => new MailContent(
+                $"Your filter is leaving out every event for {host}",
+                [
+                    MessageOf(view, ProblemKind.FilterPassesNothing),
+                    "If that is not what you intended, correct the filter, and then replay the filtered events.",
+                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.LeftOutSince!.Value, details.Retention, now),
+                ],
+                "Check the filter"),
+            CustomerNotice.CertificateExpiring => new MailContent(
+                $"A certificate for deliveries to {host} "
+                    + (StatusFacts.From(view).Certificates.First <= now ? "has expired" : "expires soon"),
+                [
+                    MessageOf(view, ProblemKind.CertificateExpiring),
+                    "Deliveries that need an expired certificate fail, so upload its replacement in the webhook's settings.",
+                ],
+                "Replace the certificate"),
             _ => new MailContent(
                 $"Deliveries to {host} are {(notice == CustomerNotice.OutageReminder ? "still " : "")}"
                     + (view.Phase == Phase.Suspended ? "suspended" : "failing"),
@@ -171,6 +203,9 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 "View details and retry"),
         };
     }
+
+    private static string MessageOf(SubscriptionView view, ProblemKind kind) =>
+        view.Problems!.First(problem => problem.Kind == kind).Message;
 
     private string[] ConfirmedNotes(IssuedLink link) =>
     [
@@ -239,8 +274,9 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
 
 /// <summary>The data for a notification email.</summary>
 /// <param name="Notice">What happened.</param>
-/// <param name="View">The subscription's current state.</param>
+/// <param name="View">The subscription's current state, with its problems.</param>
 /// <param name="Attempts">The subscription's latest attempts, newest first.</param>
 /// <param name="IsConfirmed">Whether the contact address is verified.</param>
+/// <param name="Retention">How long filtered events can be replayed.</param>
 internal sealed record NoticeDetails(
-    CustomerNotice Notice, SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts, bool IsConfirmed);
+    CustomerNotice Notice, SubscriptionView View, IReadOnlyList<AttemptRecord> Attempts, bool IsConfirmed, TimeSpan Retention);

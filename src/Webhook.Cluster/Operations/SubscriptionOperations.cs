@@ -1,7 +1,6 @@
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
-using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -12,7 +11,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's settings and delivery.</summary>
 internal sealed class SubscriptionOperations(
     OperationRunner runner, SubscriptionClient client, SettingsWriter settings, ContactVerification verification,
-    SubscriptionExporter exporter, UnresolvedRejections rejections, DeliveryOptions delivery)
+    SubscriptionExporter exporter, StatusReader statuses, DeliveryOptions delivery)
 {
     private static readonly CommandRejected OperatorRequired = new(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
@@ -27,7 +26,7 @@ internal sealed class SubscriptionOperations(
         }
 
         var attempts = await client.AskAsync(new GetAttempts(id), cancellation);
-        var status = await rejections.AddToAsync(view.Value, cancellation);
+        var status = await statuses.AddToAsync(view.Value, cancellation);
         return attempts.Map(latest => new SubscriptionDetail(status, latest.Attempts));
     }
 

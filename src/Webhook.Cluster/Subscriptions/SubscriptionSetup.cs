@@ -24,6 +24,7 @@ internal static class SubscriptionSetup
         .AddSingleton<LostRecords>()
         .AddSingleton(s => new SubscriptionDirectory(s.GetRequiredService<Database>(), () => HasJoined(s)))
         .AddSingleton<SubscriptionClient>()
+        .AddSingleton<StatusReader>()
         .AddSingleton<OverdueSearch>()
         .AddSingleton<MemberVersions>()
         .AddSingleton<SettingsWriter>()

@@ -1,4 +1,5 @@
 using Newtonsoft.Json.Linq;
+using Webhook.Domain;
 
 namespace Webhook.Delivery.Transformations;
 
@@ -9,6 +10,13 @@ namespace Webhook.Delivery.Transformations;
 public readonly record struct FilterResult(bool? Value, string? Error = null, int? Position = null)
 {
     public bool LeavesOut => Value == false;
+
+    public FilterOutcome Outcome => this switch
+    {
+        { LeavesOut: true } => FilterOutcome.LeftOut,
+        { Error: not null } => FilterOutcome.Failed,
+        _ => FilterOutcome.Passed,
+    };
 }
 
 /// <summary>Decides with a customer's JMESPath condition whether an event is delivered.</summary>

@@ -6,7 +6,12 @@ namespace Webhook.Domain.Commands;
 public abstract record SubscriptionQuery(string SubscriptionId) : ISubscriptionMessage;
 
 public sealed record GetSubscription(string SubscriptionId)
-    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>;
+    : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<SubscriptionView>
+{
+    /// <summary>Whether the subscription also rewrites its row in the subscription list.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RefreshList { get; init; }
+}
 
 /// <summary>Reads the settings including their encrypted secrets, which <see cref="SubscriptionView"/> leaves out.</summary>
 public sealed record GetSettings(string SubscriptionId) : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<StoredSettings>;

@@ -9,7 +9,7 @@ namespace Webhook.Domain.Commands;
 /// <param name="AuthorizationSet">Whether a value for the <c>Authorization</c> header is set.</param>
 /// <param name="SecretSet">Whether a signing secret is set.</param>
 /// <param name="MaxInFlight">The maximum number of concurrent requests, from 1 to 32.</param>
-/// <param name="Phase">The delivery status.</param>
+/// <param name="Phase">What delivery is doing. To find out whether anything is wrong, read <c>status</c>.</param>
 /// <param name="Undelivered">The number of queued events.</param>
 /// <param name="Parked">The number of parked (dead-lettered) events.</param>
 /// <param name="Delivered">The number of deliveries, including replays, since the subscription was last created empty.</param>
@@ -31,6 +31,17 @@ public sealed record SubscriptionView(
     RetryView? Retry,
     string Node) : ISubscriptionReply
 {
+    /// <summary>
+    /// Only in the response to a <c>GET</c>: the kind of the worst problem. Without problems, <c>healthy</c>, <c>paused</c>,
+    /// <c>cancelled</c>, or <c>unknown</c> if the rejections could not be read.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Status { get; init; }
+
+    /// <summary>Only in the response to a <c>GET</c>: the open problems, worst first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<SubscriptionProblem>? Problems { get; init; }
+
     /// <summary>The time of the first failure since the last delivery, in UTC. Omitted if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? FailingSince { get; init; }
@@ -50,6 +61,10 @@ public sealed record SubscriptionView(
     /// <summary>How many events a filter has left out, including those replayed later. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long Filtered { get; init; }
+
+    /// <summary>What the current filter has done since it was set. Omitted if there is nothing to report.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FilterResults? FilterResults { get; init; }
 
     /// <summary>The email address that is notified of outages and recoveries. Omitted if there is none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

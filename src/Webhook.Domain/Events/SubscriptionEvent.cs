@@ -59,6 +59,9 @@ public sealed record EventAccepted(string EventId, DateTimeOffset At, ReadOnlyMe
     /// <summary>Whether the subscription's filter left the event out, so that it was not queued.</summary>
     public bool IsFiltered { get; init; }
 
+    /// <summary>Whether the filter gave an error. Its text is not stored, because it can quote the payload.</summary>
+    public bool HasFilterError { get; init; }
+
     /// <summary>The <c>traceparent</c> of the span that accepted the event; null if it was not traced.</summary>
     public string? TraceParent { get; init; }
 

@@ -14,6 +14,12 @@ public enum CustomerNotice
 
     /// <summary>Events are parked and need attention.</summary>
     Parked,
+
+    /// <summary>The filter is leaving out every event, and those events will expire.</summary>
+    FilterPassesNothing,
+
+    /// <summary>The client certificate or a trusted CA expires soon.</summary>
+    CertificateExpiring,
 }
 
 /// <summary>Tracks the emails sent to a customer about an outage.</summary>
@@ -31,12 +37,11 @@ public sealed record CustomerOutage(DateTimeOffset NotifiedAt, int Messages)
     public int Recoveries { get; init; }
 }
 
-/// <summary>The part of a subscription's state that decides which email is due.</summary>
-/// <param name="Phase">The current phase.</param>
-/// <param name="FailingSince">The first failure since the last delivery, UTC; null if there was none.</param>
-/// <param name="Queued">The number of queued events.</param>
-/// <param name="Parked">The number of parked events.</param>
-public readonly record struct DeliveryHealth(Phase Phase, DateTimeOffset? FailingSince, int Queued, int Parked);
+/// <summary>What the contact has been told about problems other than outages. Null stands for nothing.</summary>
+/// <param name="ParkedAt">When an email last mentioned parked events.</param>
+/// <param name="FilterAt">When the contact was last told that a filter passes nothing.</param>
+/// <param name="CertificateExpiry">The latest expiry date that the contact was told about.</param>
+public readonly record struct SentNotices(DateTimeOffset? ParkedAt, DateTimeOffset? FilterAt, DateTimeOffset? CertificateExpiry);
 
 /// <summary>
 /// Decides which email a customer is due. Repeated suspensions with no recovery in between count as one outage.
@@ -46,6 +51,9 @@ public static class CustomerNotices
     /// <summary>How often customers are reminded of parked events.</summary>
     public static readonly TimeSpan ParkedInterval = TimeSpan.FromDays(1);
 
+    /// <summary>How long before a certificate expires the customer is told.</summary>
+    public static readonly TimeSpan CertificateNoticePeriod = TimeSpan.FromDays(14);
+
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
     /// <summary>When reminders are sent, measured from the first email.</summary>
@@ -53,19 +61,19 @@ public static class CustomerNotices
 
     /// <summary>Decides whether an outage, reminder or recovery email is due.</summary>
     /// <param name="known">The outage that the customer was notified of; null if there is none.</param>
-    /// <param name="health">The subscription's current state.</param>
+    /// <param name="facts">The subscription's current state.</param>
     /// <param name="now">The current time.</param>
     /// <param name="policy">The retry schedule.</param>
     /// <returns>The email that is due, if any, and the state to store once it is sent.</returns>
     public static (CustomerNotice? Notice, CustomerOutage? After) Next(
-        CustomerOutage? known, DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy)
+        CustomerOutage? known, StatusFacts facts, DateTimeOffset now, DeliveryPolicy policy)
     {
-        if (health.Phase == Phase.Cancelled)
+        if (facts.Phase == Phase.Cancelled)
         {
             return (null, null);
         }
 
-        var isDown = IsDown(health, now, policy);
+        var isDown = StatusRules.FindProblems(facts, policy, now).Any(problem => IsOutage(problem, now, policy));
         if (known is null or { EndedAt: not null })
         {
             return isDown ? (CustomerNotice.Outage, new CustomerOutage(now, 1) { Recoveries = known?.Recoveries ?? 0 })
@@ -84,7 +92,7 @@ public static class CustomerNotices
             return Remind(known with { RecoveringSince = null }, now);
         }
 
-        if (health.FailingSince is not null)
+        if (facts.FailingSince is not null)
         {
             return (null, known);
         }
@@ -96,18 +104,49 @@ public static class CustomerNotices
     }
 
     /// <summary>
-    /// Whether an email about parked events is due. <paramref name="notifiedAt"/> is the time of the last email that mentioned
-    /// them, if any.
+    /// Decides whether an email about another problem is due: daily for parked events, once for each filter that passes nothing,
+    /// and once for each expiry date.
     /// </summary>
-    public static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? notifiedAt, DateTimeOffset now) =>
-        parked > 0 && phase != Phase.Cancelled && (notifiedAt is not { } at || StoredTime.HasElapsed(at, ParkedInterval, now));
+    public static CustomerNotice? NextForProblems(SentNotices sent, StatusFacts facts, DateTimeOffset now, DeliveryPolicy policy)
+    {
+        return StatusRules.FindProblems(facts, policy, now).Select(NoticeFor).FirstOrDefault(notice => notice is not null);
+
+        CustomerNotice? NoticeFor(SubscriptionProblem problem) => problem.Kind switch
+        {
+            ProblemKind.Parked when sent.ParkedAt is not { } at || StoredTime.HasElapsed(at, ParkedInterval, now) =>
+                CustomerNotice.Parked,
+            ProblemKind.FilterPassesNothing when !(problem.Since <= sent.FilterAt) => CustomerNotice.FilterPassesNothing,
+            ProblemKind.CertificateExpiring when LastExpiry(facts, now) is { } expiry && !(expiry <= sent.CertificateExpiry) =>
+                CustomerNotice.CertificateExpiring,
+            _ => null,
+        };
+    }
+
+    /// <summary>What the contact has been told once <paramref name="notice"/> is sent. Each email lists parked events.</summary>
+    public static SentNotices After(SentNotices sent, CustomerNotice notice, StatusFacts facts, DateTimeOffset now)
+    {
+        sent = facts.Parked > 0 ? sent with { ParkedAt = now } : sent;
+        return notice switch
+        {
+            // The subscription's node may have a clock that is ahead.
+            CustomerNotice.FilterPassesNothing => sent with { FilterAt = new[] { now, facts.Filter.LeftOutSince }.Max() },
+            CustomerNotice.CertificateExpiring => sent with { CertificateExpiry = LastExpiry(facts, now) },
+            _ => sent,
+        };
+    }
+
+    private static DateTimeOffset? LastExpiry(StatusFacts facts, DateTimeOffset now)
+    {
+        var (client, trusted) = facts.Certificates.Until(now + CertificateNoticePeriod);
+        return new[] { client, trusted }.Max();
+    }
 
     /// <summary>
-    /// The phase alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
+    /// Suspension alone is not enough: under steady traffic, the next event ends each suspension before a sweep sees it.
     /// </summary>
-    private static bool IsDown(DeliveryHealth health, DateTimeOffset now, DeliveryPolicy policy) =>
-        health.Phase == Phase.Suspended
-        || (health is { Phase: not Phase.Paused, Queued: > 0, FailingSince: { } since }
+    private static bool IsOutage(SubscriptionProblem problem, DateTimeOffset now, DeliveryPolicy policy) =>
+        problem.Kind == ProblemKind.Suspended
+        || (problem is { Kind: ProblemKind.Failing, Count: > 0, Since: { } since }
             && StoredTime.HasElapsed(since, policy.Interval * Math.Max(1, policy.Retries), now));
 
     private static (CustomerNotice? Notice, CustomerOutage? After) Remind(CustomerOutage known, DateTimeOffset now) =>

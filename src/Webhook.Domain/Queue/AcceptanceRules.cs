@@ -44,7 +44,8 @@ internal static class AcceptanceRules
                 $"The payload is {command.Payload.Length} bytes; the limit is {Limits.PayloadBytes}.");
         }
 
-        var isFiltered = IsFiltered(policy, state, command);
+        var outcome = ApplyFilter(policy, state, command);
+        var isFiltered = outcome == FilterOutcome.LeftOut;
         if (!isFiltered && IsFull(policy, state.Held, command.Payload.Length))
         {
             return new Decision(
@@ -59,6 +60,7 @@ internal static class AcceptanceRules
                     Number = state.LastNumber + 1,
                     TraceParent = command.TraceParent,
                     IsFiltered = isFiltered,
+                    HasFilterError = outcome == FilterOutcome.Failed,
                     NearlyFullOf = isFiltered ? null : NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                 },
             ],
@@ -72,15 +74,19 @@ internal static class AcceptanceRules
             ? [new SubscriptionResumed($"new event, rejected because {cause}", now) { IsNewData = true }]
             : [];
 
-    public static bool IsFiltered(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command) =>
-        state.Settings?.Filter is { } filter && policy.LeavesOut(filter, command);
+    public static FilterOutcome ApplyFilter(DeliveryPolicy policy, SubscriptionState state, AcceptEvent command) =>
+        state.Settings?.Filter is { } filter ? policy.EvaluateFilter(filter, command) : FilterOutcome.Passed;
 
     /// <summary>Whether the event id is queued, parked or in the deduplication window.</summary>
     public static bool IsKnown(SubscriptionState state, string eventId) => KnownHash(state, eventId) is not null;
 
     /// <summary>Whether another payload of this size would exceed the queue's event or byte limit.</summary>
     public static bool IsFull(DeliveryPolicy policy, EventQueue held, int payloadBytes) =>
-        held.Count >= policy.EventLimit || held.Bytes + payloadBytes > DeliveryPolicy.MaxBytes;
+        IsFull(policy, held.Count, held.Bytes + payloadBytes);
+
+    /// <summary>Whether a queue is full. <paramref name="bytes"/> includes the new payload.</summary>
+    public static bool IsFull(DeliveryPolicy policy, int events, long bytes) =>
+        events >= policy.EventLimit || bytes > DeliveryPolicy.MaxBytes;
 
     /// <summary>
     /// Rejects an event because the queue is full. If the endpoint is accepting events, the receipt tells the sender to retry

@@ -58,5 +58,12 @@ public static class RetentionRules
         bool HasExpired(AttemptRecord attempt) => attempt.Excerpt is not null && attempt.StartedAt < endedBefore;
     }
 
+    /// <summary>Says until when the events that a filter has left out since <paramref name="since"/> can be replayed.</summary>
+    public static string DescribeReplayPeriod(DateTimeOffset since, TimeSpan retention, DateTimeOffset now) =>
+        $"Filtered events are kept for {TimeText.Format(retention)}"
+        + (since + retention > now
+            ? $", so all of them can be replayed until {TimeText.Utc(since + retention)}."
+            : $", so those from before {TimeText.Utc(now - retention)} may already have expired.");
+
     private static StoredPayload Stored(QueuedEvent held) => new(held.EventId, held.PayloadRecord);
 }

@@ -49,11 +49,12 @@ internal sealed class Customers(INode node)
     public Task UntilAsync(string id, Func<JsonElement, bool> condition, string what) =>
         Eventually.TrueAsync(async () => condition(await ViewAsync(id)), $"{id}: {what}", seconds: 60);
 
-    /// <summary>Waits until the subscription reaches the phase and the open page shows it without a reload.</summary>
+    /// <summary>Waits until the subscription reaches the phase and the open page shows its badge without a reload.</summary>
     public async Task WaitForPhaseAsync(BrowserWindow window, string id, string phase)
     {
         await UntilAsync(id, v => v.GetProperty("phase").GetString() == phase, $"it is {phase}");
-        await window.Page.Locator("h1 .phase", new() { HasText = phase }).WaitForAsync();
+        var badge = phase switch { "Idle" or "Delivering" => "Healthy", "Waiting" => "Failing", _ => phase };
+        await window.Page.Locator("h1 .phase", new() { HasText = badge }).WaitForAsync();
     }
 
     /// <summary>Creates a portal link and returns its path and token.</summary>

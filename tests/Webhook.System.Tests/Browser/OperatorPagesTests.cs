@@ -27,10 +27,10 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.By(AriaRole.Link, "besides-1").WaitForAsync();
         await Window.Labelled("Search by ID or host").FillAsync("bulk-");
         await Expect(Window.By(AriaRole.Link, "besides-1")).ToHaveCountAsync(0);
-        await BothAreListedAsync("Idle");
+        await BothAreListedAsync("Healthy");
         await ChangeAllAsync("Pause");
         Assert.Equal(("Paused", "Paused", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2"), await PhaseAsync("besides-1")));
-        var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Phases" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
+        var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Status" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
         await paused.ClickAsync();
         // The rows look the same before and after, so wait for the filter to become current.
         await Expect(paused).ToHaveAttributeAsync("aria-current", "page");

@@ -34,7 +34,7 @@ public sealed class RefusedEventsTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("2 events are parked");
         await Window.LeaveDialogAsync("Replay parked");
         await Customers.UntilAsync("strict-1", v => v.GetProperty("delivered").GetInt64() == 6, "all are delivered");
-        await Window.SaysAsync("All events delivered");
+        await Window.SaysAsync("Deliveries are working");
         await Expect(Window.By(AriaRole.Region, "What refused events have in common")).ToHaveCountAsync(0);
         Window.AssertQuiet();
     }

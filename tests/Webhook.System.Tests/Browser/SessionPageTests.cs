@@ -157,11 +157,11 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Customers.CreateAsync("translated-1", Endpoint.UrlOf("well"));
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.GoAsync("/subscriptions/translated-1?tab=attempts");
-        await Expect(Phase).ToHaveTextAsync("Idle");
+        await Expect(Phase).ToHaveTextAsync("Healthy");
         await Window.Page.EvaluateAsync(Translate);
-        await Expect(Phase).ToHaveTextAsync("[Idle]");
+        await Expect(Phase).ToHaveTextAsync("[Healthy]");
 
-        foreach (var (action, phase) in new[] { ("pause", "Paused"), ("resume", "Idle") })
+        foreach (var (action, phase) in new[] { ("pause", "Paused"), ("resume", "Healthy") })
         {
             using var done = await Cluster.Nodes[0].Api.PostAsync(new Uri($"/v1/subscriptions/translated-1/{action}", UriKind.Relative), null);
             done.EnsureSuccessStatusCode();
@@ -174,7 +174,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await Customers.SendAsync("translated-1", "lesson-1");
         await Expect(Window.Page.Locator(".outcome-delivered").First).ToBeVisibleAsync();
         await Window.Page.EvaluateAsync(ShowOriginal);
-        await Expect(Phase).ToHaveTextAsync("Idle");
+        await Expect(Phase).ToHaveTextAsync("Healthy");
         await Expect(Window.Page.Locator("font")).ToHaveCountAsync(0);
         Window.AssertQuiet();
     }

@@ -73,7 +73,7 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         await SweepAsync(node, later + Minute);
         var mails = await server.MailsAsync();
         Assert.Equal((4, "Deliveries to 127.0.0.1 have resumed"), (mails.Count, mails[^1].Subject));
-        Assert.Contains("All queued events", mails[^1].TextBody, StringComparison.Ordinal);
+        Assert.Contains("No events are queued", mails[^1].TextBody, StringComparison.Ordinal);
         Assert.Equal(4, mails.Select(m => m.MessageId).Distinct().Count());
     }
 
@@ -198,6 +198,37 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Equal([Relay, Unverified, "", Relay, Unverified], answers);
         Assert.Equal("well@example.com", Assert.Single(await server.MailsAsync()).To.ToString());
         Assert.Equal("webhooks.example.com", await server.GreetingAsync());
+    }
+
+    [Fact]
+    public async Task A_filter_that_passes_nothing_and_an_expiring_certificate_are_each_reported_once()
+    {
+        await using var server = await EximServer.StartAsync();
+        await using var node = await StartAsync(server);
+        var certificate = TestCertificate.Create("client", days: 16);
+        var settings = new
+        {
+            callback_url = "https://example.com/hook",
+            contact_email = "a@example.com",
+            filter = "user.custom_fields.department == 'Sales'",
+            client_certificate = certificate.Pem,
+            client_key = certificate.Key,
+        };
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", JsonSerializer.Serialize(settings));
+        for (var i = 0; i < StatusRules.MinLeftOut; i++)
+        {
+            await node.SendAsync("customer-1", $"event-{i}");
+        }
+
+        await ListedAsync(node, row => row.Facts?.Filter.LeftOut == StatusRules.MinLeftOut, "the filter passes nothing");
+        await SweepAsync(node, Minute);
+        await SweepAsync(node, TimeSpan.FromDays(1));
+        Assert.Contains("can be replayed until", Assert.Single(await server.MailsAsync()).TextBody, StringComparison.Ordinal);
+
+        await SweepAsync(node, TimeSpan.FromDays(3));
+        await SweepAsync(node, TimeSpan.FromDays(20));
+        var mails = await server.MailsAsync();
+        Assert.Equal((2, 1), (mails.Count, mails.Count(mail => mail.Subject!.Contains("certificate", StringComparison.Ordinal))));
     }
 
     [Fact]

@@ -13,7 +13,9 @@ public sealed class ReaderViewTests
     [InlineData(typeof(OAuthView), "Audience ClientId Scope TokenUrl")]
     [InlineData(typeof(CertificateView), "ExpiresAt Issuer Pem Subject")]
     [InlineData(typeof(AttemptRecord), "DurationMs EndedAt Error ErrorKind EventId Excerpt Number Outcome PayloadRecord Problem StartedAt Status Summary TimedOut")]
-    [InlineData(typeof(SubscriptionListRow), "DueAt FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Rejected SequenceNumber Undelivered")]
+    [InlineData(typeof(SubscriptionListRow), "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Rejected SequenceNumber Status Undelivered")]
+    [InlineData(typeof(SubscriptionProblem), "Count IsSevere Kind Message Since")]
+    [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince")]
     [InlineData(typeof(RejectionSummary), "Count Detail FirstAt HasMore LatestAt Reason Untracked")]
     public void Every_field_that_can_reach_a_reader_is_listed(Type type, string fields) =>
         Assert.Equal(fields.Split(' '), type.GetProperties().Select(property => property.Name).Order(StringComparer.Ordinal));
@@ -31,6 +33,9 @@ public sealed class ReaderViewTests
         var at = DateTimeOffset.UnixEpoch;
         var listed = new SubscriptionView("a", 2, "https://example.com/", true, true, 3, Phase.Waiting, 4, 5, 6, at, new RetryView(1, 3, at, null), "node:4053")
         {
+            Status = "parked",
+            Problems = [new SubscriptionProblem(ProblemKind.Parked, "5 events could not be delivered.")],
+            FilterResults = FilterResults.None,
             FailingSince = at,
             HeadersSet = ["X-Tenant"],
             Transformation = "user",

@@ -22,7 +22,7 @@ public sealed class AlertsTests
     [Fact]
     public void An_unreachable_member_raises_one_alert_that_is_listed_first()
     {
-        var suspended = Normal with { Phases = new Dictionary<string, PhaseCount> { ["Suspended"] = new(1, 1, 0) } };
+        var suspended = Normal with { Phases = new Dictionary<string, PhaseCount> { ["Suspended"] = new(1, 1, 0) }, Problems = With("suspended") };
         var alerts = In(Overview(suspended, null, Member(Second) with { Reachable = false }));
         Assert.Equal([Severity.Error, Severity.Error], alerts.Select(t => t.Severity));
         Assert.StartsWith("10.0.0.2:4053 is unreachable.", alerts[0].Text, StringComparison.Ordinal);
@@ -77,10 +77,13 @@ public sealed class AlertsTests
     public void Subscription_alerts_link_to_the_filtered_list()
     {
         var bad = new SubscriptionTotals(
-            new Dictionary<string, PhaseCount> { ["Suspended"] = new(2, 7, 0), ["Idle"] = new(5, 0, 4, NearlyFull: 1), ["Waiting"] = new(3, 3, 0, Overdue: 3) }, 9_000);
+            new Dictionary<string, PhaseCount> { ["Suspended"] = new(2, 7, 0), ["Idle"] = new(5, 0, 4, NearlyFull: 1), ["Waiting"] = new(3, 3, 0, Overdue: 3) }, 9_000)
+        {
+            Problems = new Dictionary<string, int> { ["suspended"] = 2, ["parked"] = 1 },
+        };
         var alerts = In(Overview(bad));
-        Assert.Equal(["subscriptions?held=9000", "subscriptions?phase=Suspended", "subscriptions?parked=true", "subscriptions?phase=Waiting"], alerts.Select(t => t.Href));
-        Assert.StartsWith("4 events are parked", alerts[2].Text, StringComparison.Ordinal);
+        Assert.Equal(["subscriptions?problem=suspended", "subscriptions?held=9000", "subscriptions?problem=parked", "subscriptions?phase=Waiting"], alerts.Select(t => t.Href));
+        Assert.Contains("4 parked events", alerts[2].Text, StringComparison.Ordinal);
         Assert.Contains("3 retries overdue", alerts[3].Text, StringComparison.Ordinal);
         var blind = Assert.Single(In(Overview() with { Table = null }));
         Assert.Equal(Severity.Error, blind.Severity);
@@ -88,22 +91,22 @@ public sealed class AlertsTests
 
     [Theory]
     [InlineData(1, "subscriptions/acme")]
-    [InlineData(40, "subscriptions?rejected=true")]
+    [InlineData(40, "subscriptions?problem=rejected")]
     public void Final_rejections_are_an_error_that_names_the_field(int subscriptions, string href)
     {
         var row = new SubscriptionListRow("acme", "example.com", "Idle", 0, 0, null, 1, 1)
         {
             Rejected = new RejectionSummary(30, HasMore: false, DateTimeOffset.UnixEpoch, RejectReason.Invalid, "The field user.id is missing."),
         };
-        var alert = Assert.Single(In(Overview(Normal with { Rejected = subscriptions, FirstRejected = [row] })));
+        var alert = Assert.Single(In(Overview(Normal with { Problems = With("rejected", subscriptions), FirstRejected = [row] })));
         Assert.Equal((Severity.Error, href), (alert.Severity, alert.Href));
         Assert.Matches("acme.*30 events.*user.id", alert.Text);
     }
 
     [Fact]
     public void A_full_queue_is_not_called_nearly_full() => Assert.Contains(
-        "a full queue and",
-        Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Paused"] = new(1, 10_000, 0, Full: 1) } }))).Text,
+        "a full queue.",
+        Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Paused"] = new(1, 10_000, 0, Full: 1) }, Problems = With("queue_full") }))).Text,
         StringComparison.Ordinal);
 
     [Theory]
@@ -113,14 +116,14 @@ public sealed class AlertsTests
     public void Full_queues_are_only_a_warning_while_all_are_draining(string phase, int draining, Severity severity)
     {
         var phases = new Dictionary<string, PhaseCount> { [phase] = new(2, 19_000, 0, NearlyFull: 1, Full: 1, Draining: draining) };
-        Assert.Equal([severity, severity], In(Overview(Normal with { Phases = phases })).Select(alert => alert.Severity));
+        Assert.Equal([severity, severity], In(Overview(Normal with { Phases = phases, Problems = With("queue_full") })).Select(alert => alert.Severity));
     }
 
     [Fact]
     public void An_endpoint_that_is_within_its_retry_schedule_is_only_information()
     {
-        var alert = Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0, Failing: 1) } })));
-        Assert.Equal((Severity.Info, "subscriptions?failing=true"), (alert.Severity, alert.Href));
+        var alert = Assert.Single(In(Overview(Normal with { Phases = new Dictionary<string, PhaseCount> { ["Waiting"] = new(1, 1, 0) }, Problems = With("failing") })));
+        Assert.Equal((Severity.Info, "subscriptions?problem=failing"), (alert.Severity, alert.Href));
     }
 
     [Theory]
@@ -129,8 +132,8 @@ public sealed class AlertsTests
     [InlineData("Idle")]
     public void An_endpoint_that_has_outlasted_its_retries_is_one_error_even_if_new_events_end_each_suspension(string phase)
     {
-        var down = Normal with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, Failing: 1, FailingPastRetries: 1) } };
-        Assert.Equal(Severity.Error, Assert.Single(In(Overview(down))).Severity);
+        var down = Normal with { Phases = new Dictionary<string, PhaseCount> { [phase] = new(1, 40, 0, FailingPastRetries: 1) } };
+        Assert.Equal(Severity.Error, Assert.Single(In(Overview(down with { Problems = With(phase == "Suspended" ? "suspended" : "failing") }))).Severity);
     }
 
     [Fact]
@@ -142,7 +145,7 @@ public sealed class AlertsTests
             ["Idle"] = new(5, 900, 0, Behind: 1, OldestQueuedAt: now.AddHours(-3)),
             ["Paused"] = new(1, 4, 0, Behind: 1, OldestQueuedAt: now.AddDays(-9)),
         };
-        var alert = Assert.Single(In(Overview(Normal with { Phases = phases, CountedAt = now })));
+        var alert = Assert.Single(In(Overview(Normal with { Phases = phases, CountedAt = now, Problems = With("behind") })));
         Assert.Equal((Severity.Warning, Alerts.BehindHref), (alert.Severity, alert.Href));
         Assert.Matches("^1 .*3 hours behind", alert.Text);
     }
@@ -155,6 +158,13 @@ public sealed class AlertsTests
         Assert.Equal(Severity.Error, alert.Severity);
         Assert.Contains("2026-03-01 12:00:07 UTC", alert.Text, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Each_problem_and_an_unknown_status_raise_an_alert_that_links_to_those_subscriptions() => Assert.All(
+        ProblemQuery.Names.Except([ProblemQuery.Any, ProblemQuery.None, "rejected"]),
+        name => Assert.StartsWith($"subscriptions?problem={name}", Assert.Single(In(Overview(Normal with { Problems = With(name) }))).Href, StringComparison.Ordinal));
+
+    private static Dictionary<string, int> With(string problem, int subscriptions = 1) => new() { [problem] = subscriptions };
 
     private static IReadOnlyList<Alert> In(OverviewData overview) => Alerts.From(overview);
 

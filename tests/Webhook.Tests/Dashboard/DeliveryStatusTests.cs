@@ -10,11 +10,13 @@ public sealed class DeliveryStatusTests
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 9, 0, 0, TimeSpan.Zero);
 
+    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), false);
+
     public static TheoryData<Phase> Phases => [.. Enum.GetValues<Phase>()];
 
     [Theory]
     [MemberData(nameof(Phases))]
-    public void Each_phase_has_a_headline(Phase phase) => Assert.NotEmpty(DeliveryStatus.From(View(phase), [], Now).Headline);
+    public void Each_phase_has_a_headline(Phase phase) => Assert.NotEmpty(Lead(View(phase), []).Headline);
 
     [Theory]
     [MemberData(nameof(Phases))]
@@ -28,10 +30,21 @@ public sealed class DeliveryStatusTests
             DeferredReason = Attempt(Outcome.Refused, 409, null),
             ParkedReason = Attempt(Outcome.Refused, 422, null) with { EventId = "lesson-0" },
         };
-        var status = DeliveryStatus.From(view, [Attempt(Outcome.Delivered, 200, null) with { EventId = "lesson-2" }], Now);
-        string[] paragraphs = [status.Explanation, .. status.Reasons];
-        Assert.All(["409", "422"], code => Assert.Equal(phase == Phase.Cancelled ? 0 : 1, paragraphs.Count(p => p.Contains(code, StringComparison.Ordinal))));
+        var entries = Describe(view, [Attempt(Outcome.Delivered, 200, null) with { EventId = "lesson-2" }]);
+        Assert.All(["409", "422"], code => Assert.Equal(phase == Phase.Cancelled ? 0 : 1, entries.Count(e => e.Explanation.Contains(code, StringComparison.Ordinal))));
     }
+
+    [Fact]
+    public void Six_parked_events_and_a_deferred_one_each_have_their_own_count_and_advice()
+    {
+        var entries = Describe(View(Phase.Idle) with { Delivered = 5, Parked = 6, Undelivered = 1, Deferred = 1 }, []);
+        Assert.Collection(
+            entries.Select(e => $"{e.Headline} {e.Next}"), parked => Assert.Matches("^6 events.*not retried", parked), deferred => Assert.Matches("^1 event.*are retried", deferred));
+    }
+
+    [Fact]
+    public void A_healthy_card_does_not_claim_that_all_events_were_delivered() =>
+        Assert.Equal(("good", "Deliveries are working"), Describe(View(Phase.Idle) with { Delivered = 5 }, []).Select(e => (e.Tone, e.Headline)).Single());
 
     [Theory]
     [InlineData(Phase.Idle)]
@@ -40,54 +53,54 @@ public sealed class DeliveryStatusTests
     [InlineData(Phase.Suspended)]
     public void With_delivery_off_no_delivery_is_promised_and_the_latest_error_is_kept(Phase phase)
     {
-        var status = DeliveryStatus.From(View(phase), [Attempt(Outcome.Failed, 503, null)], Now, isDeliveryEnabled: false);
-        Assert.Equal(("quiet", Remedy.None), (status.Tone, status.Remedy));
-        Assert.Contains("off", status.Headline, StringComparison.Ordinal);
-        Assert.Contains("503", status.Explanation, StringComparison.Ordinal);
+        var entries = Describe(View(phase) with { FailingSince = Now, Retry = new RetryView(1, 3, Now, "HTTP 503.") }, [Attempt(Outcome.Failed, 503, null)], Policy with { IsDeliveryEnabled = false });
+        Assert.Equal((null, Remedy.None), (entries[0].Next, entries[0].Remedy));
+        Assert.Contains("503", entries[0].Explanation, StringComparison.Ordinal);
+        Assert.Contains("off", entries[1].Headline, StringComparison.Ordinal);
     }
 
     [Fact]
-    public void A_full_queue_is_the_headline_and_keeps_the_cause()
+    public void A_full_queue_is_listed_after_its_cause()
     {
-        var status = DeliveryStatus.From(View(Phase.Waiting) with { Full = true }, [Attempt(Outcome.Failed, 503, null)], Now);
-        Assert.Equal(("bad", Remedy.RetryNow), (status.Tone, status.Remedy));
-        Assert.Matches("full.*rejected.*503", $"{status.Headline} {status.Explanation}");
+        var entries = Describe(View(Phase.Waiting) with { Full = true }, [Attempt(Outcome.Failed, 503, null)]);
+        Assert.Equal((Remedy.RetryNow, "bad"), (entries[0].Remedy, entries[1].Tone));
+        Assert.Matches("503.*full.*rejected", string.Join(' ', entries.Select(e => $"{e.Headline} {e.Explanation}")));
     }
 
     [Fact]
     public void A_full_queue_that_is_draining_is_only_a_warning() =>
-        Assert.Equal("warn", DeliveryStatus.From(View(Phase.Delivering) with { Full = true }, [], Now).Tone);
+        Assert.Equal("warn", Lead(View(Phase.Delivering) with { Full = true, Undelivered = 10_000 }, []).Tone);
 
     [Theory]
     [InlineData(Phase.Idle, true)]
     [InlineData(Phase.Delivering, true)]
     [InlineData(Phase.Waiting, false)]
-    [InlineData(Phase.Paused, false)]
+    [InlineData(Phase.Paused, true)]
     public void Final_rejections_replace_good_news_and_are_added_to_other_problems(Phase phase, bool isHeadline)
     {
         var rejected = new RejectionSummary(100, HasMore: true, Now, Webhook.Messages.RejectReason.Invalid, "The field user.id is missing.");
-        var status = DeliveryStatus.From(View(phase) with { Delivered = 5, Rejected = rejected }, [], Now);
-        Assert.NotEqual("good", status.Tone);
-        Assert.Matches("At least 100.*user.id is missing", isHeadline ? status.Headline + status.Explanation : Assert.Single(status.Reasons));
+        var status = Describe(View(phase) with { Delivered = 5, Rejected = rejected }, [])[isHeadline ? 0 : 1];
+        Assert.Equal("bad", status.Tone);
+        Assert.Matches("At least 100.*user.id is missing", status.Headline + status.Explanation);
     }
 
     [Fact]
     public void A_subscription_with_more_rejections_than_were_tracked_is_not_green()
     {
         var rejected = new RejectionSummary(0, HasMore: true, Now, Webhook.Messages.RejectReason.Invalid, "The field user.id is missing.");
-        var status = DeliveryStatus.From(View(Phase.Idle) with { Delivered = 100, Rejected = rejected }, [], Now);
+        var status = Lead(View(Phase.Idle) with { Delivered = 100, Rejected = rejected }, []);
         Assert.Equal("warn", status.Tone);
         Assert.Contains("may have been rejected", status.Headline, StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_subscription_whose_rejections_could_not_be_read_is_not_green() =>
-        Assert.NotEqual("good", DeliveryStatus.From(View(Phase.Idle) with { Delivered = 5, RejectionsUnchecked = true }, [], Now).Tone);
+        Assert.NotEqual("good", Lead(View(Phase.Idle) with { Delivered = 5, RejectionsUnchecked = true }, []).Tone);
 
     [Fact]
     public void A_subscription_that_is_behind_is_not_green()
     {
-        var status = DeliveryStatus.From(View(Phase.Delivering) with { Undelivered = 900, Behind = true, OldestQueuedAt = Now.AddHours(-3) }, [], Now);
+        var status = Lead(View(Phase.Delivering) with { Undelivered = 900, Behind = true, OldestQueuedAt = Now.AddHours(-3) }, []);
         Assert.Equal("warn", status.Tone);
         Assert.Contains("3 hours behind", status.Headline, StringComparison.Ordinal);
     }
@@ -95,8 +108,8 @@ public sealed class DeliveryStatusTests
     [Fact]
     public void The_waiting_status_explains_what_follows_the_last_retry()
     {
-        var waiting = View(Phase.Waiting) with { Retry = new RetryView(2, 3, Now.AddMinutes(5), "HTTP 500 Internal Server Error.") };
-        var status = DeliveryStatus.From(waiting, [], Now);
+        var waiting = View(Phase.Waiting) with { Undelivered = 1, Retry = new RetryView(2, 3, Now.AddMinutes(5), "HTTP 500 Internal Server Error.") };
+        var status = Lead(waiting, []);
         Assert.Equal(("HTTP 500 Internal Server Error.", Remedy.RetryNow), (status.Explanation, status.Remedy));
         Assert.Contains("suspended", status.Next, StringComparison.Ordinal);
     }
@@ -108,11 +121,13 @@ public sealed class DeliveryStatusTests
     [InlineData(408, null, Remedy.RetryNow, "408.*overloaded")]
     [InlineData(501, null, Remedy.ChangeUrl, "501.*POST")]
     [InlineData(302, "It redirects.", Remedy.ChangeUrl, @"^It redirects\.$")]
+    [InlineData(null, "TLS handshake failed: the endpoint requires a client certificate.", Remedy.ChangeCertificate, "certificate")]
+    [InlineData(null, "TLS certificate is issued by a private CA that is not set as the trusted CA.", Remedy.ChangeCertificate, "CA")]
     [InlineData(null, "The connection was refused.", Remedy.RetryNow, @"refused\.$")]
     public void A_failure_comes_with_advice_and_a_recommended_action(int? status, string? error, Remedy remedy, string why)
     {
         AttemptRecord[] attempts = [Attempt(Outcome.Failed, status, error), Attempt(Outcome.Delivered, 200, null)];
-        var shown = DeliveryStatus.From(View(Phase.Suspended), attempts, Now);
+        var shown = Lead(View(Phase.Suspended), attempts);
         Assert.Matches(why, shown.Explanation);
         Assert.Equal(remedy, shown.Remedy);
     }
@@ -123,7 +138,7 @@ public sealed class DeliveryStatusTests
     public void An_unknown_host_recommends_editing_the_URL(SocketError error, Remedy remedy)
     {
         var kind = FailureText.KindOf(new HttpRequestException(null, new SocketException((int)error)));
-        Assert.Equal(remedy, DeliveryStatus.From(View(Phase.Suspended), [Attempt(Outcome.Failed, null, "It failed.") with { ErrorKind = kind }], Now).Remedy);
+        Assert.Equal(remedy, Lead(View(Phase.Suspended), [Attempt(Outcome.Failed, null, "It failed.") with { ErrorKind = kind }]).Remedy);
     }
 
     [Theory]
@@ -132,34 +147,38 @@ public sealed class DeliveryStatusTests
     [InlineData(ErrorKind.EndpointSetup, Remedy.RetryNow)]
     public void An_error_that_says_what_to_change_gets_no_other_advice(ErrorKind kind, Remedy remedy)
     {
-        var shown = DeliveryStatus.From(View(Phase.Suspended), [Attempt(Outcome.Refused, 403, "Change it.") with { ErrorKind = kind }], Now);
+        var shown = Lead(View(Phase.Suspended), [Attempt(Outcome.Refused, 403, "Change it.") with { ErrorKind = kind }]);
         Assert.Equal(("Change it.", remedy), (shown.Explanation, shown.Remedy));
     }
 
     [Fact]
-    public void An_endpoint_that_may_only_be_busy_is_not_called_failing()
+    public void An_endpoint_that_may_only_be_busy_needs_no_action()
     {
-        var busy = View(Phase.Waiting) with { Retry = new RetryView(0, 3, Now.AddSeconds(2), "HTTP 503 Service Unavailable.") };
-        Assert.Equal("Retrying shortly", DeliveryStatus.From(busy, [], Now).Headline);
+        var busy = View(Phase.Waiting) with { Undelivered = 1, Retry = new RetryView(0, 3, Now.AddSeconds(2), "HTTP 503 Service Unavailable.") };
+        Assert.Equal((true, Remedy.None), (Lead(busy, []).Next!.Contains("busy", StringComparison.Ordinal), Lead(busy, []).Remedy));
     }
 
     [Fact]
     public void Parked_events_recommend_a_replay_and_long_outages_are_more_severe()
     {
-        Assert.Equal(Remedy.Replay, DeliveryStatus.From(View(Phase.Idle) with { Parked = 1, Delivered = 3 }, [], Now).Remedy);
-        Assert.Equal("warn", DeliveryStatus.From(View(Phase.Waiting) with { FailingSince = Now.AddMinutes(-5) }, [], Now).Tone);
-        Assert.Equal("bad", DeliveryStatus.From(View(Phase.Waiting) with { FailingSince = Now.AddHours(-5) }, [], Now).Tone);
+        Assert.Equal(Remedy.Replay, Lead(View(Phase.Idle) with { Parked = 1, Delivered = 3 }, []).Remedy);
+        Assert.Equal("warn", Lead(View(Phase.Waiting) with { FailingSince = Now.AddMinutes(-5) }, []).Tone);
+        Assert.Equal("bad", Lead(View(Phase.Waiting) with { FailingSince = Now.AddHours(-5) }, []).Tone);
     }
 
     [Fact]
     public void Parked_events_are_explained_by_their_own_last_attempt()
     {
-        var parked = View(Phase.Idle) with { Parked = 1, Delivered = 3 };
-        AttemptRecord[] attempts = [Attempt(Outcome.Delivered, 200, null) with { EventId = "lesson-2" }, Attempt(Outcome.Failed, 500, null) with { EventId = "lesson-2" }, Attempt(Outcome.Refused, 422, null)];
-        Assert.Contains("422", DeliveryStatus.From(parked, attempts, Now).Explanation, StringComparison.Ordinal);
+        var parked = View(Phase.Idle) with { Parked = 1, Delivered = 3, ParkedReason = Attempt(Outcome.Refused, 422, null) };
+        Assert.Contains("422", Lead(parked, [Attempt(Outcome.Failed, 500, null) with { EventId = "lesson-2" }]).Explanation, StringComparison.Ordinal);
         const string NotSent = "Not sent: the transformation failed.";
-        Assert.Equal(NotSent, DeliveryStatus.From(parked, [Attempt(Outcome.TransformationFailed, null, NotSent)], Now).Explanation);
+        Assert.Equal(NotSent, Lead(parked with { ParkedReason = Attempt(Outcome.TransformationFailed, null, NotSent) }, []).Explanation);
     }
+
+    private static IReadOnlyList<DeliveryStatus> Describe(SubscriptionView view, AttemptRecord[] attempts, DeliveryPolicy? policy = null) =>
+        DeliveryStatus.From(StatusRules.AddTo(view, Policy, Now), attempts, policy ?? Policy, Now);
+
+    private static DeliveryStatus Lead(SubscriptionView view, AttemptRecord[] attempts) => Describe(view, attempts)[0];
 
     private static AttemptRecord Attempt(Outcome outcome, int? status, string? error) => new("lesson-1", 1, Now, 20, outcome, status, error, null, false);
 

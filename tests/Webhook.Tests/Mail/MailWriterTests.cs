@@ -13,6 +13,7 @@ public sealed class MailWriterTests
 
     private static readonly DateTimeOffset Now = new(2026, 1, 31, 9, 0, 0, TimeSpan.Zero);
     private static readonly SubscriptionView View = new("customer-1", 1, "https://example.com/hook", false, false, 1, Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053");
+    private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 10_000, TimeSpan.FromDays(3), false);
     private static readonly AttemptRecord Refusal = new("event-1", 1, Now, 1, Outcome.Refused, 422, null, "employee number is required", false);
 
     [Theory]
@@ -36,6 +37,17 @@ public sealed class MailWriterTests
         using var mail = Write(notice, View with { Parked = 1, ParkedReason = Refusal }, later, isVerified);
         Assert.Contains("HTTP 422", mail.TextBody, StringComparison.Ordinal);
         Assert.Equal(isVerified, mail.TextBody!.Contains(Refusal.Excerpt!, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(1, true, "replayed until 2026-02-02 09:00 UTC")]
+    [InlineData(4, false, "before 2026-01-28 09:00 UTC may already have expired")]
+    public void The_filter_email_says_until_when_events_can_be_replayed_and_only_verified_contacts_see_the_filter(int days, bool isVerified, string period)
+    {
+        var view = View with { Filter = "user.id == '7'", FilterResults = new() { LeftOut = 40, LeftOutSince = Now.AddDays(-days) } };
+        using var mail = Write(CustomerNotice.FilterPassesNothing, view, Refusal, isVerified);
+        Assert.Matches($"40 events.*{period}", mail.TextBody);
+        Assert.Equal(isVerified, mail.TextBody!.Contains(view.Filter, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -73,6 +85,6 @@ public sealed class MailWriterTests
 
     private static MimeMessage Write(CustomerNotice notice, SubscriptionView view, AttemptRecord attempt, bool isVerified = true, MailBrand? brand = null) =>
         new MailWriter(new MailOptions { From = "webhooks@example.com" }, "https://webhooks.example.com", brand ?? new MailBrand("Platform")).Write(
-            new NoticeDetails(notice, view, [attempt], isVerified), parkedNotifiedAt: null, outage: null,
+            new NoticeDetails(notice, StatusRules.AddTo(view, Policy, Now), [attempt], isVerified, Policy.Retention), parkedNotifiedAt: null, outage: null,
             new MailboxAddress("", "engineer@example.com"), new IssuedLink("https://webhooks.example.com/link#token", Now), Now);
 }

@@ -33,6 +33,7 @@ internal static class EventsAcceptedFormat
             {
                 Number = number,
                 IsFiltered = e.Filtered == true,
+                HasFilterError = e.FilterError == true,
                 TraceParent = e.TraceParent,
                 NearlyFullOf = e.NearlyFullOf,
             };
@@ -65,7 +66,7 @@ internal static class EventsAcceptedFormat
             var e = accepted[i];
             headers[i] = new AcceptedHeader(
                 e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number,
-                e.IsFiltered ? true : null);
+                e.IsFiltered ? true : null, e.HasFilterError ? true : null);
             number = e.Number;
         }
 

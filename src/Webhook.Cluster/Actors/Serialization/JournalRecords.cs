@@ -206,12 +206,17 @@ public static class JournalRecords
     private static RecordFormat Accepted(string manifest) => RecordFormat.Of<EventAccepted, EventHeader>(
         manifest,
         JournalJson.Default.EventHeader,
-        e => (new EventHeader(e.EventId, e.At, e.TraceParent, e.NearlyFullOf, Number: NullIfZero(e.Number)), e.Payload),
+        e => (
+            new EventHeader(
+                e.EventId, e.At, e.TraceParent, e.NearlyFullOf, Number: NullIfZero(e.Number),
+                FilterError: e.HasFilterError ? true : null),
+            e.Payload),
         (header, payload) =>
             new EventAccepted(header.EventId, header.At, payload)
             {
                 Number = header.Number ?? 0,
                 IsFiltered = manifest == EventFiltered,
+                HasFilterError = header.FilterError == true,
                 TraceParent = header.TraceParent,
                 NearlyFullOf = header.NearlyFullOf,
             });

@@ -62,7 +62,8 @@ internal sealed record SnapshotHeader(
     IReadOnlyList<RecordRange>? FollowUps = null,
     long? FollowUpsFrom = null,
     long? LastNumber = null,
-    long? Filtered = null)
+    long? Filtered = null,
+    FilterResults? FilterResults = null)
 {
     public static (SnapshotHeader Header, ReadOnlyMemory<byte> Payload) Split(SubscriptionSnapshot snapshot)
     {
@@ -106,7 +107,8 @@ internal sealed record SnapshotHeader(
             FollowUpsFrom: state.FollowUpsFrom,
             ErasedAt: state.ErasureRecord == 0 ? null : state.ErasureRecord,
             LastNumber: state.LastNumber == 0 ? null : state.LastNumber,
-            Filtered: state.Filtered == 0 ? null : state.Filtered);
+            Filtered: state.Filtered == 0 ? null : state.Filtered,
+            FilterResults: state.FilterResults);
         return (header, payloads);
     }
 
@@ -144,6 +146,7 @@ internal sealed record SnapshotHeader(
             ConsecutiveRefusals = header.RefusedInARow.ToImmutableHashSet(StringComparer.Ordinal),
             Delivered = header.Delivered,
             Filtered = header.Filtered ?? 0,
+            FilterResults = header.FilterResults,
             DeliveredAt = header.DeliveredAt,
             Attempts = [.. header.Attempts],
             LastError = header.LastError,

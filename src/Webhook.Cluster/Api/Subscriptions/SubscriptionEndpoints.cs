@@ -5,7 +5,6 @@ using Webhook.Cluster.Operations;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
-using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
@@ -24,7 +23,7 @@ internal static class SubscriptionEndpoints
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
         routes.MapGet("/{id}", GetAsync).WithName("GetSubscription").Requires(Operation.ViewStatus)
             .WithSummary("Get a subscription")
-            .WithDescription("Returns the settings, phase, event counts, retry state and unresolved rejections.")
+            .WithDescription("Returns the status, open problems, settings, event counts and retry state.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapDelete("/{id}", CancelAsync)
             .WithName("CancelSubscription").Requires(Operation.Cancel)
@@ -69,12 +68,12 @@ internal static class SubscriptionEndpoints
     }
 
     private static async Task<IResult> GetAsync(
-        string id, HttpContext context, SubscriptionClient client, UnresolvedRejections rejections)
+        string id, HttpContext context, SubscriptionClient client, StatusReader status)
     {
         var view = await client.AskAsync(new GetSubscription(id), context.RequestAborted);
         if (!view.IsRejected)
         {
-            view = await rejections.AddToAsync(view.Value, context.RequestAborted);
+            view = await status.AddToAsync(view.Value, context.RequestAborted);
         }
 
         return ApiResults.From(view, context.User);
@@ -85,9 +84,13 @@ internal static class SubscriptionEndpoints
         ApiResults.From(await operations.CancelAsync(caller, id, context.RequestAborted), context.User);
 
     private static async Task<IResult> ListAsync(
-        SubscriptionListSearch search, UnresolvedRejections rejections, ClaimsPrincipal user, CancellationToken cancellation,
+        SubscriptionListSearch search, StatusReader status, ClaimsPrincipal user, CancellationToken cancellation,
         string? phase = null, string? after = null, int limit = 100,
-        [Description("Only subscriptions with unresolved rejections.")] bool rejected = false)
+        [Description("Only subscriptions with unresolved rejections.")] bool rejected = false,
+        [Description(
+            "Only subscriptions that have a problem of this kind, such as `parked`. `any` selects those with a problem, `none` "
+                + "the healthy ones, and `unknown` those with that status.")]
+            string? problem = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
@@ -105,8 +108,14 @@ internal static class SubscriptionEndpoints
             return Problem.Invalid("phase", $"Unknown phase. Use one of: {string.Join(", ", Enum.GetNames<Phase>())}.");
         }
 
-        var filter = new SubscriptionListFilter(wanted, Rejected: rejected);
-        var rows = await rejections.AddToAsync(
+        var kind = problem is null ? null : ProblemQuery.Parse(problem);
+        if (problem is not null && kind is null)
+        {
+            return Problem.Invalid("problem", $"Unknown problem. Use one of: {string.Join(", ", ProblemQuery.Names)}.");
+        }
+
+        var filter = new SubscriptionListFilter(wanted, Problem: kind, Rejected: rejected);
+        var rows = await status.AddToAsync(
             await search.PageAsync(filter, after, before: null, limit + 1, cancellation), cancellation);
         var page = rows.Take(limit).Select(row => ReaderView.Filter(row, user)).ToList();
         return Results.Ok(new SubscriptionPage(page, rows.Count > limit ? page[^1].Id : null));

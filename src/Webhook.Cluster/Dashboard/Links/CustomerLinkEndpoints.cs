@@ -132,10 +132,12 @@ internal static class CustomerLinkEndpoints
         HttpContext context, LinkReader reader, OpenedLink opened, string token, bool isDenied = false)
     {
         var attempts = await reader.Client.AskAsync(new GetAttempts(opened.View.Id), context.RequestAborted);
+        var view = await context.RequestServices.GetRequiredService<StatusReader>()
+            .AddToAsync(opened.View, context.RequestAborted);
         return new RazorComponentResult<StatePage>(
             new Dictionary<string, object?>
             {
-                [nameof(StatePage.View)] = opened.View,
+                [nameof(StatePage.View)] = view,
                 [nameof(StatePage.Attempts)] = attempts.Value?.Attempts ?? [],
                 [nameof(StatePage.Token)] = token,
                 [nameof(StatePage.IsDenied)] = isDenied,

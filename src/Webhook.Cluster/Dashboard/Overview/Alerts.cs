@@ -20,7 +20,9 @@ public sealed record Alert(Severity Severity, string Text, string? Href = null);
 internal static class Alerts
 {
     /// <summary>The list of subscriptions that are behind, furthest first.</summary>
-    public const string BehindHref = "subscriptions?behind=true&sort=oldest";
+    public const string BehindHref = "subscriptions?problem=behind&sort=oldest";
+
+    public const string UnknownHref = "subscriptions?problem=unknown";
 
     private const double MaxLagSeconds = 10;
 
@@ -141,17 +143,18 @@ internal static class Alerts
                    rejected.Count == 0 ? Severity.Warning : Severity.Error,
                    $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}"),
         ];
-        return table.Rejected <= table.FirstRejected.Count || alerts.Count == 0
+        var count = table.CountWith(ProblemKind.Rejected);
+        return count <= table.FirstRejected.Count || alerts.Count == 0
             ? alerts
             :
             [
                 new Alert(
                     Severity.Error,
-                    $"{DisplayText.Format(table.Rejected)} subscriptions have unresolved rejections. "
+                    $"{DisplayText.Format(count)} subscriptions have unresolved rejections. "
                         + (table.AllRejected is { } all
                             ? $"{all.Describe()} {all.DescribePeriod()}. Latest reason: {all.Detail}"
                             : $"For example, {alerts[0].Text}"),
-                    "subscriptions?rejected=true"),
+                    StatusText.HrefOf(ProblemKind.Rejected)),
             ];
     }
 
@@ -165,82 +168,18 @@ internal static class Alerts
             yield break;
         }
 
-        foreach (var alert in ForRejections(table))
+        foreach (var alert in Enum.GetValues<ProblemKind>().Where(kind => table.CountWith(kind) > 0)
+            .SelectMany(kind => kind == ProblemKind.Rejected ? ForRejections(table) : [ForProblem(kind, table)]))
         {
             yield return alert;
-        }
-
-        // A backfill fills a queue too, but its sender is asked to retry.
-        var areDraining = table.For(Phase.Idle).Draining == table.Full + table.NearlyFull;
-        var queueSeverity = areDraining ? Severity.Warning : Severity.Error;
-        if (table.Full > 0)
-        {
-            var effect = areDraining ? "asking senders to retry" : "rejecting";
-            yield return new Alert(
-                queueSeverity,
-                $"{DisplayText.Format(table.Full, "subscription")} {(table.Full == 1 ? "has" : "have")} a full queue and "
-                    + $"{(table.Full == 1 ? "is" : "are")} {effect} new events.",
-                $"subscriptions?held={table.NearlyFullAt}&sort=queued");
         }
 
         if (table.NearlyFull > 0)
         {
             yield return new Alert(
-                queueSeverity,
-                $"{DisplayText.Format(table.NearlyFull, "subscription")} "
-                    + $"{(table.NearlyFull == 1 ? "has" : "have")} a nearly full queue. A full queue rejects new events.",
+                AreDraining(table) ? Severity.Warning : Severity.Error,
+                $"{Subscriptions(table.NearlyFull, "has", "have")} a nearly full queue. A full queue rejects new events.",
                 $"subscriptions?held={table.NearlyFullAt}");
-        }
-
-        if (table.For(Phase.Suspended) is { Subscriptions: > 0 } suspended)
-        {
-            yield return new Alert(
-                Severity.Error,
-                $"{DisplayText.Format(suspended.Subscriptions, "subscription")} "
-                    + $"{(suspended.Subscriptions == 1 ? "is" : "are")} suspended after all retries failed. "
-                    + $"{DisplayText.Format(suspended.Undelivered, "event")} "
-                    + $"{(suspended.Undelivered == 1 ? "is" : "are")} queued.",
-                "subscriptions?phase=Suspended");
-        }
-
-        // A busy subscription is hardly ever seen as suspended, because each new event ends the suspension.
-        var down = table.FailingPastRetries - table.For(Phase.Suspended).FailingPastRetries;
-        if (down > 0)
-        {
-            yield return new Alert(
-                Severity.Error,
-                $"{DisplayText.Format(down, "endpoint")} {(down == 1 ? "has" : "have")} been failing for longer than the retry "
-                    + "schedule. Events are queued, and retries continue while new events arrive.",
-                "subscriptions?failing=true");
-        }
-
-        if (table.Failing - table.For(Phase.Suspended).Subscriptions - down is > 0 and var failing)
-        {
-            yield return new Alert(
-                Severity.Info,
-                $"{DisplayText.Format(failing, "endpoint")} {(failing == 1 ? "is" : "are")} failing and will be retried.",
-                "subscriptions?failing=true");
-        }
-
-        if (table.Behind > 0)
-        {
-            var age = TimeText.Format(table.BacklogAge);
-            yield return new Alert(
-                Severity.Warning,
-                table.Behind == 1
-                    ? $"1 subscription is {age} behind, although its endpoint is working."
-                    : $"{DisplayText.Format(table.Behind)} subscriptions are up to {age} behind, although their endpoints are "
-                        + "working.",
-                BehindHref);
-        }
-
-        if (table.For(Phase.Idle).Parked + table.For(Phase.Waiting).Parked is > 0 and var parked)
-        {
-            yield return new Alert(
-                Severity.Warning,
-                $"{DisplayText.Format(parked, "event")} {(parked == 1 ? "is" : "are")} parked and will not be retried until "
-                    + "replayed.",
-                "subscriptions?parked=true");
         }
 
         if (table.Overdue > 0)
@@ -250,5 +189,57 @@ internal static class Alerts
                 $"{DisplayText.Format(table.Overdue, "retry", "retries")} overdue by more than a minute.",
                 "subscriptions?phase=Waiting");
         }
+
+        if (table.Problems.GetValueOrDefault(StatusRules.Unknown) is > 0 and var unknown)
+        {
+            yield return new Alert(
+                Severity.Info,
+                $"{Subscriptions(unknown, "has", "have")} not been checked since the upgrade. The check runs once all nodes "
+                    + "are upgraded.",
+                UnknownHref);
+        }
     }
+
+    private static Alert ForProblem(ProblemKind kind, SubscriptionTotals table)
+    {
+        var count = table.CountWith(kind);
+        var are = Subscriptions(count, "is", "are");
+        var have = Subscriptions(count, "has", "have");
+        // A busy subscription is hardly ever seen as suspended, because each new event ends the suspension.
+        var down = table.FailingPastRetries - table.For(Phase.Suspended).FailingPastRetries;
+        var (severity, text) = kind switch
+        {
+            ProblemKind.Suspended => (
+                Severity.Error,
+                $"{are} suspended after all retries failed, with "
+                    + $"{DisplayText.Format(table.For(Phase.Suspended).Undelivered, "queued event")}."),
+            ProblemKind.Failing when down > 0 => (
+                Severity.Error,
+                $"{are} failing{(down < count ? $", {DisplayText.Format(down)} of them" : ",")} for longer than the retry "
+                    + "schedule. Events are queued, and retries continue while new events arrive."),
+            ProblemKind.Failing => (Severity.Info, $"{are} failing and will be retried."),
+            ProblemKind.QueueFull when table.Full == count && AreDraining(table) =>
+                (Severity.Warning, $"{have} a full queue. Senders are asked to retry new events."),
+            ProblemKind.QueueFull => (Severity.Error, $"{have} a full queue. New events are being rejected."),
+            ProblemKind.Parked => (
+                Severity.Warning,
+                $"{have} {DisplayText.Format(table.Parked, "parked event")}. Parked events are not retried until replayed."),
+            ProblemKind.Deferred => (Severity.Info, $"{have} refused events that will be retried."),
+            ProblemKind.Behind => (
+                Severity.Warning,
+                $"{are} {(count == 1 ? "" : "up to ")}{TimeText.Format(table.BacklogAge)} behind, although "
+                    + $"{(count == 1 ? "its endpoint is" : "their endpoints are")} working."),
+            ProblemKind.FilterPassesNothing =>
+                (Severity.Warning, $"{have} a filter that passes nothing. Filtered events expire unless they are replayed."),
+            ProblemKind.FilterFails => (Severity.Warning, $"{have} a filter that gives errors. Those events are delivered."),
+            _ => (Severity.Warning, $"{have} a certificate that has expired or expires soon."),
+        };
+        return new Alert(severity, text, kind == ProblemKind.Behind ? BehindHref : StatusText.HrefOf(kind));
+    }
+
+    /// <summary>A backfill fills a queue too, but its sender is asked to retry.</summary>
+    private static bool AreDraining(SubscriptionTotals table) => table.For(Phase.Idle).Draining == table.Full + table.NearlyFull;
+
+    private static string Subscriptions(long count, string singular, string plural) =>
+        $"{DisplayText.Format(count, "subscription")} {(count == 1 ? singular : plural)}";
 }

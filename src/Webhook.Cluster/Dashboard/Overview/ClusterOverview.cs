@@ -1,5 +1,6 @@
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Cluster;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
@@ -12,7 +13,7 @@ namespace Webhook.Cluster.Dashboard.Overview;
 /// </summary>
 internal sealed class ClusterOverview(
     ClusterInspector cluster, ClusterReports reports, SubscriptionListCounter counter, SubscriptionListSearch search,
-    UnresolvedRejections rejections, OutboxWatcher outboxes, DeliveryPolicy policy, TimeProvider clock)
+    UnresolvedRejections rejections, StatusReader statuses, OutboxWatcher outboxes, TimeProvider clock)
 {
     /// <summary>How long a result is cached.</summary>
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromMilliseconds(800);
@@ -64,21 +65,21 @@ internal sealed class ClusterOverview(
     private async Task<SubscriptionTotals> ReadTableAsync()
     {
         var counting = counter.CountAsync();
-        var finding = search.PageAsync(WithRejections, after: null, before: null, MaxRejected);
-        await Task.WhenAll(counting, finding);
-        var (totals, rejected) = (await counting, await finding);
-        var backlog = BacklogRule.At(totals.CountedAt, policy.Interval, policy.Retries);
+        var countingProblems = search.CountProblemsAsync();
+        await Task.WhenAll(counting, countingProblems);
+        var totals = await counting with { Problems = await countingProblems };
+        var rejected = totals.CountWith(ProblemKind.Rejected);
         return totals with
         {
-            Rejected = rejected.Count < MaxRejected ? rejected.Count : await search.CountAsync(WithRejections),
-            AllRejected = rejected.Count < MaxRejected ? null : await rejections.SumAsync(CancellationToken.None),
-            FirstRejected = await rejections.AddToAsync(rejected, CancellationToken.None),
-            LongestOutages = totals.Failing == 0 ? [] : await search.FailingLongestAsync(MaxRows),
-            FurthestBehind = totals.Behind == 0
-                ? []
-                : await rejections.AddToAsync(await search.FurthestBehindAsync(backlog, MaxRows), CancellationToken.None),
+            AllRejected = rejected <= MaxRejected ? null : await rejections.SumAsync(CancellationToken.None),
+            FirstRejected = await ListAsync(rejected, () => search.PageAsync(WithRejections, null, null, MaxRejected)),
+            LongestOutages = await ListAsync(totals.Outages, () => search.FailingLongestAsync(MaxRows)),
+            FurthestBehind = await ListAsync(totals.Behind, () => search.FurthestBehindAsync(MaxRows)),
         };
     }
+
+    private async Task<List<SubscriptionListRow>> ListAsync(long count, Func<Task<IReadOnlyList<SubscriptionListRow>>> read) =>
+        count == 0 ? [] : await statuses.AddToAsync(await read(), CancellationToken.None);
 
     private static async Task<SubscriptionTotals?> OrNullAsync(Task<SubscriptionTotals> read)
     {

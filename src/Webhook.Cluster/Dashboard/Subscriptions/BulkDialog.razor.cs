@@ -3,6 +3,7 @@ using MudBlazor;
 using Webhook.Cluster.Dashboard.Layout;
 using Webhook.Cluster.Operations;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
@@ -43,7 +44,14 @@ public sealed partial class BulkDialog
         string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in the ID or host",
         Filter.MinEvents > 0 ? $"with at least {DisplayText.Format(Filter.MinEvents)} queued or parked events" : null,
         Filter.Failing ? "with a failing endpoint" : null,
-        Filter.Behind is null ? null : "with late events for a working endpoint",
+        Filter.Problem switch
+        {
+            null => null,
+            ProblemQuery.Any => "with any problem",
+            ProblemQuery.None => "without a problem",
+            StatusRules.Unknown => "whose status is being checked",
+            var kind => $"with the problem “{kind.Replace('_', ' ')}”",
+        },
         Filter.WithParked ? "with parked events" : null,
         Filter.Rejected ? "with rejected events" : null,
     }.OfType<string>());

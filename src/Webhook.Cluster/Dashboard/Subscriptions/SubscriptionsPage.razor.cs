@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Components;
+using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
-using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Subscriptions;
@@ -12,8 +12,7 @@ public sealed partial class SubscriptionsPage
     private const int PageSize = 50;
 
     private List<SubscriptionListRow>? _rows;
-    private IReadOnlyDictionary<string, PhaseCount>? _counts;
-    private int? _rejected;
+    private SubscriptionTotals? _totals;
     private Task _counting = Task.CompletedTask;
     private bool _hasBefore;
     private bool _hasAfter;
@@ -34,15 +33,19 @@ public sealed partial class SubscriptionsPage
     [SupplyParameterFromQuery(Name = "failing")]
     public string? FailingText { get; set; }
 
-    /// <summary>The raw value of <see cref="Parked"/>.</summary>
+    /// <summary>The raw value of <see cref="Problem"/>.</summary>
+    [SupplyParameterFromQuery(Name = "problem")]
+    public string? ProblemText { get; set; }
+
+    /// <summary>An alias of <c>problem=parked</c>.</summary>
     [SupplyParameterFromQuery(Name = "parked")]
     public string? ParkedText { get; set; }
 
-    /// <summary>The raw value of <see cref="Behind"/>.</summary>
+    /// <summary>An alias of <c>problem=behind</c>.</summary>
     [SupplyParameterFromQuery(Name = "behind")]
     public string? BehindText { get; set; }
 
-    /// <summary>The raw value of <see cref="Rejected"/>.</summary>
+    /// <summary>An alias of <c>problem=rejected</c>.</summary>
     [SupplyParameterFromQuery(Name = "rejected")]
     public string? RejectedText { get; set; }
 
@@ -76,13 +79,7 @@ public sealed partial class SubscriptionsPage
     private SubscriptionListCounter Counter { get; set; } = null!;
 
     [Inject]
-    private UnresolvedRejections Rejections { get; set; } = null!;
-
-    [Inject]
-    private DeliveryPolicy Policy { get; set; } = null!;
-
-    [Inject]
-    private TimeProvider Clock { get; set; } = null!;
+    private StatusReader Statuses { get; set; } = null!;
 
     /// <summary>Filters by a minimum number of queued and parked events.</summary>
     private int? Held => ParseNumber(HeldText);
@@ -90,8 +87,15 @@ public sealed partial class SubscriptionsPage
     /// <summary>The paging offset, used instead of the cursors when the list is not in id order.</summary>
     private int Skip => Math.Min(ParseNumber(SkipText) ?? 0, int.MaxValue - (2 * PageSize));
 
-    /// <summary>Filters for subscriptions that are behind although their endpoint is working.</summary>
-    private bool Behind => IsTrue(BehindText);
+    /// <summary>The problem filter in its canonical spelling. An unknown problem matches nothing.</summary>
+    private string? Problem => this switch
+    {
+        { ProblemText: { } text } => ProblemQuery.Parse(text) ?? text,
+        _ when IsTrue(ParkedText) => StatusRules.NameOf(ProblemKind.Parked),
+        _ when IsTrue(BehindText) => StatusRules.NameOf(ProblemKind.Behind),
+        _ when IsTrue(RejectedText) => StatusRules.NameOf(ProblemKind.Rejected),
+        _ => null,
+    };
 
     private SubscriptionListOrder Order
     {
@@ -106,28 +110,20 @@ public sealed partial class SubscriptionsPage
     private bool IsInIdOrder => Order == SubscriptionListOrder.ById;
 
     private string PreviousHref => IsInIdOrder
-        ? HrefFor(Chosen, Search, Order, before: _rows![0].Id)
-        : HrefFor(Chosen, Search, Order, skip: Skip - PageSize);
+        ? HrefFor(Chosen, Problem, Order, before: _rows![0].Id)
+        : HrefFor(Chosen, Problem, Order, skip: Skip - PageSize);
 
     private string NextHref => IsInIdOrder
-        ? HrefFor(Chosen, Search, Order, after: _rows![^1].Id)
-        : HrefFor(Chosen, Search, Order, skip: Skip + PageSize);
+        ? HrefFor(Chosen, Problem, Order, after: _rows![^1].Id)
+        : HrefFor(Chosen, Problem, Order, skip: Skip + PageSize);
 
     /// <summary>Filters for subscriptions that have delivered nothing since a failed attempt.</summary>
     private bool Failing => IsTrue(FailingText);
 
-    /// <summary>Filters for subscriptions with parked events.</summary>
-    private bool Parked => IsTrue(ParkedText);
-
-    /// <summary>Filters for subscriptions with unresolved rejections.</summary>
-    private bool Rejected => IsTrue(RejectedText);
-
     /// <summary>The phase filter in its canonical spelling. An unknown phase matches nothing.</summary>
     private string? Chosen => Phase is null ? null : SubscriptionListFilter.ParsePhase(Phase) ?? Phase;
 
-    private SubscriptionListFilter Filter => new(
-        Chosen, Search, WithParked: Parked, MinEvents: Held ?? 0, Failing: Failing,
-        Behind: Behind ? BacklogRule.At(Clock.GetUtcNow(), Policy.Interval, Policy.Retries) : null, Rejected: Rejected);
+    private SubscriptionListFilter Filter => new(Chosen, Search, MinEvents: Held ?? 0, Failing: Failing, Problem: Problem);
 
     private static int? ParseNumber(string? text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
@@ -150,7 +146,7 @@ public sealed partial class SubscriptionsPage
         var query = IsInIdOrder
             ? Rows.PageAsync(Filter, after, before, PageSize + 1, cancellation)
             : Rows.SortedAsync(Filter, Order, skip, PageSize + 1, cancellation);
-        var rows = await Rejections.AddToAsync(await query, cancellation);
+        var rows = await Statuses.AddToAsync(await query, cancellation);
         var more = rows.Count > PageSize;
         if (more)
         {
@@ -169,8 +165,7 @@ public sealed partial class SubscriptionsPage
     {
         try
         {
-            _counts = (await Counter.CountAsync(cancellation)).Phases;
-            _rejected = await Rows.CountAsync(new(Rejected: true), cancellation);
+            _totals = await Counter.CountAsync(cancellation) with { Problems = await Rows.CountProblemsAsync(cancellation) };
             StateHasChanged();
         }
         catch (Exception)
@@ -179,21 +174,18 @@ public sealed partial class SubscriptionsPage
         }
     }
 
-    private string HrefFor(string? phase) => HrefFor(phase, Search, Order, rejected: false);
+    private string HrefFor(string? phase, string? problem) => HrefFor(phase, problem, Order);
 
     private string HrefFor(
-        string? phase, string? search, SubscriptionListOrder order, string? after = null, string? before = null, int skip = 0,
-        bool? rejected = null)
+        string? phase, string? problem, SubscriptionListOrder order, string? after = null, string? before = null, int skip = 0)
     {
         var fields = new Dictionary<string, string?>
         {
             ["phase"] = phase,
-            ["search"] = search,
+            ["problem"] = problem,
+            ["search"] = Search,
             ["held"] = Held?.ToString(CultureInfo.InvariantCulture),
             ["failing"] = Failing ? "true" : null,
-            ["parked"] = Parked ? "true" : null,
-            ["behind"] = Behind ? "true" : null,
-            ["rejected"] = (rejected ?? Rejected) ? "true" : null,
             ["sort"] = order.Column == SubscriptionListColumn.Id ? null : NameOf(order.Column),
             ["order"] = order == SubscriptionListOrder.By(order.Column) ? null : order.IsDescending ? "desc" : "asc",
             ["skip"] = skip > 0 ? skip.ToString(CultureInfo.InvariantCulture) : null,

@@ -1,66 +1,65 @@
 using LinqToDB;
 using LinqToDB.Async;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Sweeps;
 using Webhook.Domain.Commands;
-using Webhook.Persistence;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
-// compat: 0.5
+// compat: 0.8
 /// <summary>
-/// Backfills the rows of subscriptions with queued events, for which older versions did not store the oldest event's age or
-/// the last error. It wakes each such subscription once, because a subscription with events rewrites its row on recovery.
+/// Refreshes the rows that an older version wrote last, as before an upgrade or during a rollback. Their status is unknown until
+/// then. It wakes each such subscription once.
 /// </summary>
-internal sealed class SubscriptionListBackfill(
+internal sealed partial class SubscriptionListBackfill(
     SubscriptionListTable table,
     SubscriptionClient client,
     ISweepGate gate,
+    MemberVersions versions,
     TimeProvider clock,
     ILogger<SubscriptionListBackfill> log
-) : BackgroundService
+) : SweepService(Interval, clock)
 {
     private const int PageSize = 100;
     private const int MaxConcurrency = 4;
 
-    /// <summary>Delays the backfill, so that it does not compete with startup.</summary>
-    private static readonly TimeSpan Delay = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(20);
+
+    /// <summary>Limits the actors in memory, since each stays there until it is passivated.</summary>
+    private static readonly TimeSpan PagePause = TimeSpan.FromSeconds(1);
+
+    /// <summary>An older member would be woken in vain, again and again.</summary>
+    private static readonly Version FirstWithFacts = new(0, 9, 0);
+
+    public override Task RunOnceAsync(CancellationToken cancellationToken) =>
+        gate.IsOpen && versions.FindOlderThan(FirstWithFacts) is null ? RunAsync(cancellationToken) : Task.CompletedTask;
 
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         var after = "";
-        while (await PageAsync(after, cancellationToken) is { Count: > 0 } ids)
+        while (true)
         {
+            var ids = await PageAsync(after, cancellationToken);
             await Parallel.ForEachAsync(
                 ids,
                 new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
-                async (id, cancellation) => await client.AskAsync(new GetSubscription(id), cancellation));
+                async (id, cancellation) => await client.AskAsync(new GetSubscription(id) { RefreshList = true }, cancellation));
+            if (ids.Count < PageSize)
+            {
+                return;
+            }
+
             after = ids[^1];
+            await Task.Delay(PagePause, Clock, cancellationToken);
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        do
-        {
-            await Task.Delay(Delay, clock, stoppingToken);
-        }
-        while (!gate.IsOpen);
-
-        try
-        {
-            await RunAsync(stoppingToken);
-        }
-        catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-        {
-            log.LogWarning(
-                "Failed to backfill the subscription list; each subscription is updated when it next wakes: {Fault}",
-                DatabaseFault.Describe(e));
-        }
-    }
+    [LoggerMessage(LogLevel.Warning, "Failed to refresh the subscription list; will retry: {Fault}")]
+    protected override partial void LogFailure(string fault);
 
     private Task<List<string>> PageAsync(string after, CancellationToken cancellationToken) => table.ReadAsync(
         connection => connection.GetTable<SubscriptionListRecord>()
-            .Where(r => r.Undelivered > 0 && r.OldestQueuedAt == null && r.Id.CompareTo(after) > 0)
+            .Where(r => (r.FactsSequence == null || r.FactsSequence != r.SequenceNumber) && r.Id.CompareTo(after) > 0)
             .OrderBy(r => r.Id)
             .Select(r => r.Id)
             .Take(PageSize)

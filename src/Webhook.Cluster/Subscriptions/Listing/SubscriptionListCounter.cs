@@ -35,7 +35,6 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                         r.Undelivered + r.Parked >= nearlyFullAt && r.FailingSince == null
                         && (r.Parked == 0 || r.LastDeliveredAt > deliveredAfter)),
                     Overdue = g.Count(r => r.DueAt < dueBefore),
-                    Failing = g.Count(r => r.FailingSince != null),
                     FailingPastRetries = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
                     Behind = g.Count(r =>
                         r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter)
@@ -49,7 +48,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
             counts.ToDictionary(
                 c => c.Phase,
                 c => new PhaseCount(
-                    c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull - c.Full, c.Overdue, c.Failing, c.FailingPastRetries,
+                    c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull - c.Full, c.Overdue, c.FailingPastRetries,
                     c.Behind, c.OldestQueuedAt?.ToUniversalTime(), c.Full, c.Draining),
                 StringComparer.Ordinal),
             nearlyFullAt)
@@ -65,7 +64,6 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="Parked">The number of parked events.</param>
 /// <param name="NearlyFull">Subscriptions that are close to their queue limit, but have not reached it.</param>
 /// <param name="Overdue">Subscriptions with work that is more than a minute overdue.</param>
-/// <param name="Failing">Subscriptions with no delivery since a failed attempt.</param>
 /// <param name="FailingPastRetries">
 /// Subscriptions with queued events that have been failing for longer than the retry schedule.
 /// </param>
@@ -74,7 +72,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// <param name="Full">Subscriptions that have reached their limit of events.</param>
 /// <param name="Draining">Full or nearly full subscriptions whose endpoint is working. Meaningful only for <c>Idle</c>.</param>
 public sealed record PhaseCount(
-    int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0, int Failing = 0,
+    int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0,
     int FailingPastRetries = 0, int Behind = 0, DateTimeOffset? OldestQueuedAt = null, int Full = 0, int Draining = 0);
 
 /// <summary>Totals for all subscriptions.</summary>
@@ -88,10 +86,10 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>The subscriptions that are furthest behind, furthest first. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FurthestBehind { get; init; } = [];
 
-    /// <summary>The number of subscriptions with unresolved rejections. 0 unless the caller fills it in.</summary>
-    public int Rejected { get; init; }
+    /// <summary>The subscriptions for each of <see cref="ProblemQuery.Names"/>. Empty unless the caller fills it in.</summary>
+    public IReadOnlyDictionary<string, int> Problems { get; init; } = new Dictionary<string, int>();
 
-    /// <summary>The first few of those subscriptions. Empty unless the caller fills it in.</summary>
+    /// <summary>The first few subscriptions with unresolved rejections. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FirstRejected { get; init; } = [];
 
     /// <summary>The unresolved rejections of all subscriptions together. Null unless the caller fills it in.</summary>
@@ -115,8 +113,8 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>Subscriptions whose retry is overdue.</summary>
     public int Overdue => For(Phase.Waiting).Overdue;
 
-    /// <summary>Subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.</summary>
-    public long Failing => SumExcluding(p => p.Failing, Phase.Paused, Phase.Cancelled);
+    /// <summary>Subscriptions that are failing or suspended. 0 unless the caller fills in <see cref="Problems"/>.</summary>
+    public int Outages => CountWith(ProblemKind.Suspended) + CountWith(ProblemKind.Failing);
 
     /// <summary>Subscriptions that have been failing for longer than the retry schedule.</summary>
     public long FailingPastRetries => SumExcluding(p => p.FailingPastRetries, Phase.Paused, Phase.Cancelled);
@@ -127,6 +125,8 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>The age of the oldest queued event, excluding subscriptions that are failing, paused or cancelled.</summary>
     public TimeSpan BacklogAge =>
         new[] { CountedAt, For(Phase.Idle).OldestQueuedAt, For(Phase.Waiting).OldestQueuedAt }.Max(at => CountedAt - at)!.Value;
+
+    public int CountWith(ProblemKind kind) => Problems.GetValueOrDefault(StatusRules.NameOf(kind));
 
     public PhaseCount For(Phase phase) => Phases.GetValueOrDefault(phase.ToString()) ?? new PhaseCount(0, 0, 0);
 

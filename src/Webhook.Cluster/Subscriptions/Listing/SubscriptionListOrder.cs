@@ -1,5 +1,4 @@
 using System.Linq.Expressions;
-using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
@@ -9,7 +8,7 @@ public enum SubscriptionListColumn
     Id,
     Host,
 
-    /// <summary>Ascending order starts with the phases that need attention.</summary>
+    /// <summary>Ascending order starts with the worst problems.</summary>
     Status,
 
     /// <summary>The duration of the outage.</summary>
@@ -38,18 +37,12 @@ public sealed record SubscriptionListOrder(SubscriptionListColumn Column, bool I
         column is SubscriptionListColumn.Failing or SubscriptionListColumn.Queued or SubscriptionListColumn.Oldest
             or SubscriptionListColumn.Parked or SubscriptionListColumn.Delivery);
 
-    internal IQueryable<SubscriptionListRecord> Apply(IQueryable<SubscriptionListRecord> rows, IQueryable<string> rejected) =>
+    internal IQueryable<SubscriptionListRecord> Apply(IQueryable<SubscriptionListRecord> rows, IQueryable<MaskedRow> masked) =>
         Column switch
         {
             SubscriptionListColumn.Host => Sort(rows, r => r.Host),
-            SubscriptionListColumn.Status => Sort(rows, r =>
-                r.Phase == nameof(Phase.Suspended) ? 0
-                : r.Phase == nameof(Phase.Waiting) ? 1
-                : rejected.Contains(r.Id) ? 2
-                : r.Phase == nameof(Phase.Paused) ? 4
-                : r.Phase == nameof(Phase.Cancelled) ? 6
-                : r.Undelivered + r.Parked > 0 ? 3
-                : 5),
+            SubscriptionListColumn.Status => (IsDescending ? masked.OrderBy(r => r.Mask) : masked.OrderByDescending(r => r.Mask))
+                .ThenBy(r => r.Row.Id).Select(r => r.Row),
             SubscriptionListColumn.Failing =>
                 SortTimes(rows, r => r.FailingSince == null ? 1 : 0, r => r.FailingSince, IsDescending),
             SubscriptionListColumn.Queued => Sort(rows, r => r.Undelivered),

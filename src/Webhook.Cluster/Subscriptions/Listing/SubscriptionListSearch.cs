@@ -1,11 +1,14 @@
 using LinqToDB;
 using LinqToDB.Async;
+using Webhook.Delivery;
 using Webhook.Domain;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
 /// <summary>Queries the subscription list. In id order it uses keyset pagination, so every page is equally fast.</summary>
-public sealed class SubscriptionListSearch(SubscriptionListTable table, IRejectedSubscriptions? rejections = null)
+public sealed class SubscriptionListSearch(
+    SubscriptionListTable table, IRejectedSubscriptions? rejections = null, DeliveryOptions? delivery = null,
+    TimeProvider? clock = null)
 {
     /// <summary>
     /// Returns a page of rows in ordinal id order: the first rows after <paramref name="after"/>, or the last rows before
@@ -52,8 +55,8 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table, IRejecte
     ) =>
         ReadAsync<IReadOnlyList<SubscriptionListRow>>(
             filter,
-            async (rows, rejected) =>
-                (await order.Apply(rows, rejected).Skip(skip).Take(limit).ToListAsync(cancellationToken))
+            async (rows, masked) =>
+                (await order.Apply(rows, masked).Skip(skip).Take(limit).ToListAsync(cancellationToken))
                     .ConvertAll(r => r.ToRow()),
             cancellationToken);
 
@@ -62,15 +65,24 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table, IRejecte
         SortedAsync(new(Failing: true), SubscriptionListOrder.By(SubscriptionListColumn.Failing), skip: 0, limit);
 
     /// <summary>Returns the subscriptions that are furthest behind, furthest first.</summary>
-    public Task<IReadOnlyList<SubscriptionListRow>> FurthestBehindAsync(BacklogRule rule, int limit) =>
-        SortedAsync(new(Behind: rule), SubscriptionListOrder.By(SubscriptionListColumn.Oldest), skip: 0, limit);
+    public Task<IReadOnlyList<SubscriptionListRow>> FurthestBehindAsync(int limit) => SortedAsync(
+        new(Problem: StatusRules.NameOf(ProblemKind.Behind)), SubscriptionListOrder.By(SubscriptionListColumn.Oldest),
+        skip: 0, limit);
 
     public Task<int> CountAsync(SubscriptionListFilter filter, CancellationToken cancellationToken = default) =>
         ReadAsync(filter, (rows, _) => rows.CountAsync(cancellationToken), cancellationToken);
 
-    /// <summary>Passes <paramref name="read"/> the filtered rows, and the ids that have unresolved rejections.</summary>
+    /// <summary>Counts the subscriptions for each of <see cref="ProblemQuery.Names"/>, in one query.</summary>
+    public async Task<IReadOnlyDictionary<string, int>> CountProblemsAsync(CancellationToken cancellationToken = default) =>
+        ProblemQuery.Count(await ReadAsync(
+            new(),
+            (_, masked) => masked.GroupBy(r => r.Mask).Select(g => new { g.Key, Count = g.Count() })
+                .ToDictionaryAsync(g => g.Key, g => g.Count, cancellationToken),
+            cancellationToken));
+
+    /// <summary>Passes <paramref name="read"/> the filtered rows, both without and with their problems.</summary>
     private async Task<T> ReadAsync<T>(
-        SubscriptionListFilter filter, Func<IQueryable<SubscriptionListRecord>, IQueryable<string>, Task<T>> read,
+        SubscriptionListFilter filter, Func<IQueryable<SubscriptionListRecord>, IQueryable<MaskedRow>, Task<T>> read,
         CancellationToken cancellationToken)
     {
         await (rejections?.EnsureAsync(cancellationToken) ?? Task.CompletedTask);
@@ -79,7 +91,16 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table, IRejecte
             {
                 var rows = connection.GetTable<SubscriptionListRecord>();
                 var rejected = rejections?.GetIds(connection) ?? rows.Where(_ => false).Select(r => r.Id);
-                return read(filter.Apply(rows, rejected), rejected);
+                var filtered = filter.Apply(rows, rejected);
+                var masked = ProblemQuery.AddMasks(
+                    filtered, rejected, delivery ?? new DeliveryOptions(), (clock ?? TimeProvider.System).GetUtcNow());
+                if (filter.Problem is null)
+                {
+                    return read(filtered, masked);
+                }
+
+                masked = ProblemQuery.Where(masked, filter.Problem);
+                return read(masked.Select(r => r.Row), masked);
             },
             cancellationToken);
     }
@@ -90,14 +111,12 @@ public sealed class SubscriptionListSearch(SubscriptionListTable table, IRejecte
 /// <param name="Text">Words that must each occur in the id or host, in any case; null or blank for no text filter.</param>
 /// <param name="WithParked">Only subscriptions with parked events.</param>
 /// <param name="MinEvents">Only subscriptions with at least this many events, excluding cancelled subscriptions.</param>
-/// <param name="Failing">
-/// Only subscriptions with no delivery since a failed attempt, excluding paused and cancelled subscriptions.
-/// </param>
-/// <param name="Behind">Only subscriptions that are behind according to this rule; null for no such filter.</param>
+/// <param name="Failing">Only subscriptions that are failing or suspended.</param>
+/// <param name="Problem">One of <see cref="ProblemQuery.Names"/>, or null for no such filter.</param>
 /// <param name="Rejected">Only subscriptions with unresolved rejections.</param>
 public sealed record SubscriptionListFilter(
     string? Phase = null, string? Text = null, bool WithParked = false, int MinEvents = 0, bool Failing = false,
-    BacklogRule? Behind = null, bool Rejected = false)
+    string? Problem = null, bool Rejected = false)
 {
     private const int MaxWords = 8;
 
@@ -145,15 +164,9 @@ public sealed record SubscriptionListFilter(
 
         if (Failing)
         {
-            rows = rows.Where(r => r.FailingSince != null && ActivePhases.Contains(r.Phase));
-        }
-
-        if (Behind is var (queuedBefore, failingAfter))
-        {
             rows = rows.Where(r =>
-                (r.Phase == nameof(Domain.Phase.Idle) || r.Phase == nameof(Domain.Phase.Waiting))
-                && r.Undelivered > 0 && r.OldestQueuedAt < queuedBefore
-                && (r.FailingSince == null || r.FailingSince > failingAfter));
+                r.FailingSince != null && ActivePhases.Contains(r.Phase)
+                && (r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0));
         }
 
         // Words beyond the limit stay together and match nothing: ignoring them would widen a bulk action.

@@ -16,6 +16,9 @@ public sealed class SubscriptionListTable(Database database)
 
     private const string HasContactType = "integer DEFAULT 0 NOT NULL";
 
+    /// <summary>SQLite binds named parameters in quadratic time, and has no round trips to save.</summary>
+    private const int MaxEmbeddedRows = 5;
+
     public static readonly TableDefinition Definition = new(Name, ColumnsFor, AddColumnsAsync);
 
     /// <summary>
@@ -35,25 +38,41 @@ public sealed class SubscriptionListTable(Database database)
         ("last_error", r => r.LastError),
         ("last_delivered_at", r => r.LastDeliveredAt?.ToUniversalTime()),
         ("oldest_queued_at", r => r.OldestQueuedAt?.ToUniversalTime()),
+        ("facts_sequence", r => r.Facts is null ? null : r.SequenceNumber),
+        ("endpoint_works", r => r.Facts is { IsEndpointWorking: true } ? 1 : 0),
+        ("deferred_events", r => r.Facts?.Deferred),
+        ("held_bytes", r => r.Facts?.HeldBytes),
+        ("filter_left_out", r => r.Facts?.Filter.LeftOut),
+        ("filter_left_out_since", r => r.Facts?.Filter.LeftOutSince?.ToUniversalTime()),
+        ("filter_failing_since", r => r.Facts?.Filter.FailingSince?.ToUniversalTime()),
+        ("client_certificate_expires_at", r => r.Facts?.Certificates.Client?.ToUniversalTime()),
+        ("trusted_ca_expires_at", r => r.Facts?.Certificates.TrustedCa?.ToUniversalTime()),
         ("updated_at", _ => DateTimeOffset.UtcNow),
         ("sequence_number", r => r.SequenceNumber),
         ("generation", r => r.Generation),
     ];
 
     /// <summary>
-    /// Upserts <paramref name="rows"/> in one statement, skipping rows that are older than the stored row. A stored row that is
-    /// ahead of the journal is always replaced, because its records were lost in a failover.
+    /// Upserts <paramref name="rows"/> in one transaction, skipping rows that are older than the stored row. A stored row that
+    /// is ahead of the journal is always replaced, because its records were lost in a failover.
     /// </summary>
     public async Task UpsertAsync(IReadOnlyCollection<SubscriptionListRow> rows, CancellationToken cancellationToken = default)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         // Sort by id, so that all nodes lock rows in the same order and cannot deadlock.
-        var (text, values) = SqlRows.Build(
-            rows.OrderBy(r => r.Id, StringComparer.Ordinal).Select(r => Array.ConvertAll(Columns, c => c.ValueOf(r))));
-        var names = string.Join(", ", Columns.Select(c => c.Name));
-        var statement = $"INSERT INTO {Name} ({names}) VALUES {text} {UpdateFor(database.Engine)}";
+        var sorted = rows.OrderBy(r => r.Id, StringComparer.Ordinal).Select(r => Array.ConvertAll(Columns, c => c.ValueOf(r)));
+        var insert = $"INSERT INTO {Name} ({string.Join(", ", Columns.Select(c => c.Name))})";
+        var update = UpdateFor(database.Engine);
         await database.WriteAsync(
-            connection => connection.ExecuteAsync(statement, cancellationToken, values), cancellationToken);
+            async connection =>
+            {
+                foreach (var chunk in sorted.Chunk(database.Engine.IsEmbedded ? MaxEmbeddedRows : int.MaxValue))
+                {
+                    var (text, values) = SqlRows.Build(chunk);
+                    await connection.ExecuteAsync($"{insert} VALUES {text} {update}", cancellationToken, values);
+                }
+            },
+            cancellationToken);
     }
 
     /// <summary>Runs a query, creating the table first if necessary.</summary>
@@ -86,7 +105,25 @@ public sealed class SubscriptionListTable(Database database)
         // compat: 0.5
         await TableDefinition.AddColumnAsync(connection, Name, "last_delivered_at", time, cancellationToken);
         await TableDefinition.AddColumnAsync(connection, Name, "oldest_queued_at", time, cancellationToken);
+        // compat: 0.8
+        foreach (var (column, type) in FactColumnsFor(engine))
+        {
+            await TableDefinition.AddColumnAsync(connection, Name, column, $"{type} NULL", cancellationToken);
+        }
     }
+
+    private static (string Name, string Type)[] FactColumnsFor(DatabaseEngine engine) =>
+    [
+        ("facts_sequence", "bigint"),
+        ("endpoint_works", "integer"),
+        ("deferred_events", "integer"),
+        ("held_bytes", "bigint"),
+        ("filter_left_out", "bigint"),
+        ("filter_left_out_since", engine.TimeType),
+        ("filter_failing_since", engine.TimeType),
+        ("client_certificate_expires_at", engine.TimeType),
+        ("trusted_ca_expires_at", engine.TimeType),
+    ];
 
     private static string ColumnsFor(DatabaseEngine engine)
     {
@@ -106,7 +143,8 @@ public sealed class SubscriptionListTable(Database database)
             last_error {text} NULL,
             last_delivered_at {time} NULL,
             oldest_queued_at {time} NULL,
-            updated_at {time} NOT NULL
+            updated_at {time} NOT NULL,
+            {string.Join(", ", FactColumnsFor(engine).Select(column => $"{column.Name} {column.Type} NULL"))}
             """;
     }
 }
@@ -157,6 +195,39 @@ internal sealed class SubscriptionListRecord
     [Column("oldest_queued_at")]
     public DateTimeOffset? OldestQueuedAt { get; set; }
 
+    // compat: 0.8
+    /// <summary>
+    /// The record number that the columns below belong to. They are valid only if it equals <see cref="SequenceNumber"/>, because
+    /// older nodes update a row without them.
+    /// </summary>
+    [Column("facts_sequence")]
+    public long? FactsSequence { get; set; }
+
+    /// <summary>0 or 1.</summary>
+    [Column("endpoint_works")]
+    public int? IsEndpointWorking { get; set; }
+
+    [Column("deferred_events")]
+    public int? Deferred { get; set; }
+
+    [Column("held_bytes")]
+    public long? HeldBytes { get; set; }
+
+    [Column("filter_left_out")]
+    public long? FilterLeftOut { get; set; }
+
+    [Column("filter_left_out_since")]
+    public DateTimeOffset? FilterLeftOutSince { get; set; }
+
+    [Column("filter_failing_since")]
+    public DateTimeOffset? FilterFailingSince { get; set; }
+
+    [Column("client_certificate_expires_at")]
+    public DateTimeOffset? ClientCertificateExpiresAt { get; set; }
+
+    [Column("trusted_ca_expires_at")]
+    public DateTimeOffset? TrustedCaExpiresAt { get; set; }
+
     public SubscriptionListRow ToRow() =>
         new(Id, Host, Phase, Undelivered, Parked, DueAt?.ToUniversalTime(), Generation, SequenceNumber)
         {
@@ -165,5 +236,11 @@ internal sealed class SubscriptionListRecord
             LastError = LastError,
             LastDeliveredAt = LastDeliveredAt?.ToUniversalTime(),
             OldestQueuedAt = Undelivered > 0 ? OldestQueuedAt?.ToUniversalTime() : null,
+            Facts = FactsSequence != SequenceNumber ? null : new ListedFacts(
+                IsEndpointWorking == 1,
+                Deferred ?? 0,
+                HeldBytes ?? 0,
+                new(FilterLeftOut ?? 0, FilterLeftOutSince?.ToUniversalTime(), FilterFailingSince?.ToUniversalTime()),
+                new(ClientCertificateExpiresAt?.ToUniversalTime(), TrustedCaExpiresAt?.ToUniversalTime())),
         };
 }

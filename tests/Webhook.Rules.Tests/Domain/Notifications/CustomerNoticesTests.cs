@@ -8,7 +8,7 @@ public sealed class CustomerNoticesTests
     private static readonly DateTimeOffset Start = new(2026, 3, 1, 12, 0, 0, TimeSpan.Zero);
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
     private static readonly DeliveryPolicy Policy = new(Interval, Retries: 3, EventLimit: 10_000, Retention: TimeSpan.FromDays(3), AllowHttp: false);
-    private static readonly DeliveryHealth Healthy = new(Phase.Idle, null, 0, 0);
+    private static readonly StatusFacts Healthy = new(Phase.Idle, null, 0, 0);
 
     [Fact]
     public void A_customer_gets_an_outage_email_reminders_after_a_day_and_a_week_and_a_recovery_email()
@@ -50,7 +50,7 @@ public sealed class CustomerNoticesTests
     [Fact]
     public void Without_retries_a_busy_customer_gets_the_outage_email_after_one_interval()
     {
-        var failing = new DeliveryHealth(Phase.Delivering, Start, 1, 0);
+        var failing = new StatusFacts(Phase.Delivering, Start, 1, 0);
         Assert.Null(CustomerNotices.Next(null, failing, Start.AddSeconds(1), Policy with { Retries = 0 }).Notice);
         Assert.Equal(CustomerNotice.Outage, CustomerNotices.Next(null, failing, Start + Interval, Policy with { Retries = 0 }).Notice);
     }
@@ -59,9 +59,9 @@ public sealed class CustomerNoticesTests
     public void A_clock_that_is_set_back_does_not_delay_emails_by_as_much()
     {
         var future = Start.AddYears(1);
-        var failing = new DeliveryHealth(Phase.Delivering, future, 1, 0);
+        var failing = new StatusFacts(Phase.Delivering, future, 1, 0);
         Assert.Equal(CustomerNotice.Outage, CustomerNotices.Next(null, failing, Start, Policy).Notice);
-        Assert.True(CustomerNotices.IsParkedDue(1, Phase.Idle, future, Start));
+        Assert.True(IsParkedDue(1, Phase.Idle, future, Start));
 
         var (_, down) = CustomerNotices.Next(new CustomerOutage(future, 1), failing, Start, Policy);
         Assert.Equal(CustomerNotice.OutageReminder, CustomerNotices.Next(down, failing, Start.AddDays(1), Policy).Notice);
@@ -105,12 +105,41 @@ public sealed class CustomerNoticesTests
     [Fact]
     public void Parked_events_cause_one_email_a_day()
     {
-        Assert.True(CustomerNotices.IsParkedDue(1, Phase.Idle, null, Start));
-        Assert.False(CustomerNotices.IsParkedDue(2, Phase.Idle, Start, Start.AddHours(23)));
-        Assert.True(CustomerNotices.IsParkedDue(2, Phase.Waiting, Start, Start.AddHours(24)));
-        Assert.False(CustomerNotices.IsParkedDue(0, Phase.Idle, Start, Start.AddHours(48)));
-        Assert.False(CustomerNotices.IsParkedDue(1, Phase.Cancelled, null, Start));
+        Assert.True(IsParkedDue(1, Phase.Idle, null, Start));
+        Assert.False(IsParkedDue(2, Phase.Idle, Start, Start.AddHours(23)));
+        Assert.True(IsParkedDue(2, Phase.Waiting, Start, Start.AddHours(24)));
+        Assert.False(IsParkedDue(0, Phase.Idle, Start, Start.AddHours(48)));
+        Assert.False(IsParkedDue(1, Phase.Cancelled, null, Start));
     }
+
+    [Fact]
+    public void Each_filter_that_passes_nothing_causes_one_email()
+    {
+        var facts = Healthy with { Filter = new(StatusRules.MinLeftOut, Start, null) };
+        SentNotices sent = default;
+        Assert.Null(Notify(ref sent, facts with { Filter = facts.Filter with { LeftOut = 9 } }, days: 0));
+        Assert.Equal(CustomerNotice.FilterPassesNothing, Notify(ref sent, facts, days: 0));
+        Assert.Null(Notify(ref sent, facts, days: 30));
+        Assert.Equal(CustomerNotice.FilterPassesNothing, Notify(ref sent, Healthy with { Filter = new(20, Start.AddDays(31), null) }, days: 32));
+    }
+
+    [Fact]
+    public void Each_certificate_causes_one_email_14_days_before_it_expires()
+    {
+        var facts = Healthy with { Certificates = new(Client: Start.AddDays(60), TrustedCa: Start.AddDays(20)) };
+        SentNotices sent = default;
+        Assert.Equal([6, 46], Enumerable.Range(0, 90).Where(day => Notify(ref sent, facts, day) == CustomerNotice.CertificateExpiring).ToList());
+    }
+
+    private static CustomerNotice? Notify(ref SentNotices sent, StatusFacts facts, int days)
+    {
+        var notice = CustomerNotices.NextForProblems(sent, facts, Start.AddDays(days), Policy);
+        sent = notice is { } due ? CustomerNotices.After(sent, due, facts, Start.AddDays(days)) : sent;
+        return notice;
+    }
+
+    private static bool IsParkedDue(int parked, Phase phase, DateTimeOffset? notifiedAt, DateTimeOffset now) =>
+        CustomerNotices.NextForProblems(new(notifiedAt, null, null), new(phase, null, 0, parked), now, Policy) == CustomerNotice.Parked;
 
     /// <summary>The emails that a customer gets if the sweep runs every minute.</summary>
     private static List<(CustomerNotice Notice, TimeSpan At)> Tell(TimeSpan length, Func<TimeSpan, (Phase Phase, DateTimeOffset? FailingSince)> endpoint, int queued = 1)
@@ -120,7 +149,7 @@ public sealed class CustomerNoticesTests
         for (var at = TimeSpan.Zero; at < length; at += TimeSpan.FromMinutes(1))
         {
             var (phase, failingSince) = endpoint(at);
-            (var notice, known) = CustomerNotices.Next(known, new DeliveryHealth(phase, failingSince, queued, 0), Start + at, Policy);
+            (var notice, known) = CustomerNotices.Next(known, new StatusFacts(phase, failingSince, queued, 0), Start + at, Policy);
             if (notice is { } due)
             {
                 told.Add((due, at));

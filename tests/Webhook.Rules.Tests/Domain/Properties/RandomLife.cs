@@ -45,7 +45,20 @@ internal sealed class RandomLife
         {
             Do(step);
             _rules.Check();
+            CheckListedProblems();
         }
+    }
+
+    /// <summary>Parked and deferred events are in the status, whatever else has happened.</summary>
+    private void CheckListedProblems()
+    {
+        var state = Subscription.Durable;
+        var view = SubscriptionViews.View(Subscription.Policy, state, TestSubscription.Id, "node", 0, Subscription.Now);
+        (ProblemKind Kind, long Count)[] held = [(ProblemKind.Parked, state.Held.Parked.Count), (ProblemKind.Deferred, state.Held.Deferred.Count)];
+        Assert.Equal(
+            held.Where(h => h.Count > 0 && state.IsActive),
+            StatusRules.AddTo(view, Subscription.Policy, Subscription.Now).Problems!
+                .Where(p => p.Kind is ProblemKind.Parked or ProblemKind.Deferred).Select(p => (p.Kind, p.Count)));
     }
 
     /// <summary>Makes the endpoint healthy and drains the queue.</summary>

@@ -12,7 +12,7 @@ public class FilterTests
     /// <summary>The queue holds one event, and a filter leaves out the ids that start with its text.</summary>
     private static readonly DeliveryPolicy Policy = new(TimeSpan.FromMinutes(5), 3, 1, TimeSpan.FromDays(3), false)
     {
-        LeavesOut = (filter, e) => e.EventId.StartsWith(filter, StringComparison.Ordinal),
+        EvaluateFilter = (filter, e) => e.EventId.StartsWith(filter, StringComparison.Ordinal) ? FilterOutcome.LeftOut : FilterOutcome.Passed,
     };
 
     private SubscriptionState _state = SubscriptionState.Initial;

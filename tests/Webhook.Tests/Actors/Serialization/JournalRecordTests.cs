@@ -270,6 +270,16 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void A_filter_s_results_are_written_under_the_manifests_of_version_080()
+    {
+        var failed = new EventAccepted("event-1", At, Payload) { Number = 7, HasFilterError = true };
+        var results = new FilterResults { LeftOut = 3, LeftOutSince = At, FailingSince = At, ChangedAt = At };
+        object[] records = [failed, new EventsAccepted(null, [failed]), new SubscriptionSnapshot(Full() with { Filtered = 3, FilterResults = results }, [])];
+        Assert.Equal(["ea4", "ea3", "st8"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record, "filter-results"));
+    }
+
+    [Fact]
     public void Certificates_are_written_under_manifests_that_version_070_does_not_read()
     {
         var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };

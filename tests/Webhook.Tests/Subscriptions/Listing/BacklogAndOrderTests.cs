@@ -40,7 +40,7 @@ public sealed class BacklogAndOrderTests : IDisposable
 
         var delivery = new DeliveryOptions();
         var rule = BacklogRule.At(Now, delivery.Interval, delivery.Retries);
-        var behind = await new SubscriptionListSearch(table).FurthestBehindAsync(rule, 10);
+        var behind = await new SubscriptionListSearch(table, null, delivery, new FakeTimeProvider(Now)).FurthestBehindAsync(10);
         Assert.Equal(["slow", "throttled"], behind.Select(row => row.Id));
         Assert.Equal(Rows.Where(row => rule.IsBehind(Enum.Parse<Phase>(row.Phase), row.OldestQueuedAt, row.FailingSince)), behind);
         var totals = await new SubscriptionListCounter(table, delivery, new FakeTimeProvider(Now)).CountAsync();
@@ -57,7 +57,7 @@ public sealed class BacklogAndOrderTests : IDisposable
         [
             (new(SubscriptionListColumn.Id, IsDescending: true), "throttled slow paused idle fresh down"),
             (SubscriptionListOrder.By(SubscriptionListColumn.Host), "fresh down idle paused slow throttled"),
-            (SubscriptionListOrder.By(SubscriptionListColumn.Status), "down throttled fresh idle slow paused"),
+            (SubscriptionListOrder.By(SubscriptionListColumn.Status), "throttled down idle slow paused fresh"),
             (SubscriptionListOrder.By(SubscriptionListColumn.Failing), "down throttled fresh idle paused slow"),
             (SubscriptionListOrder.By(SubscriptionListColumn.Queued), "slow throttled down paused fresh idle"),
             (SubscriptionListOrder.By(SubscriptionListColumn.Oldest), "paused down slow throttled fresh idle"),
@@ -66,7 +66,7 @@ public sealed class BacklogAndOrderTests : IDisposable
             (SubscriptionListOrder.By(SubscriptionListColumn.Delivery), "down slow fresh idle paused throttled"),
             (SubscriptionListOrder.By(SubscriptionListColumn.Due), "throttled down fresh idle paused slow"),
         ];
-        var search = new SubscriptionListSearch(table);
+        var search = new SubscriptionListSearch(table, clock: new FakeTimeProvider(Now));
         foreach (var (order, ids) in expected)
         {
             SubscriptionListRow[] pages = [.. await search.SortedAsync(new(), order, skip: 0, 4), .. await search.SortedAsync(new(), order, skip: 4, 4)];

@@ -54,7 +54,7 @@ public sealed class SubscriptionListSearchTests : IAsyncLifetime, IDisposable
         Assert.Equal(["old"], (await _search.FailingLongestAsync(1)).Select(r => r.Id));
         Assert.Equal(2, await _search.CountAsync(new SubscriptionListFilter(Failing: true)));
         var totals = await CountAsync(new DeliveryOptions());
-        Assert.Equal((2, 1), (totals.Failing, totals.FailingPastRetries));
+        Assert.Equal((2, 1), ((totals with { Problems = await _search.CountProblemsAsync() }).Outages, totals.FailingPastRetries));
     }
 
     [Fact]

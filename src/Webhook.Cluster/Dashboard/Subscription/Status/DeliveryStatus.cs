@@ -15,18 +15,11 @@ public enum Remedy
     ChangeUrl,
     ChangeAuthorization,
     SendTest,
+    ChangeFilter,
+    ChangeCertificate,
 }
 
-/// <summary>A figure that the status text already contains, and that the card therefore leaves out of its list.</summary>
-public enum StatedFact
-{
-    None,
-    Queued,
-    OldestQueued,
-    Parked,
-}
-
-/// <summary>A subscription's delivery status, as shown on the status card.</summary>
+/// <summary>An entry on the status card: one of the subscription's problems with its advice, or its state otherwise.</summary>
 /// <param name="Tone">The severity, as the suffix of a <c>tone-</c> CSS class.</param>
 /// <param name="Headline">What is happening.</param>
 /// <param name="Explanation">The cause, and advice on fixing it.</param>
@@ -36,77 +29,145 @@ public enum StatedFact
 public sealed record DeliveryStatus(
     string Tone, string Headline, string Explanation, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
 {
-    /// <summary>Outages longer than this are shown in red, even if a retry is due soon.</summary>
-    private static readonly TimeSpan LongFailing = TimeSpan.FromHours(1);
+    private static readonly DeliveryStatus Cancelled = new(
+        "quiet", "This subscription is cancelled", "Events are no longer accepted or delivered.",
+        "Queued and parked events are kept for a limited time and will be delivered if the subscription is reactivated.",
+        Remedy.None);
 
-    /// <summary>Why events are deferred, parked or rejected, where <see cref="Explanation"/> is about something else.</summary>
-    public IReadOnlyList<string> Reasons { get; init; } = [];
+    private static readonly DeliveryStatus Paused = new(
+        "quiet", "Delivery is paused", "New events are queued until the queue is full.",
+        "Nothing is sent until an operator of the platform resumes delivery.", Remedy.Resume);
 
-    public StatedFact Stated { get; init; }
+    private static readonly DeliveryStatus Off = new(
+        "quiet", "Delivery is off", "New events are queued.", "Nothing is sent or retried until the platform turns delivery on.",
+        Remedy.None);
 
-    /// <summary>Describes a subscription's status, given its latest <paramref name="attempts"/> (newest first).</summary>
-    public static DeliveryStatus From(
-        SubscriptionView view, IEnumerable<AttemptRecord> attempts, DateTimeOffset now, bool isDeliveryEnabled = true)
+    private static readonly DeliveryStatus Unchecked = new(
+        "info", "The status is incomplete", "Could not check for rejected events. Retrying …", null, Remedy.None);
+
+    /// <summary>The problem that this entry describes, if any.</summary>
+    public ProblemKind? Kind { get; init; }
+
+    /// <summary>
+    /// Describes a view that has its problems, given its latest <paramref name="attempts"/> (newest first). There is always a
+    /// first entry, which leads the card.
+    /// </summary>
+    public static IReadOnlyList<DeliveryStatus> From(
+        SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now)
     {
-        // Find the most recent failure among events that have not been delivered since.
-        var failure = attempts.DistinctBy(a => a.EventId).FirstOrDefault(a => a.Outcome != Outcome.Delivered);
-        var isFailing =
-            view is { Phase: Phase.Suspended or Phase.Waiting } or { Phase: Phase.Delivering, FailingSince: not null };
-        var explained = isFailing ? failure
-            : view is { Phase: Phase.Paused } or { Behind: true } ? null
-            : view.DeferredReason ?? view.ParkedReason ?? failure;
-        var status = Describe(view, explained, now, isDeliveryEnabled);
         if (view.Phase == Phase.Cancelled)
         {
-            return status;
+            return [Cancelled];
         }
 
-        status = status with { Reasons = [.. Reason("refused", view.DeferredReason), .. Reason("parked", view.ParkedReason)] };
-        return WithRejections(WithFullQueue(status, view), view);
+        // Find the most recent failure among events that have not been delivered since.
+        var failure = attempts.DistinctBy(a => a.EventId).FirstOrDefault(a => a.Outcome != Outcome.Delivered);
+        var entries = view.Problems!.Select(problem => Describe(problem, view, failure, policy, now)).ToList();
+        if (view.Phase == Phase.Paused || !policy.IsDeliveryEnabled)
+        {
+            // Promise no retry while nothing is sent.
+            entries = entries.ConvertAll(e => e.Kind is ProblemKind.Suspended or ProblemKind.Failing or ProblemKind.Deferred
+                or ProblemKind.Behind ? e with { Next = null, Remedy = Remedy.None } : e);
+            entries.Add(view.Phase == Phase.Paused ? Paused : Off);
+        }
 
-        string[] Reason(string state, AttemptRecord? attempt) =>
-            attempt is null || attempt == explained ? [] : [$"Latest {state} event: {Diagnose(view, attempt).Sentence}"];
+        if (view.RejectionsUnchecked)
+        {
+            entries.Add(Unchecked);
+        }
+
+        return entries.Count > 0 ? entries : [Healthy(view)];
     }
 
-    /// <summary>While the queue is draining, as in a backfill, senders retry and nothing is lost.</summary>
-    private static DeliveryStatus WithFullQueue(DeliveryStatus status, SubscriptionView view)
+    private static DeliveryStatus Healthy(SubscriptionView view)
     {
-        var isDraining = view is { Phase: Phase.Delivering, FailingSince: null, Rejected: null };
-        var effect = isDraining
-            ? "Senders are asked to retry new events."
-            : "New events are being rejected and may never be delivered.";
-        return !view.Full ? status : status with
+        var filtered = view.FilterResults is { LeftOut: > 0 and var count }
+            ? $"The filter has left out {DisplayText.Format(count, "event")} and passed none so far."
+            : "";
+        return view switch
         {
-            Tone = isDraining ? "warn" : "bad",
-            Headline = "The queue is full",
-            Explanation = $"{effect} {status.Headline}. {status.Explanation}",
+            { Delivered: > 0 } => new("good", "Deliveries are working", filtered, null, Remedy.None),
+            { Undelivered: > 0 } => new("info", "Delivering the first events", "", null, Remedy.None),
+            { Filtered: > 0 } => new("info", "No events have been delivered yet", filtered, null, Remedy.None),
+            _ => new("info", "Ready for the first event", "Send a test to check your endpoint.", null, Remedy.SendTest),
         };
     }
 
-    /// <summary>Rejections replace good news. A delivery problem keeps the headline, because the customer can fix it.</summary>
-    private static DeliveryStatus WithRejections(DeliveryStatus status, SubscriptionView view) =>
-        (view, status.Tone) switch
+    private static DeliveryStatus Describe(
+        SubscriptionProblem problem, SubscriptionView view, AttemptRecord? failure, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        var entry = new DeliveryStatus(StatusText.ToneOf(problem), problem.Message.TrimEnd('.'), "", null, Remedy.None)
         {
-            ({ Rejected: { } rejected }, "good" or "info") => status with
-            {
-                Tone = rejected.Count == 0 ? "warn" : "bad",
-                Headline = rejected.Describe(),
-                Explanation = $"Rejected events are not queued or delivered. Latest reason: {rejected.Detail}",
-                Next = AdviceFor(rejected),
-                Remedy = Remedy.None,
-            },
-            ({ Rejected: { } rejected }, _) => status with
-            {
-                Reasons = [.. status.Reasons, $"{rejected.Describe()}. Latest reason: {rejected.Detail} {AdviceFor(rejected)}"],
-            },
-            ({ RejectionsUnchecked: true }, "good" or "info") => status with
-            {
-                Tone = "info",
-                Headline = view.Phase == Phase.Idle ? "No events are queued" : status.Headline,
-                Reasons = [.. status.Reasons, "Could not check for rejected events. Retrying …"],
-            },
-            _ => status,
+            Kind = problem.Kind,
         };
+        return problem.Kind switch
+        {
+            ProblemKind.Suspended => Diagnose(entry, view, failure) with
+            {
+                Next = $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. "
+                    + "Delivery resumes when a new event arrives, the URL or credentials change, or you choose Retry now.",
+            },
+            ProblemKind.Failing => DescribeFailing(Diagnose(entry, view, failure), view),
+            ProblemKind.QueueFull => entry with
+            {
+                Explanation = problem.IsSevere
+                    ? "New events are being rejected and may never be delivered."
+                    : "Senders are asked to retry new events.",
+            },
+            ProblemKind.Rejected => entry with
+            {
+                Explanation = $"Rejected events are not queued or delivered. Latest reason: {view.Rejected!.Detail}",
+                Next = AdviceFor(view.Rejected),
+            },
+            ProblemKind.Parked => Diagnose(entry, view, view.ParkedReason) with
+            {
+                Next = "Parked events are kept, but not retried until you replay them.",
+                Remedy = Remedy.Replay,
+            },
+            ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
+            {
+                Next = "Deferred events are retried, and do not hold up other events.",
+            },
+            ProblemKind.Behind => entry with
+            {
+                Explanation = "The endpoint is working, but has not caught up with the queue.",
+                Next = "To catch up sooner, respond to each request before processing it"
+                    + (view.MaxInFlight == 1 ? ", or ask the platform to send several requests at a time." : "."),
+            },
+            ProblemKind.FilterPassesNothing => entry with
+            {
+                Explanation = "If that is not what you intended, correct the filter, and then replay the filtered events.",
+                Next = RetentionRules.DescribeReplayPeriod(problem.Since!.Value, policy.Retention, now),
+                Remedy = Remedy.ChangeFilter,
+            },
+            ProblemKind.FilterFails => entry with
+            {
+                Explanation = "An event is delivered if the filter fails, so you may receive events that you do not want.",
+                Next = "The filter's preview shows the error.",
+                Remedy = Remedy.ChangeFilter,
+            },
+            _ => entry with
+            {
+                Explanation = "Deliveries that need an expired certificate fail. Replace it, or remove it if it is unused.",
+                Remedy = Remedy.ChangeCertificate,
+            },
+        };
+    }
+
+    private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view) => view switch
+    {
+        { Undelivered: 0 } => entry with { Next = "No events are queued. This warning ends with the next delivery." },
+        { Phase: Phase.Waiting, Retry.Number: 0 } => entry with
+        {
+            Next = "The endpoint may just be busy, so this does not count as a retry.",
+            Remedy = Remedy.None,
+        },
+        { Phase: Phase.Waiting } => entry with
+        {
+            Next = "If the last retry fails, delivery is suspended until a new event arrives.",
+        },
+        _ => entry,
+    };
 
     private static string AdviceFor(RejectionSummary rejected)
     {
@@ -122,82 +183,6 @@ public sealed record DeliveryStatus(
             { Reason: RejectReason.Conflict } =>
                 $"{resend} A different event needs a new id, so conflicts stay {byOperator}",
             _ => $"{resend} This warning ends once they are accepted.",
-        };
-    }
-
-    private static DeliveryStatus Describe(
-        SubscriptionView view, AttemptRecord? attempt, DateTimeOffset now, bool isDeliveryEnabled)
-    {
-        var (problem, remedy) = Diagnose(view, attempt);
-        var kind = attempt?.ErrorKind ?? view.Retry?.ErrorKind ?? ErrorKind.Other;
-        var failing = view.FailingSince < now - LongFailing ? "bad" : "warn";
-        return view switch
-        {
-            { Phase: Phase.Cancelled } => new(
-                "quiet", "This subscription is cancelled", "Events are no longer accepted or delivered.",
-                "Queued and parked events are kept for a limited time and will be delivered if the subscription is reactivated.",
-                Remedy.None),
-            { Phase: Phase.Paused } => new(
-                "quiet", "Delivery is paused", "New events are queued until the queue is full.",
-                "Nothing is sent until an operator of the platform resumes delivery.", Remedy.Resume),
-            _ when !isDeliveryEnabled => new(
-                "quiet", "Delivery is off", problem.Length > 0 ? $"Latest error: {problem}" : "New events are queued.",
-                "Nothing is sent or retried until the platform turns delivery on.", Remedy.None, kind),
-            { Phase: Phase.Suspended } => new(
-                "bad", "Delivery is suspended", problem,
-                $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. Delivery "
-                    + "resumes when a new event arrives, the URL or credentials change, or you choose Retry now.",
-                remedy, kind),
-            { Phase: Phase.Waiting, Retry.Number: 0 } => new(
-                failing, "Retrying shortly", problem, "The endpoint may just be busy, so this does not count as a retry.",
-                Remedy.None, kind),
-            { Phase: Phase.Waiting } => new(
-                failing, "Delivery is failing", problem,
-                "If the last retry fails, delivery is suspended until a new event arrives.",
-                remedy, kind),
-            { Phase: Phase.Delivering, FailingSince: not null } => new(
-                failing, "Retrying", problem, null, Remedy.None, kind),
-            { Behind: true, OldestQueuedAt: { } oldest } => new(
-                "warn", $"Delivery is {TimeText.Format(now - oldest)} behind",
-                "The endpoint is working, but has not caught up with the queue.",
-                "To catch up sooner, respond to each request before processing it"
-                    + (view.MaxInFlight == 1 ? ", or ask the platform to send several requests at a time." : "."),
-                Remedy.None)
-            {
-                Stated = StatedFact.OldestQueued,
-            },
-            { Deferred: > 0 } or { Phase: Phase.Idle, Undelivered: > 0 } => new(
-                failing,
-                $"The endpoint refused {DisplayText.Format(view.Deferred > 0 ? view.Deferred : view.Undelivered, "event")}",
-                problem,
-                "Refused events are retried. Other events are not held up.", remedy, kind)
-            {
-                Stated = view.Deferred == 0 || view.Deferred == view.Undelivered ? StatedFact.Queued : StatedFact.None,
-            },
-            { Parked: > 0 } => new(
-                "warn",
-                $"{DisplayText.Format(view.Parked, "event")} could not be delivered",
-                attempt?.Outcome == Outcome.TransformationFailed
-                    ? problem
-                    : $"The endpoint repeatedly refused {(view.Parked == 1 ? "this event" : "these events")} while accepting "
-                        + $"others. {problem}",
-                "Parked events are kept, but not retried until you replay them.",
-                Remedy.Replay, kind)
-            {
-                Stated = StatedFact.Parked,
-            },
-            { Phase: Phase.Delivering } => new(
-                "good", "Delivering events", "Events are delivered oldest first.", null, Remedy.None),
-            { Delivered: 0, Filtered: > 0, Filter: not null } => new(
-                "info", "All events were filtered", "The filter has left out every event so far. Check that it is correct.",
-                "Filtered events can be replayed for a few days.", Remedy.None),
-            { Delivered: > 0, Filter: not null } => new(
-                "good", "All matching events delivered", "A filter is set, so only the events that pass it are delivered.", null,
-                Remedy.None),
-            { Delivered: 0 } => new(
-                "info", "Ready for the first event", "Send a test to check your endpoint.",
-                "Events are delivered as soon as they arrive.", Remedy.SendTest),
-            _ => new("good", "All events delivered", "New events are delivered as soon as they arrive.", null, Remedy.None),
         };
     }
 
@@ -250,19 +235,32 @@ public sealed record DeliveryStatus(
             _ => ("", Remedy.RetryNow),
         };
 
-    /// <summary>Explains why <paramref name="attempt"/> failed, and recommends an action.</summary>
-    private static (string Sentence, Remedy Remedy) Diagnose(SubscriptionView view, AttemptRecord? attempt)
+    /// <summary>Adds why <paramref name="attempt"/> failed, and the recommended action.</summary>
+    private static DeliveryStatus Diagnose(DeliveryStatus entry, SubscriptionView view, AttemptRecord? attempt)
     {
         if (attempt is not { Problem: { } problem })
         {
-            return (view.Retry?.LastError ?? "", Remedy.RetryNow);
+            var retry = entry.Kind is ProblemKind.Suspended or ProblemKind.Failing ? view.Retry : null;
+            return entry with
+            {
+                Explanation = retry?.LastError ?? "",
+                Remedy = Remedy.RetryNow,
+                ErrorKind = retry?.ErrorKind ?? ErrorKind.Other,
+            };
         }
 
         var (advice, remedy) = AdviceFor(attempt.Status, attempt.ErrorKind, view);
-        var excerpt =
-            attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<'
-                ? $"Response: “{body}”"
-                : "";
-        return (string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)), remedy);
+        var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? $"Response: “{body}”" : "";
+        return entry with
+        {
+            Explanation = string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)),
+            Remedy = LacksCertificate(view, problem) ? Remedy.ChangeCertificate : remedy,
+            ErrorKind = attempt.ErrorKind,
+        };
     }
+
+    /// <summary>Goes by the error's words, because these errors share their kinds with other errors.</summary>
+    private static bool LacksCertificate(SubscriptionView view, string error) =>
+        (view.ClientCertificate is null && error.Contains("client certificate", StringComparison.Ordinal))
+        || (view.TrustedCa is null && error.Contains("trusted CA", StringComparison.Ordinal));
 }

@@ -1,0 +1,103 @@
+using LinqToDB;
+using Webhook.Delivery;
+using Webhook.Domain;
+using Webhook.Messages;
+
+namespace Webhook.Cluster.Subscriptions.Listing;
+
+/// <summary>
+/// The conditions of <see cref="StatusRules"/> in SQL, so that the database can filter, count and sort by status. Each row gets
+/// a bit mask in which a worse problem has a higher bit. A cancelled subscription's mask is 0.
+/// </summary>
+public static class ProblemQuery
+{
+    /// <summary>Selects the subscriptions that have a problem.</summary>
+    public const string Any = "any";
+
+    /// <summary>Selects the healthy subscriptions.</summary>
+    public const string None = "none";
+
+    private const int Active = 1;
+    private const int Paused = 2;
+    private const int Incomplete = 4;
+    private const int Worst = Incomplete << 10;
+    private const int Problems = (2 * Worst) - (2 * Incomplete);
+
+    /// <summary>The values of a <c>problem</c> filter.</summary>
+    public static IReadOnlyList<string> Names { get; } =
+        [.. Enum.GetValues<ProblemKind>().Select(StatusRules.NameOf), Any, None, StatusRules.Unknown];
+
+    /// <summary>Returns the value as it is spelt in <see cref="Names"/>, or null.</summary>
+    public static string? Parse(string text) =>
+        Names.FirstOrDefault(name => name.Equals(text.Trim().Replace('-', '_'), StringComparison.OrdinalIgnoreCase));
+
+    /// <summary>Keeps the rows that one of the <see cref="Names"/> selects. Any other name selects none.</summary>
+    internal static IQueryable<MaskedRow> Where(IQueryable<MaskedRow> rows, string name)
+    {
+        var bits = name == Any ? Problems : Enum.GetValues<ProblemKind>().Where(k => StatusRules.NameOf(k) == name).Sum(BitOf);
+        return name switch
+        {
+            None => rows.Where(r => r.Mask == Active),
+            StatusRules.Unknown => rows.Where(r => r.Mask == Active + Incomplete),
+            _ => rows.Where(r => (r.Mask & bits) != 0),
+        };
+    }
+
+    internal static IQueryable<MaskedRow> AddMasks(
+        IQueryable<SubscriptionListRecord> rows, IQueryable<string> rejected, DeliveryOptions delivery, DateTimeOffset now)
+    {
+        var (queuedBefore, failingAfter) = BacklogRule.At(now, delivery.Interval, delivery.Retries);
+        var fullAt = delivery.OutboxLimit;
+        var expiresBefore = now + StatusRules.CertificateWarningPeriod;
+        return rows.Select(r => new MaskedRow
+        {
+            Row = r,
+            Mask = r.Phase == nameof(Phase.Cancelled) ? 0 : Active
+                + (r.Phase == nameof(Phase.Paused) ? Paused : 0)
+                + (r.FactsSequence == r.SequenceNumber ? 0 : Incomplete)
+                + (r.Phase == nameof(Phase.Suspended) ? Worst >> (int)ProblemKind.Suspended : 0)
+                + (r.Phase == nameof(Phase.Waiting)
+                    || (r.Phase == nameof(Phase.Idle) && r.FailingSince != null
+                        && (r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0))
+                    ? Worst >> (int)ProblemKind.Failing : 0)
+                + (r.Undelivered + r.Parked >= fullAt
+                    || (r.FactsSequence == r.SequenceNumber && r.HeldBytes > DeliveryPolicy.MaxBytes - Limits.PayloadBytes)
+                    ? Worst >> (int)ProblemKind.QueueFull : 0)
+                + (rejected.Contains(r.Id) ? Worst >> (int)ProblemKind.Rejected : 0)
+                + (r.Parked > 0 ? Worst >> (int)ProblemKind.Parked : 0)
+                + (r.FactsSequence == r.SequenceNumber && r.Deferred > 0 ? Worst >> (int)ProblemKind.Deferred : 0)
+                + ((r.Phase == nameof(Phase.Idle) || r.Phase == nameof(Phase.Waiting))
+                    && r.Undelivered > 0 && r.OldestQueuedAt < queuedBefore
+                    && (r.FailingSince == null || r.FailingSince > failingAfter)
+                    ? Worst >> (int)ProblemKind.Behind : 0)
+                + (r.FactsSequence == r.SequenceNumber && r.FilterLeftOut >= StatusRules.MinLeftOut
+                    ? Worst >> (int)ProblemKind.FilterPassesNothing : 0)
+                + (r.FactsSequence == r.SequenceNumber && r.FilterFailingSince != null
+                    ? Worst >> (int)ProblemKind.FilterFails : 0)
+                + (r.FactsSequence == r.SequenceNumber
+                    && (r.ClientCertificateExpiresAt <= expiresBefore || r.TrustedCaExpiresAt <= expiresBefore)
+                    ? Worst >> (int)ProblemKind.CertificateExpiring : 0),
+        }).AsSubQuery();
+    }
+
+    /// <summary>Turns the number of subscriptions for each mask into the number for each of the <see cref="Names"/>.</summary>
+    internal static Dictionary<string, int> Count(IReadOnlyDictionary<int, int> byMask)
+    {
+        var counts = Enum.GetValues<ProblemKind>().ToDictionary(StatusRules.NameOf, kind => CountWith(BitOf(kind)));
+        counts[Any] = CountWith(Problems);
+        counts[None] = byMask.GetValueOrDefault(Active);
+        counts[StatusRules.Unknown] = byMask.GetValueOrDefault(Active + Incomplete);
+        return counts;
+
+        int CountWith(int bits) => byMask.Where(group => (group.Key & bits) != 0).Sum(group => group.Value);
+    }
+
+    private static int BitOf(ProblemKind kind) => Worst >> (int)kind;
+}
+
+internal sealed class MaskedRow
+{
+    public required SubscriptionListRecord Row { get; init; }
+
+    public int Mask { get; init; }
+}

@@ -1,0 +1,73 @@
+using System.Text.Json.Serialization;
+using Webhook.Domain.Events;
+
+namespace Webhook.Domain;
+
+/// <summary>What the current filter has done with the events that were accepted since it was set.</summary>
+public sealed record FilterResults
+{
+    public static readonly FilterResults None = new();
+
+    /// <summary>Whether the filter has passed an event.</summary>
+    public bool HasPassed { get; init; }
+
+    /// <summary>How many events the filter has left out, as long as it has passed none; then 0.</summary>
+    public long LeftOut { get; init; }
+
+    /// <summary>When the first of those events was accepted, in UTC. Omitted if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? LeftOutSince { get; init; }
+
+    /// <summary>Since when the filter has given an error for every event, in UTC. Omitted if the latest event had none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? FailingSince { get; init; }
+
+    /// <summary>When the filter was changed or removed, in UTC. Omitted if no event had been filtered by then.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ChangedAt { get; init; }
+
+    /// <summary>Counts an accepted event. A working filter keeps its instance, since this runs for every event.</summary>
+    internal static FilterResults? After(SubscriptionState state, EventAccepted e)
+    {
+        if (state.Settings?.Filter is null)
+        {
+            return state.FilterResults;
+        }
+
+        var results = state.FilterResults ?? None;
+        if (e.HasFilterError != results.FailingSince.HasValue)
+        {
+            results = results with { FailingSince = e.HasFilterError ? e.At : null };
+        }
+
+        if (results.HasPassed)
+        {
+            return results;
+        }
+
+        return e.IsFiltered
+            ? results with { LeftOut = results.LeftOut + 1, LeftOutSince = results.LeftOutSince ?? e.At }
+            : results with { HasPassed = true, LeftOut = 0, LeftOutSince = null };
+    }
+
+    /// <summary>Starts counting again if <paramref name="settings"/> have another filter.</summary>
+    internal static FilterResults? After(SubscriptionState state, SubscriptionSettings settings, DateTimeOffset at)
+    {
+        if (settings.Filter == state.Settings?.Filter)
+        {
+            return state.FilterResults;
+        }
+
+        return state.Filtered == 0 ? null : new FilterResults { ChangedAt = at };
+    }
+}
+
+/// <summary>What a filter decides for one event.</summary>
+public enum FilterOutcome
+{
+    Passed,
+    LeftOut,
+
+    /// <summary>The filter gave an error, so the event is delivered.</summary>
+    Failed,
+}

@@ -1,0 +1,167 @@
+using System.Globalization;
+using System.Text.Json;
+using Webhook.Domain.Commands;
+
+namespace Webhook.Domain;
+
+/// <summary>
+/// Decides a subscription's status, which is its list of open problems. The dashboard, the API, the CLI and the emails show
+/// this result. To filter and count, the subscription list has the same conditions in SQL, and a test compares the two.
+/// </summary>
+public static class StatusRules
+{
+    public const string Healthy = "healthy";
+    public const string Paused = "paused";
+    public const string Cancelled = "cancelled";
+
+    /// <summary>No problem is known, but not everything could be checked.</summary>
+    public const string Unknown = "unknown";
+
+    /// <summary>How many events a filter must leave out, without passing one, before that is a problem.</summary>
+    public const int MinLeftOut = 10;
+
+    public static readonly TimeSpan CertificateWarningPeriod = TimeSpan.FromDays(30);
+
+    /// <summary>Longer outages are severe, even if a retry is due soon.</summary>
+    private static readonly TimeSpan LongOutage = TimeSpan.FromHours(1);
+
+    /// <summary>Returns the open problems, worst first. A cancelled subscription has none: it expects no events.</summary>
+    public static IReadOnlyList<SubscriptionProblem> FindProblems(StatusFacts facts, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        if (facts.Phase == Phase.Cancelled)
+        {
+            return [];
+        }
+
+        SubscriptionProblem?[] problems =
+        [
+            Outage(facts, now),
+            FullQueue(facts),
+            Rejections(facts.Rejected),
+            ParkedEvents(facts.Parked),
+            DeferredEvents(facts.Deferred),
+            Backlog(facts, policy, now),
+            FilterPassesNothing(facts.Filter),
+            FilterFails(facts.Filter),
+            Expiry(facts.Certificates.Until(now + CertificateWarningPeriod), now),
+        ];
+        return [.. problems.OfType<SubscriptionProblem>()];
+    }
+
+    /// <summary>Sets the status and the problems of a view that has its rejections.</summary>
+    public static SubscriptionView AddTo(SubscriptionView view, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        var facts = StatusFacts.From(view);
+        var problems = FindProblems(facts, policy, now);
+        return view with { Status = Summarize(facts, problems), Problems = problems };
+    }
+
+    /// <summary>Sets the status and the problems of a row that has its rejections.</summary>
+    public static SubscriptionListRow AddTo(SubscriptionListRow row, DeliveryPolicy policy, DateTimeOffset now)
+    {
+        var facts = StatusFacts.From(row, policy);
+        var problems = FindProblems(facts, policy, now);
+        return row with { Status = Summarize(facts, problems), Problems = problems };
+    }
+
+    /// <summary>The kind as the API spells it, such as <c>queue_full</c>.</summary>
+    public static string NameOf(ProblemKind kind) => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString());
+
+    private static string Summarize(StatusFacts facts, IReadOnlyList<SubscriptionProblem> problems) => facts switch
+    {
+        _ when problems is [var worst, ..] => NameOf(worst.Kind),
+        { Phase: Phase.Cancelled } => Cancelled,
+        { Phase: Phase.Paused } => Paused,
+        { IsIncomplete: true } => Unknown,
+        _ => Healthy,
+    };
+
+    private static SubscriptionProblem? Outage(StatusFacts facts, DateTimeOffset now) => facts switch
+    {
+        { Phase: Phase.Suspended } => new(ProblemKind.Suspended, "Delivery is suspended.")
+        {
+            Count = facts.Queued,
+            Since = facts.FailingSince,
+            IsSevere = true,
+        },
+        { Phase: Phase.Waiting } or { Phase: not Phase.Paused, FailingSince: not null, IsEndpointWorking: false } =>
+            new(ProblemKind.Failing, "Delivery is failing.")
+            {
+                Count = facts.Queued,
+                Since = facts.FailingSince,
+                IsSevere = facts.FailingSince < now - LongOutage,
+            },
+        _ => null,
+    };
+
+    /// <summary>While the queue is draining, as in a backfill, senders retry and nothing is lost.</summary>
+    private static SubscriptionProblem? FullQueue(StatusFacts facts) =>
+        !facts.IsFull ? null : new(ProblemKind.QueueFull, "The queue is full.")
+        {
+            Count = facts.Queued + facts.Parked,
+            IsSevere = facts.Queued == facts.Deferred
+                || facts is not { Phase: Phase.Idle or Phase.Delivering, FailingSince: null, Rejected: null },
+        };
+
+    private static SubscriptionProblem? Rejections(RejectionSummary? rejected) =>
+        rejected is null ? null : new(ProblemKind.Rejected, $"{rejected.Describe()}.")
+        {
+            Count = rejected.Count,
+            Since = rejected.FirstAt,
+            IsSevere = rejected.Count > 0,
+        };
+
+    private static SubscriptionProblem? ParkedEvents(int count) =>
+        count == 0 ? null : new(ProblemKind.Parked, $"{Events(count)} could not be delivered.") { Count = count };
+
+    private static SubscriptionProblem? DeferredEvents(int count) =>
+        count == 0 ? null : new(ProblemKind.Deferred, $"{Events(count)} {(count == 1 ? "is" : "are")} deferred after a refusal.")
+        {
+            Count = count,
+        };
+
+    private static SubscriptionProblem? Backlog(StatusFacts facts, DeliveryPolicy policy, DateTimeOffset now) =>
+        facts.OldestQueuedAt is { } oldest
+        && BacklogRule.At(now, policy.Interval, policy.Retries).IsBehind(facts.Phase, oldest, facts.FailingSince)
+            ? new(ProblemKind.Behind, $"Delivery is {TimeText.Format(now - oldest)} behind.")
+            {
+                Count = facts.Queued,
+                Since = oldest,
+            }
+            : null;
+
+    private static SubscriptionProblem? FilterPassesNothing(FilterFacts filter) =>
+        filter.LeftOut < MinLeftOut
+            ? null
+            : new(ProblemKind.FilterPassesNothing, $"The filter has left out {Events(filter.LeftOut)} and passed none.")
+            {
+                Count = filter.LeftOut,
+                Since = filter.LeftOutSince,
+            };
+
+    private static SubscriptionProblem? FilterFails(FilterFacts filter) =>
+        filter.FailingSince is not { } since
+            ? null
+            : new(ProblemKind.FilterFails, "The filter gave an error for the latest event.") { Since = since };
+
+    private static SubscriptionProblem? Expiry(CertificateExpiries expiring, DateTimeOffset now)
+    {
+        if (expiring.First is not { } first)
+        {
+            return null;
+        }
+
+        string?[] sentences = [Describe("The client certificate", expiring.Client), Describe("A trusted CA", expiring.TrustedCa)];
+        return new(ProblemKind.CertificateExpiring, string.Join(' ', sentences.OfType<string>())) { IsSevere = first <= now };
+
+        string? Describe(string certificate, DateTimeOffset? expiry) =>
+            expiry is not { } at
+                ? null
+                : string.Create(
+                    CultureInfo.InvariantCulture,
+                    $"{certificate} {(at <= now ? "expired" : "expires")} on {at.UtcDateTime:d MMMM yyyy}.");
+    }
+
+    private static string Events(long count) =>
+        count == 1 ? "1 event" : string.Create(CultureInfo.InvariantCulture, $"{count:N0} events");
+}

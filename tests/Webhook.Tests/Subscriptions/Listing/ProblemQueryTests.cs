@@ -1,0 +1,75 @@
+using LinqToDB.Data;
+using Microsoft.Extensions.Time.Testing;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Delivery;
+using Webhook.Domain;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Subscriptions.Listing;
+
+[HasSystemTests]
+public sealed class ProblemQueryTests : IDisposable
+{
+    private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+    private static readonly DeliveryOptions Delivery = new();
+    private static readonly DeliveryPolicy Policy = new(Delivery.Interval, Delivery.Retries, Delivery.OutboxLimit, TimeSpan.FromDays(3), false);
+
+    private readonly TempFolder _folder = new();
+
+    public static TheoryData<string> Providers => [.. DatabaseProvider.All];
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task The_filters_the_counts_and_the_order_agree_with_the_status_rules(string provider)
+    {
+        var database = await AnyDatabase.OpenAsync(provider, _folder);
+        var table = new SubscriptionListTable(database);
+        var random = new Random(26);
+        await table.UpsertAsync([.. Enumerable.Range(100, 400).Select(i => RandomRow($"s-{i}", random))]);
+        // compat: 0.8 updates a row without its facts.
+        await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET sequence_number = 2 WHERE id LIKE 's-1%'"));
+
+        var search = new SubscriptionListSearch(table, null, Delivery, new FakeTimeProvider(Now));
+        var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500)).Select(row => StatusRules.AddTo(row, Policy, Now)).ToList();
+        Assert.DoesNotContain(rows, row => row.SequenceNumber == 2 && (row.Facts is not null || row.Status == StatusRules.Healthy));
+        var worst = rows.Select(row => row.Problems is [var first, ..] ? (int)first.Kind : int.MaxValue).ToList();
+        Assert.Equal(worst.Order(), worst);
+
+        var counts = await search.CountProblemsAsync();
+        // Rejections are in another table.
+        foreach (var name in ProblemQuery.Names.Except(["rejected"]))
+        {
+            var expected = rows.Where(row => IsSelected(row, name)).Select(row => row.Id).Order(StringComparer.Ordinal).ToList();
+            Assert.NotEmpty(expected);
+            Assert.Equal(expected, (await search.PageAsync(new(Problem: name), after: null, before: null, 500)).Select(row => row.Id));
+            Assert.Equal((name, expected.Count), (name, counts[name]));
+        }
+    }
+
+    private static bool IsSelected(SubscriptionListRow row, string name) => name switch
+    {
+        ProblemQuery.Any => row.Problems.Count > 0,
+        ProblemQuery.None => row.Status == StatusRules.Healthy,
+        StatusRules.Unknown => row.Status == name,
+        _ => row.Problems.Any(problem => StatusRules.NameOf(problem.Kind) == name),
+    };
+
+    private static SubscriptionListRow RandomRow(string id, Random random)
+    {
+        return new(id, "example.com", Pick("Idle", "Waiting", "Suspended", "Paused", "Cancelled"), Pick(0, 3, 5, Delivery.OutboxLimit), Pick(0, 2), null, 1, 1)
+        {
+            FailingSince = Pick<DateTimeOffset?>(null, Now.AddSeconds(-3), Now.AddHours(-3)),
+            OldestQueuedAt = Pick(Now, Now.AddHours(-4), Now.AddHours(-5)),
+            Facts = new ListedFacts(
+                Pick(false, true),
+                Pick(0, 1),
+                Pick(0, DeliveryPolicy.MaxBytes),
+                new(Pick(0, StatusRules.MinLeftOut - 1, StatusRules.MinLeftOut), Now, Pick<DateTimeOffset?>(null, Now)),
+                new(Pick<DateTimeOffset?>(null, Now.AddDays(29), Now.AddDays(31)), Pick<DateTimeOffset?>(null, Now.AddDays(-1)))),
+        };
+
+        T Pick<T>(T usual, params T[] others) => random.Next(3) > 0 ? usual : others[random.Next(others.Length)];
+    }
+}

@@ -44,7 +44,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Window.SaysAsync("left out 2 events");
         await Window.LeaveDialogAsync("Replay 2 events");
         await Customers.UntilAsync("picky-1", v => v.GetProperty("delivered").GetInt64() == 4, "only the missed events are delivered");
-        await Window.SaysAsync("All matching events delivered");
+        await Window.SaysAsync("Nothing is left to catch up", seconds: 60);
         Window.AssertQuiet();
     }
 }

@@ -56,7 +56,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
     {
         await Customers.CreateAsync("page-2", Endpoint.UrlOf("hangs"), events: 1);
         await Window.GoAsync("/subscriptions/page-2");
-        await Window.SaysAsync("Delivering events");
+        await Window.SaysAsync("Delivering the first events");
         await Window.By(AriaRole.Button, "Pause").ClickAsync();
         await Window.LeaveDialogAsync("Cancel");
         Assert.Equal("Delivering", (await Customers.ViewAsync("page-2")).GetProperty("phase").GetString());

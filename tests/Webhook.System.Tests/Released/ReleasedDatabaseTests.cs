@@ -216,6 +216,30 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         }
     }
 
+    [Theory]
+    [EachReleased("sqlite", Since = "0.8.0")]
+    [EachReleased("postgresql", Since = "0.8.0")]
+    public async Task Filters_filtered_events_certificates_and_resolved_rejections_are_kept(string version, string database)
+    {
+        var released = new ReleasedState(version);
+        var certificates = released.ContentsOf(database).GetProperty("about").GetProperty("certificates_of_mutual");
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await OpenAsync(released, database, static _ => { });
+
+        await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/filtered", JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/filtered/resume");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/filtered/replay", """{"event_ids":["x-1"]}""");
+        await endpoint.CountAsync(2);
+        Assert.Equal(BodyOf(released.EventOf("filtered", "x-1"), null), Assert.Single(endpoint.All, post => post.WebhookId == "x-1").Body);
+
+        var mutual = await node.GetAsync("/v1/subscriptions/mutual");
+        Assert.Equal(certificates.GetProperty("trusted_ca").GetString(), mutual.GetProperty("trusted_ca")[0].GetProperty("pem").GetString());
+        Assert.Equal(certificates.GetProperty("client_certificate").GetString(), mutual.GetProperty("client_certificate").GetProperty("pem").GetString());
+
+        var rejections = (await node.GetAsync("/v1/subscriptions/resolved/rejections")).GetProperty("rejections").EnumerateArray();
+        Assert.Equal("j-1", Assert.Single(rejections, r => r.TryGetProperty("resolved", out var resolved) && resolved.GetBoolean()).GetProperty("event_id").GetString());
+    }
+
     /// <summary>
     /// A node on a copy of the database, a minute after its retry was due. By today's clock, what it holds would expire one day.
     /// </summary>

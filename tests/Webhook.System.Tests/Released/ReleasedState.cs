@@ -67,7 +67,9 @@ internal sealed record ReleasedState(string Version)
             .Replace("\"retake_score\": 0", $"\"retake_score\": {number % 101}", StringComparison.Ordinal)
             .Replace("\"score_percent\"", subscription == "paths" ? "\"score\": 0.875, \"via_path_id\": \"20\", \"score_percent\"" : "\"score_percent\"", StringComparison.Ordinal)
             // Their endpoint refused this title.
-            .Replace("Fire Safety", eventId is "p-2" or "r-1" ? "Refuse me" : "Fire Safety", StringComparison.Ordinal);
+            .Replace("Fire Safety", eventId is "p-2" or "r-1" ? "Refuse me" : "Fire Safety", StringComparison.Ordinal)
+            // The filter left this title out.
+            .Replace("Fire Safety", eventId is "x-1" or "x-2" ? "Leave me out" : "Fire Safety", StringComparison.Ordinal);
         var (canonical, fault) = EventCheck.Check(new RenderedEvent(subscription, eventId, Encoding.UTF8.GetBytes(payload)));
         Assert.Null(fault);
         return canonical!;

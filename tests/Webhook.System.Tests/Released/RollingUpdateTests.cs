@@ -49,7 +49,7 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
                     Assert.Equal("Paused", phases[^1]);
                 }
 
-                if (i == 0)
+                if (i == 0 && Version.Parse(version) < new Version(0, 8))
                 {
                     // The older node would silently ignore these settings.
                     Assert.All(await PutNewSettingsAsync(nodes[0]), response => Assert.Contains("on every node", response, StringComparison.Ordinal));

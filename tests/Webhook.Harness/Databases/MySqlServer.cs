@@ -11,7 +11,7 @@ namespace Webhook.Harness.Databases;
 /// A server with a temporary data folder on a free loopback port: MySQL from the folder in <c>MYSQL_BIN</c>, or else the installed
 /// MariaDB. It syncs to disk as in production.
 /// </summary>
-public sealed class MySqlServer : IAsyncDisposable
+public sealed class MySqlServer : IReplicatedServer
 {
     /// <summary>User and first database.</summary>
     private const string Name = "webhook";
@@ -35,19 +35,76 @@ public sealed class MySqlServer : IAsyncDisposable
     /// <summary>Whether tests use MariaDB instead of MySQL.</summary>
     public static bool IsMariaDb => Binaries is null;
 
+    /// <summary>The first database.</summary>
+    public NodeDatabase Database => NodeDatabase.MySql(_connection.ConnectionString);
+
     private string DataFolder => Path.Combine(_folder, "data");
 
     /// <summary>Creates the data folder and starts the server.</summary>
     /// <exception cref="InvalidOperationException">The server could not be started.</exception>
     /// <exception cref="TimeoutException">The server did not respond within 60 s.</exception>
-    public static async Task<MySqlServer> StartNewAsync(params string[] options)
+    public static Task<MySqlServer> StartNewAsync(params string[] options) =>
+        StartAsync(Convert.ToHexString(RandomNumberGenerator.GetBytes(16)), options);
+
+    /// <summary>Starts a server with a binary log, which a replica can follow.</summary>
+    public static Task<MySqlServer> StartPrimaryAsync() => StartNewAsync(ReplicationOptions());
+
+    /// <summary>Creates a further database, without a table.</summary>
+    public async Task<NodeDatabase> NewDatabaseAsync()
+    {
+        var own = new MySqlConnectionStringBuilder(_connection.ConnectionString) { Database = $"{Name}_{Guid.NewGuid():N}" };
+        await using var connection = new MySqlConnection(_connection.ConnectionString);
+        await connection.OpenAsync();
+        await using var create = new MySqlCommand($"CREATE DATABASE {own.Database}", connection);
+        await create.ExecuteNonQueryAsync();
+        return NodeDatabase.MySql(own.ConnectionString);
+    }
+
+    /// <summary>The replica replays the whole binary log, so it needs no backup.</summary>
+    async Task<IReplicatedServer> IReplicatedServer.AddStandbyAsync()
+    {
+        var replica = await StartAsync(_connection.Password, [.. ReplicationOptions(), "--read-only"]);
+        await replica.RunAsync(IsMariaDb
+            ? $"CHANGE MASTER TO MASTER_HOST = '{_connection.Server}', MASTER_PORT = {_connection.Port}, MASTER_USER = '{Name}', "
+                + $"MASTER_PASSWORD = '{_connection.Password}', MASTER_USE_GTID = no"
+            : $"CHANGE REPLICATION SOURCE TO SOURCE_HOST = '{_connection.Server}', SOURCE_PORT = {_connection.Port}, SOURCE_USER = '{Name}', "
+                + $"SOURCE_PASSWORD = '{_connection.Password}', GET_SOURCE_PUBLIC_KEY = 1");
+        await replica.RunAsync("START REPLICA");
+        await CatchUpAsync(replica);
+        return replica;
+    }
+
+    async Task IReplicatedServer.HandOverToAsync(IReplicatedServer standby)
+    {
+        var replica = (MySqlServer)standby;
+        await CatchUpAsync(replica);
+        await replica.RunAsync("STOP REPLICA; SET GLOBAL read_only = OFF");
+    }
+
+    /// <summary>Ends the server and throws its data away.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_process is not null)
+        {
+            _process.Kill();
+            await _process.WaitForExitAsync();
+            _process.Dispose();
+        }
+
+        Directory.Delete(_folder, recursive: true);
+    }
+
+    private static string[] ReplicationOptions() =>
+        ["--log-bin=binlog", IsMariaDb ? "--log-slave-updates" : "--log-replica-updates", $"--server-id={Random.Shared.Next(1, int.MaxValue)}"];
+
+    private static async Task<MySqlServer> StartAsync(string password, string[] options)
     {
         var connection = new MySqlConnectionStringBuilder
         {
             Server = IPAddress.Loopback.ToString(),
             Port = (uint)Ports.Free(),
             UserID = Name,
-            Password = Convert.ToHexString(RandomNumberGenerator.GetBytes(16)),
+            Password = password,
             Database = Name,
         };
         var server = new MySqlServer(Directory.CreateTempSubdirectory("webhook-mysql-").FullName, connection);
@@ -63,28 +120,22 @@ public sealed class MySqlServer : IAsyncDisposable
         }
     }
 
-    /// <summary>Creates a further database, without a table.</summary>
-    public async Task<NodeDatabase> NewDatabaseAsync()
+    private async Task CatchUpAsync(MySqlServer replica)
     {
-        var own = new MySqlConnectionStringBuilder(_connection.ConnectionString) { Database = $"{Name}_{Guid.NewGuid():N}" };
-        await using var connection = new MySqlConnection(_connection.ConnectionString);
-        await connection.OpenAsync();
-        await using var create = new MySqlCommand($"CREATE DATABASE {own.Database}", connection);
-        await create.ExecuteNonQueryAsync();
-        return NodeDatabase.MySql(own.ConnectionString);
+        var marker = $"marker_{Guid.NewGuid():N}";
+        await RunAsync($"CREATE DATABASE {marker}");
+        await Eventually.TrueAsync(
+            async () => await replica.RunAsync($"SHOW DATABASES LIKE '{marker}'") is not null,
+            () => $"the replica has caught up; it printed:\n{replica._output}",
+            StartTimeout);
     }
 
-    /// <summary>Ends the server and throws its data away.</summary>
-    public async ValueTask DisposeAsync()
+    private async Task<object?> RunAsync(string sql)
     {
-        if (_process is not null)
-        {
-            _process.Kill();
-            await _process.WaitForExitAsync();
-            _process.Dispose();
-        }
-
-        Directory.Delete(_folder, recursive: true);
+        await using var connection = new MySqlConnection($"{_connection.ConnectionString};Pooling=false");
+        await connection.OpenAsync();
+        await using var command = new MySqlCommand(sql, connection);
+        return await command.ExecuteScalarAsync();
     }
 
     private async Task StartAsync(string[] options)

@@ -8,7 +8,7 @@ using Webhook.Harness.Waiting;
 namespace Webhook.Harness.Databases;
 
 /// <summary>A PostgreSQL server with a data folder that is thrown away, on a free port; it syncs to disk as in production.</summary>
-public sealed class PostgresServer : IAsyncDisposable
+public sealed class PostgresServer : IReplicatedServer
 {
     /// <summary>User and database.</summary>
     private const string Name = "webhook";
@@ -200,6 +200,15 @@ public sealed class PostgresServer : IAsyncDisposable
         await using var connection = await OpenAdministrationAsync();
         await using var promote = new NpgsqlCommand("SELECT pg_promote()", connection);
         await promote.ExecuteNonQueryAsync();
+    }
+
+    async Task<IReplicatedServer> IReplicatedServer.AddStandbyAsync() => await StartStandbyAsync();
+
+    async Task IReplicatedServer.HandOverToAsync(IReplicatedServer standby)
+    {
+        // A graceful shutdown sends the remaining commits to the standby.
+        await StopAsync();
+        await ((PostgresServer)standby).PromoteAsync();
     }
 
     /// <summary>Ends the server and throws its data away.</summary>

@@ -81,7 +81,7 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect)
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
         _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var transaction = await connection.BeginTransactionAsync(cancellation).ConfigureAwait(false);
-        using var command = CreateCommand(connection, transaction, statement(_dialect), values);
+        using var command = CreateCommand(connection, transaction, _dialect.LimitLocks(statement(_dialect)), values);
         var rows = await command.ExecuteNonQueryAsync(cancellation).ConfigureAwait(false);
         await transaction.CommitAsync(cancellation).ConfigureAwait(false);
         return rows;

@@ -43,6 +43,7 @@ internal sealed class SqlDialect
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         UtcSuffix = "+00",
+        LimitLocks = statements => $"SET LOCAL idle_in_transaction_session_timeout = '5s';\n{statements}",
         InsertOrIgnore = rows => $"INSERT INTO {rows} ON CONFLICT DO NOTHING",
         InsertOrReplaceKept = rows =>
             $"INSERT INTO {rows} ON CONFLICT (id) DO UPDATE SET subscription_id = excluded.subscription_id, "
@@ -140,6 +141,8 @@ internal sealed class SqlDialect
         InsertOrIgnore = rows => $"INSERT IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
         LocksScannedRows = true,
+        // MySQL has no timeout that ends with the transaction. So the commit is sent along, and needs nothing more from us.
+        LimitLocks = statements => $"{statements.TrimEnd(';')};\nCOMMIT AND NO CHAIN NO RELEASE",
     };
 
     /// <summary>Creates <c>lesson_outbox</c>, unless it exists.</summary>
@@ -174,6 +177,12 @@ internal sealed class SqlDialect
 
     /// <summary>Returns an expression for the database's current time plus a number of seconds.</summary>
     public required Func<string, string> InSeconds { get; init; }
+
+    /// <summary>
+    /// Extends a transaction's only command, so that its locks are released if this machine goes silent before it commits.
+    /// Otherwise no other instance could take the lease for hours. No setting may stay on the connection, which is the service's.
+    /// </summary>
+    public Func<string, string> LimitLocks { get; private init; } = statements => statements;
 
     private string UtcSuffix { get; init; } = "";
 

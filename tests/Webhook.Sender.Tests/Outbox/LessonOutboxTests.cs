@@ -1,8 +1,12 @@
+using System.Data.Common;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
+using MySqlConnector;
+using Npgsql;
+using Webhook.Harness.Databases;
 using Webhook.Messages;
 using Webhook.Outbox;
 
@@ -46,6 +50,35 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2100-01-01 00:00:00' WHERE id = 0");
         Assert.True(await table.TryLeaseAsync("next", default));
         Assert.False(await table.TryLeaseAsync("standby", default));
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task Lease_of_an_instance_that_goes_silent_while_it_renews_ends_and_connections_keep_no_setting(string kind)
+    {
+        Linux.Require("socket filters");
+        var isMySql = kind == ServiceDatabases.MariaDb;
+        var direct = await (isMySql ? new SharedMariaDb().NewDatabaseAsync() : new SharedPostgres().NewDatabaseAsync());
+        using var links = new DatabaseLinks(direct);
+        // The same connection every time, which the driver does not reset.
+        var own = $"{direct.ConnectionString};Maximum Pool Size=1;Command Timeout=60;{(isMySql ? "Connection Reset=false" : "No Reset On Close=true")}";
+        var database = new ServiceDatabase(() => Connect(own));
+        var timeouts = isMySql ? "SELECT CAST(@@wait_timeout AS char)" : "SHOW idle_in_transaction_session_timeout";
+        var before = await database.ReadAsync(timeouts);
+        await new LessonOutbox(database.Connect).CreateTableAsync();
+        var silent = new OutboxTable(() => Connect(links.SingleHost.ConnectionString));
+        await Eventually.TrueAsync(() => silent.TryLeaseAsync("silent", default), "the first instance gets the lease");
+
+        var silence = links.First.SilenceAtAsync("UPDATE lesson_outbox");
+        _ = silent.TryLeaseAsync("silent", default);
+        await silence;
+
+        var next = new OutboxTable(database.Connect);
+        await Eventually.TrueAsync(() => next.TryLeaseAsync("next", default), "another instance gets the lease");
+        Assert.Equal(before, await database.ReadAsync(timeouts));
+
+        DbConnection Connect(string text) => isMySql ? new MySqlConnection(text) : new NpgsqlConnection(text);
     }
 
     [Theory]

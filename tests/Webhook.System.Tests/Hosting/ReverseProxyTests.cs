@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
 using System.Net.Sockets;
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -197,6 +198,27 @@ public sealed partial class ReverseProxyTests
             },
             () => $"the node responds before a sender gives up; the last status was {status}",
             seconds: 20);
+    }
+
+    [Theory]
+    [InlineData("/v1/subscriptions/a%2F..%2Fb/events")]
+    [InlineData("/v1/events/..%2Fsubscriptions%2Fb/events")]
+    public async Task Encoded_slash_does_not_lead_to_another_subscription(string path)
+    {
+        await using var node = await StartAsync("127.0.0.0/8");
+        await using var proxy = await ProxyAsync(node);
+        using var sender = Browser(proxy);
+        node.Http.DefaultRequestHeaders.Authorization = sender.DefaultRequestHeaders.Authorization = new("Bearer", KeyedNode.OperatorKey);
+        sender.DefaultRequestHeaders.Add("Idempotency-Key", "event-1");
+        await node.CreateAsync("b", "https://example.com/hook");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/b/pause");
+        var payload = JsonElement.Parse(Webhook.Messages.LessonPayload.Render(Lessons.Sample("b", "event-1")));
+
+        using var misdirected = await sender.PostAsJsonAsync(path, payload);
+        using var direct = await sender.PostAsJsonAsync("/v1/subscriptions/b/events", payload);
+
+        Assert.False(misdirected.IsSuccessStatusCode);
+        Assert.Equal(HttpStatusCode.Accepted, direct.StatusCode);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using System.Data.Common;
 using System.Net.Sockets;
 using LinqToDB;
@@ -8,6 +9,7 @@ using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
+using Webhook.Persistence.Hosts;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
 
@@ -29,8 +31,13 @@ public sealed class Database
     private readonly PostgreSqlStatements? _postgreSql;
     private readonly TimelineGuard? _timelines;
     private readonly SqliteWipe? _sqliteWipe;
+    private readonly PrimarySelector? _selector;
+    private readonly PrimaryRouter? _router;
+    private readonly ConnectionOpener _opener;
+    private volatile Exception? _latestFailure;
 
-    private Database(DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard)
+    // "main" is set for the instance that serves as another instance's Reserved.
+    private Database(DatabaseEngine engine, DataOptions options, SqliteConnections? sqliteFile, Action guard, Database? main)
     {
         var connectionString = options.ConnectionOptions.ConnectionString!;
         Engine = engine;
@@ -39,11 +46,7 @@ public sealed class Database
         _timeout = engine.GetTimeout(connectionString);
         WriteGate = new WriteGate(TimeProvider.System, _timeout);
         _reserved = new(() =>
-        {
-            var reserved = new Database(engine, options.UseConnectionString(engine.Reserve(connectionString)), sqliteFile, guard);
-            reserved._timelines?.ShareTimelinesOf(_timelines!);
-            return reserved;
-        });
+            new Database(engine, options.UseConnectionString(engine.Reserve(connectionString)), sqliteFile, guard, this));
         if (sqliteFile is not null)
         {
             _sqliteFile = sqliteFile;
@@ -53,11 +56,21 @@ public sealed class Database
         }
         else if (engine is PostgreSqlEngine)
         {
-            _timelines = new TimelineGuard(connectionString, () => Log);
-            Options = options.UseInterceptor(_timelines);
+            _timelines = main?._timelines ?? new TimelineGuard(() => Log);
+            Options = Options.UseInterceptor(_timelines);
             _postgreSql = new PostgreSqlStatements(
-                OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString));
+                OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString), OnFailure);
         }
+
+        if (engine.ListHosts(connectionString) is { } hosts)
+        {
+            _selector = main?._selector ?? new PrimarySelector(engine, connectionString, hosts, _timelines);
+            _router = new PrimaryRouter(engine, connectionString, _selector);
+            Options = Options.UseInterceptor(_router);
+        }
+
+        _opener = new ConnectionOpener(
+            Connect, _timeout, _selector is { HasExplicitTimeout: false }, engine.IsEmbedded ? null : main?._opener);
     }
 
     public DatabaseEngine Engine { get; }
@@ -68,8 +81,17 @@ public sealed class Database
     /// <summary>Every journal and snapshot write passes this gate first.</summary>
     public WriteGate WriteGate { get; }
 
-    /// <summary>This database through a connection of its own, so that heartbeats never queue behind other work.</summary>
+    /// <summary>
+    /// This database through a connection of its own, so that heartbeats never queue behind other work. If that connection
+    /// cannot be opened, a pooled one is used.
+    /// </summary>
     public Database Reserved => _reserved.Value;
+
+    /// <summary>Cancelled when another of the listed hosts becomes the primary. Open statements may then never finish.</summary>
+    public CancellationToken PrimaryReplaced => _selector?.Replaced ?? CancellationToken.None;
+
+    /// <summary>Whether this node has recently refused a former PostgreSQL primary.</summary>
+    public bool IsRefusingOlderTimeline => _timelines?.IsRefusing == true;
 
     /// <summary>The total time for a statement, including retries.</summary>
     public TimeSpan Timeout => _timeout;
@@ -89,6 +111,8 @@ public sealed class Database
     /// <summary>Runs the hot-path statements on PostgreSQL.</summary>
     public PostgreSqlStatements PostgreSql =>
         _postgreSql ?? throw new InvalidOperationException($"{Provider} is not PostgreSQL.");
+
+    private string ConnectionString => Options.ConnectionOptions.ConnectionString!;
 
     /// <summary>
     /// Whether <paramref name="failure"/> means that the database is unavailable: a driver exception, or a DNS, socket or
@@ -114,7 +138,7 @@ public sealed class Database
         var options = engine.Prepare(connectionString).UseInterceptor(interceptor);
         return new Database(
             engine, guard is null ? options : options.UseInterceptor(new StatementGuard(guard)), interceptor as SqliteConnections,
-            guard ?? (static () => { }));
+            guard ?? (static () => { }), main: null);
     }
 
     /// <summary>Creates <paramref name="table"/> if it is missing. Once the table is known to exist, no query is made.</summary>
@@ -131,6 +155,20 @@ public sealed class Database
     /// </summary>
     public DataConnection Connect() => Engine.Connect(Options);
 
+    /// <summary>Like <see cref="Connect"/>, but opens the connection.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public Task<DataConnection> OpenAsync(CancellationToken cancellationToken = default) => _opener.OpenAsync(cancellationToken);
+
+    /// <summary>Runs <paramref name="work"/> once, in a transaction that is rolled back unless the work commits it.</summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    public Task<T> InTransactionAsync<T>(
+        IsolationLevel isolation, Func<DataConnection, Task<T>> work, CancellationToken cancellationToken) =>
+        _opener.InTransactionAsync(isolation, work, cancellationToken);
+
+    /// <summary>Says why the latest try to read or write failed, in the form of <see cref="DatabaseFault.Describe"/>.</summary>
+    public string DescribeLatestFailure() =>
+        DatabaseFault.Describe(IsRefusingOlderTimeline ? new OlderTimelineException() : _latestFailure ?? new TimeoutException());
+
     /// <summary>
     /// Opens a pooled Npgsql connection, bypassing linq2db. Use it immediately and for one statement, because the guard runs
     /// only here.
@@ -138,11 +176,12 @@ public sealed class Database
     /// <exception cref="DbException">The database is unavailable.</exception>
     internal async Task<NpgsqlConnection> OpenPostgreSqlAsync(CancellationToken cancellationToken = default)
     {
-        var connection = new NpgsqlConnection(_timelines!.ConnectionString);
+        var connection = new NpgsqlConnection(
+            _router is null ? ConnectionString : await _router.GetConnectionStringAsync(cancellationToken));
         try
         {
             await connection.OpenAsync(cancellationToken);
-            await _timelines.CheckAsync(connection, cancellationToken);
+            await _timelines!.CheckAsync(connection, cancellationToken);
             CheckGuard();
             return connection;
         }
@@ -195,14 +234,15 @@ public sealed class Database
         TimeSpan timeout,
         CancellationToken cancellationToken = default
     ) =>
-        DatabaseRetry.RunAsync(
+        RetryAsync(
             async _ =>
             {
-                await using var connection = Connect();
-                await connection.OpenDbConnectionAsync(cancellationToken);
-                await using var transaction = Engine.ReadsInTransaction
-                    ? await connection.BeginTransactionAsync(Engine.Isolation, cancellationToken)
-                    : null;
+                if (Engine.ReadsInTransaction)
+                {
+                    return await InTransactionAsync(Engine.Isolation, read, cancellationToken);
+                }
+
+                await using var connection = await OpenAsync(cancellationToken);
                 return await read(connection);
             },
             timeout,
@@ -221,7 +261,7 @@ public sealed class Database
     /// <exception cref="DbException">The transaction failed.</exception>
     internal Task WriteAsync(Func<DataConnection, Task> work, TimeSpan timeout, CancellationToken cancellationToken = default) =>
         _writeThrottle is null
-            ? DatabaseRetry.RunAsync(_ => TransactAsync(work, cancellationToken), timeout, cancellationToken)
+            ? RetryAsync(_ => TransactAsync(work, cancellationToken), timeout, cancellationToken)
             : _writeThrottle.RunAsync(() => TransactAsync(work, cancellationToken));
 
     /// <summary>
@@ -230,20 +270,12 @@ public sealed class Database
     /// </summary>
     /// <exception cref="DbException">The database returned an error or is unavailable.</exception>
     public Task ExecuteAsync(string statement, DataParameter[] values, CancellationToken cancellationToken = default) =>
-        DatabaseRetry.RunAsync(
+        RetryAsync(
             async remaining =>
             {
-                try
-                {
-                    await using var connection = Connect();
-                    connection.CommandTimeout = (int)Math.Ceiling(remaining.TotalSeconds);
-                    return await connection.ExecuteAsync(statement, cancellationToken, values);
-                }
-                catch (DbException e) when (Engine.IsReadOnlyError(e))
-                {
-                    ClearPool();
-                    throw;
-                }
+                await using var connection = await OpenAsync(cancellationToken);
+                connection.CommandTimeout = (int)Math.Ceiling(remaining.TotalSeconds);
+                return await connection.ExecuteAsync(statement, cancellationToken, values);
             },
             _timeout,
             cancellationToken);
@@ -265,24 +297,39 @@ public sealed class Database
             ? await ReadAsync(connection => connection.ExecuteAsync<string?>(query, cancellationToken), cancellationToken)
             : null;
 
-    private async Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken)
-    {
-        try
+    private Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken) => InTransactionAsync(
+        Engine.Isolation,
+        async connection =>
         {
-            await using var connection = Connect();
-            await using var transaction = await connection.BeginTransactionAsync(Engine.Isolation, cancellationToken);
             await work(connection);
-            await transaction.CommitAsync(cancellationToken);
+            await connection.CommitTransactionAsync(cancellationToken);
             return true;
-        }
-        catch (DbException e) when (Engine.IsReadOnlyError(e))
-        {
-            ClearPool();
-            throw;
-        }
+        },
+        cancellationToken);
+
+    private async Task<T> RetryAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan timeout, CancellationToken cancellationToken)
+    {
+        using var recheck = _selector?.RecheckWhileWaiting();
+        var result = await DatabaseRetry.RunAsync(work, timeout, OnFailure, cancellationToken);
+        _latestFailure = null;
+        return result;
     }
 
-    private void ClearPool() => Engine.ClearPool(_timelines?.ConnectionString ?? Options.ConnectionOptions.ConnectionString!);
+    private void OnFailure(Exception failure)
+    {
+        if (!IsFault(failure) || IsCausedByRow(failure))
+        {
+            return;
+        }
+
+        _latestFailure = failure;
+        _selector?.Recheck();
+        if (Engine.InvalidatesPool(failure))
+        {
+            // New connections resolve the host name again, and may find the primary.
+            Engine.ClearPool(_router?.Current ?? ConnectionString);
+        }
+    }
 
     private sealed class StatementGuard(Action guard) : CommandInterceptor
     {

@@ -3,6 +3,7 @@ using System.Data.Common;
 using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
+using Webhook.Persistence.Hosts;
 using Webhook.Persistence.MySql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
@@ -62,6 +63,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
 
     /// <summary>The query for <see cref="Database.FindDurabilityRiskAsync"/>.</summary>
     internal virtual string? DurabilityRiskQuery => null;
+
+    /// <summary>Selects whether the server accepts writes.</summary>
+    internal virtual string IsWritableQuery => "SELECT 1";
 
     /// <summary>Runs once on the connection of a <see cref="ReadOnlyDatabase"/>.</summary>
     internal virtual string? ReadOnlySessionSettings => null;
@@ -131,16 +135,21 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Returns a connection string that gets a separate pool with one connection.</summary>
     internal virtual string Reserve(string connectionString) => connectionString;
 
+    /// <summary>Returns null unless the connection string has several hosts.</summary>
+    internal virtual HostList? ListHosts(string connectionString) => null;
+
+    /// <summary>Returns the connection string with only one of its hosts.</summary>
+    internal virtual string UseHost(string connectionString, Primary primary) => connectionString;
+
     /// <summary>The total time for a statement, including retries.</summary>
     internal virtual TimeSpan GetTimeout(string connectionString) => TimeSpan.FromSeconds(PostgreSqlConnections.CommandTimeout);
 
-    /// <summary>Called after <see cref="IsReadOnlyError"/>, so that new connections find the primary.</summary>
     internal virtual void ClearPool(string connectionString)
     {
     }
 
-    /// <summary>Whether the server is read-only, as a former primary is after a failover.</summary>
-    internal virtual bool IsReadOnlyError(DbException failure) => false;
+    /// <summary>Whether the other pooled connections would fail too, because their server is read-only or silent.</summary>
+    internal virtual bool InvalidatesPool(Exception failure) => false;
 
     internal abstract bool IsMissingTable(DbException failure);
 

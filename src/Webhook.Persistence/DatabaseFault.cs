@@ -3,6 +3,7 @@ using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
+using Webhook.Persistence.Hosts;
 using Webhook.Persistence.MySql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
@@ -19,6 +20,8 @@ public static class DatabaseFault
     private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
     private const string NeedsMigration = "a column or table is missing; run \"database migrate\"";
+
+    private const string NoPrimary = "none of the listed servers is currently a primary";
 
     /// <summary>Returns a lower-case description without a final period, for use after a colon.</summary>
     public static string Describe(Exception failure)
@@ -60,6 +63,7 @@ public static class DatabaseFault
             OlderTimelineException =>
                 "the server is on an older timeline than this node has already used, as a former primary is after a failover; "
                     + "fence that server, or restart the nodes after a deliberate restore",
+            NoPrimaryException => NoPrimary,
             UnconfirmedCommitException =>
                 "the synchronous standby did not confirm a commit; start the standby, or correct synchronous_standby_names",
             WriteGateException held => held.Reason,
@@ -83,7 +87,7 @@ public static class DatabaseFault
                 $"cannot connect to the server ({unreachable.SocketErrorCode}); check Host, Port and any firewall",
             AuthenticationException =>
                 "TLS handshake failed; check SSL Mode and the server's certificate",
-            TimeoutException => "timed out waiting for the server",
+            TimeoutException or OperationCanceledException => "timed out waiting for the server",
             _ => null,
         };
 
@@ -183,7 +187,7 @@ public static class DatabaseFault
             ? "the server requires a password; add Password to the connection string"
         : message.Contains("exhausted", StringComparison.Ordinal)
             ? "the connection pool is exhausted; raise Maximum Pool Size if the server allows more connections"
-        : message.Contains("suitable host", StringComparison.Ordinal) ? "none of the listed servers is currently a primary"
+        : message.Contains("suitable host", StringComparison.Ordinal) ? NoPrimary
         : message.Contains("SSL", StringComparison.Ordinal) ? "the server does not support TLS; check SSL Mode"
         : null;
 }

@@ -40,11 +40,6 @@ internal static class DatabaseRetry
                 or PostgresErrorCodes.ProtocolViolation => true,
                 _ => error.IsTransient,
             },
-            // With multiple hosts, Npgsql reports either that no host is the primary, or a separate error for each host.
-            NpgsqlException { InnerException: null } noHost
-                when noHost.Message.Contains("suitable host", StringComparison.Ordinal) =>
-                true,
-            NpgsqlException { InnerException: AggregateException perHost } => perHost.InnerExceptions.Any(IsTransient),
             MySqlException error => MySqlErrors.IsTransient(error),
             DbException other => other.IsTransient,
             // MySqlConnector lets some network errors through unwrapped.
@@ -56,8 +51,10 @@ internal static class DatabaseRetry
     /// </summary>
     /// <param name="work">An idempotent operation. Receives the remaining time.</param>
     /// <param name="timeout">The total time for all tries.</param>
+    /// <param name="onFailure">Called for each try that fails.</param>
     /// <param name="cancellationToken">Cancels the retries.</param>
-    public static async Task<T> RunAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan timeout, CancellationToken cancellationToken)
+    public static async Task<T> RunAsync<T>(
+        Func<TimeSpan, Task<T>> work, TimeSpan timeout, Action<Exception> onFailure, CancellationToken cancellationToken)
     {
         var startedAt = Stopwatch.GetTimestamp();
         // The first retry is immediate: usually an idle connection was closed, and the driver has now cleared its pool.
@@ -69,9 +66,14 @@ internal static class DatabaseRetry
                 return await work(remaining > MinTryTimeout ? remaining : MinTryTimeout);
             }
             catch (Exception e)
-                when (IsTransient(e) && !cancellationToken.IsCancellationRequested
-                    && Stopwatch.GetElapsedTime(startedAt) + delay < timeout)
             {
+                onFailure(e);
+                if (!IsTransient(e) || cancellationToken.IsCancellationRequested
+                    || Stopwatch.GetElapsedTime(startedAt) + delay >= timeout)
+                {
+                    throw;
+                }
+
                 await Task.Delay(delay, cancellationToken);
             }
         }

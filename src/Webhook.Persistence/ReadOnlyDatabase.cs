@@ -1,6 +1,8 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.Data.Sqlite;
+using Webhook.Persistence.Hosts;
+using Webhook.Persistence.MySql;
 
 namespace Webhook.Persistence;
 
@@ -57,6 +59,13 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         if (_unlocked is var (path, _) && !File.Exists(path))
         {
             throw new FileNotFoundException($"{path} does not exist, or this user cannot access its folder.");
+        }
+
+        // Npgsql gets past a silent host by itself, but MySqlConnector does not.
+        if (_engine is MySqlEngine && _connection.ConnectionString is var all && _engine.ListHosts(all) is { } hosts)
+        {
+            var primary = await new PrimarySelector(_engine, all, hosts, timelines: null).GetAsync(cancellationToken);
+            _connection.ConnectionString = _engine.UseHost(all, primary);
         }
 
         await _connection.OpenAsync(cancellationToken);

@@ -65,7 +65,7 @@ public sealed class SweepTable(Database database, ISweepGate gate)
     public async Task<SweepProgress> ReadAsync(Sweep sweep, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
-        await using var connection = database.Connect();
+        await using var connection = await database.OpenAsync(cancellationToken);
         var row = await connection.GetTable<SweepRow>().FirstAsync(r => r.Id == (int)sweep, cancellationToken);
         return new SweepProgress(
             new DateTimeOffset(row.OpenedAt, TimeSpan.Zero), row.DoneUpTo, new DateTimeOffset(row.DueAt, TimeSpan.Zero));

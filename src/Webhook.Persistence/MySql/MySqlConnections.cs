@@ -1,6 +1,7 @@
 using System.Data.Common;
 using LinqToDB.Interceptors;
 using MySqlConnector;
+using Webhook.Persistence.Hosts;
 
 namespace Webhook.Persistence.MySql;
 
@@ -25,10 +26,14 @@ internal sealed class MySqlConnections : ConnectionInterceptor
     // autocommit, completion_type: commit each single statement, and never chain transactions.
     // sql_mode: use backslash escapes, and reject values that do not fit.
     // sql_safe_updates, sql_select_limit, sql_big_selects: disable limits meant for interactive use.
+    // net_read_timeout and the two executable comments: end the transaction of a node that has gone silent, so that its locks
+    // are released. Only MariaDB runs the first comment, and only MySQL the second. MySQL cannot tell an idle transaction from
+    // an idle connection, so its timeout is longer than the interval of the health checks, which keep one connection open.
     // READ COMMITTED: each statement sees all earlier commits.
     private const string Settings = """
         SET NAMES utf8mb4, autocommit = 1, completion_type = 0, sql_mode = 'STRICT_TRANS_TABLES,NO_ENGINE_SUBSTITUTION',
-          sql_safe_updates = 0, sql_select_limit = 18446744073709551615, sql_big_selects = 1;
+          sql_safe_updates = 0, sql_select_limit = 18446744073709551615, sql_big_selects = 1, net_read_timeout = 12
+          /*M! , idle_transaction_timeout = 5 */ /*!50700 , wait_timeout = 12 */;
         SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED, READ WRITE
         """;
 
@@ -64,7 +69,14 @@ internal sealed class MySqlConnections : ConnectionInterceptor
         }
     }
 
-    /// <summary>Clears the pool after its server became a replica, so that new connections can find the primary.</summary>
+    public static HostList? ListHosts(string connectionString)
+    {
+        var settings = new MySqlConnectionStringBuilder(connectionString);
+        return HostList.Parse(
+            settings.Server, isBalanced: settings.LoadBalance != MySqlLoadBalance.FailOver,
+            settings.ContainsKey("Connection Timeout") ? (int)settings.ConnectionTimeout : null);
+    }
+
     public static void ClearPool(string connectionString)
     {
         using var connection = new MySqlConnection(connectionString);
@@ -89,9 +101,13 @@ internal sealed class MySqlConnections : ConnectionInterceptor
                 await command.ExecuteNonQueryAsync(cancellationToken);
                 return;
             }
-            catch (MySqlException e)
-                when (closed < MaxDeadConnections && DatabaseRetry.IsTransient(e)
-                    && e.ErrorCode != MySqlErrorCode.CommandTimeoutExpired)
+            catch (MySqlException e) when (MySqlErrors.IsTimeout(e))
+            {
+                // Otherwise each pooled connection to the silent server would time out in turn.
+                await MySqlConnection.ClearPoolAsync((MySqlConnection)connection, CancellationToken.None);
+                throw;
+            }
+            catch (MySqlException e) when (closed < MaxDeadConnections && DatabaseRetry.IsTransient(e))
             {
                 // The server closed this idle connection, so take another from the pool. Akka.Persistence.Sql would not retry
                 // its own reads.

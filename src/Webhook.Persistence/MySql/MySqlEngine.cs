@@ -5,6 +5,7 @@ using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
 using MySqlConnector;
+using Webhook.Persistence.Hosts;
 
 namespace Webhook.Persistence.MySql;
 
@@ -39,6 +40,10 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
             CONCAT('innodb_flush_log_at_trx_commit=', @@GLOBAL.innodb_flush_log_at_trx_commit), NULL),
           IF(@@GLOBAL.log_bin AND @@GLOBAL.sync_binlog <> 1, CONCAT('sync_binlog=', @@GLOBAL.sync_binlog), NULL)), '')
         """;
+
+    // Depending on the version, these variables are numbers or words.
+    internal override string IsWritableQuery =>
+        "SELECT CAST(@@read_only AS char) IN ('0', 'OFF') AND CAST(@@innodb_read_only AS char) IN ('0', 'OFF')";
 
     internal override string ReadOnlySessionSettings =>
         "SET autocommit = 1, completion_type = 0, sql_big_selects = 1; SET SESSION TRANSACTION ISOLATION LEVEL REPEATABLE READ";
@@ -105,12 +110,17 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
         return settings.ConnectionString;
     }
 
+    internal override HostList? ListHosts(string connectionString) => MySqlConnections.ListHosts(connectionString);
+
+    internal override string UseHost(string connectionString, Primary primary) =>
+        new MySqlConnectionStringBuilder(connectionString) { Server = primary.Host }.ConnectionString;
+
     internal override TimeSpan GetTimeout(string connectionString) => MySqlConnections.GetTimeout(connectionString);
 
     internal override void ClearPool(string connectionString) => MySqlConnections.ClearPool(connectionString);
 
-    internal override bool IsReadOnlyError(DbException failure) =>
-        failure is MySqlException error && MySqlErrors.IsReadOnly(error.ErrorCode);
+    internal override bool InvalidatesPool(Exception failure) =>
+        MySqlErrors.IsTimeout(failure) || (failure is MySqlException error && MySqlErrors.IsReadOnly(error.ErrorCode));
 
     internal override bool IsMissingTable(DbException failure) =>
         failure is MySqlException { ErrorCode: MySqlErrorCode.NoSuchTable };
@@ -130,7 +140,7 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
     internal override async Task RunWithSchemaLockAsync(
         Database database, Func<DataConnection, Task> create, CancellationToken cancellationToken)
     {
-        await using var connection = database.Connect();
+        await using var connection = await database.OpenAsync(cancellationToken);
         await MySqlTables.RunLockedAsync(connection, create, SchemaLockTimeout, cancellationToken);
     }
 }

@@ -40,6 +40,10 @@ internal static class MySqlErrors
             _ => false,
         };
 
+    /// <summary>Whether the client gave up waiting for the server.</summary>
+    public static bool IsTimeout(Exception failure) =>
+        failure is TimeoutException or MySqlException { ErrorCode: MySqlErrorCode.CommandTimeoutExpired };
+
     /// <summary>Whether the server (1290, 1836), the transaction (1792) or the schema (3989) is read-only.</summary>
     public static bool IsReadOnly(MySqlErrorCode code) => (int)code is 1290 or 1836 or 1792 or 3989;
 

@@ -15,6 +15,12 @@ internal static class MySqlPacketLimit
     /// <summary>An allowance for a value's quotes and separator, or for a whole number.</summary>
     private const int BytesPerValue = 24;
 
+    /// <summary>The size with which Linux starts a socket's send buffer.</summary>
+    private const int MinSendBufferBytes = 16 * 1024;
+
+    /// <summary>Gives the driver's own timeout and cancellation time to end a statement first.</summary>
+    private static readonly TimeSpan SendGracePeriod = TimeSpan.FromSeconds(3);
+
     /// <summary>Runs one idempotent statement, retrying on transient errors.</summary>
     /// <param name="database">The MySQL or MariaDB database.</param>
     /// <param name="statement">The statement's text.</param>
@@ -27,9 +33,11 @@ internal static class MySqlPacketLimit
         CancellationToken cancellationToken)
     {
         var bytes = statement.Length + values.Sum(static parameter => SizeOf(parameter.Value));
-        return bytes < MinCheckedBytes && precondition is null
+        var write = bytes < MinCheckedBytes && precondition is null
             ? database.ExecuteAsync(statement, values, cancellationToken)
             : database.WriteAsync(CheckAndExecuteAsync, cancellationToken);
+        // The driver's timeout covers only reads. Sending to a silent server blocks for minutes once the socket's buffer is full.
+        return bytes < MinSendBufferBytes ? write : write.WaitAsync(database.Timeout + SendGracePeriod, CancellationToken.None);
 
         async Task CheckAndExecuteAsync(DataConnection connection)
         {

@@ -1,3 +1,4 @@
+using System.Data;
 using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
@@ -55,19 +56,23 @@ internal static class MySqlTables
         connection.CommandTimeout = 2 * timeout;
         var name = GetLockName(
             await connection.ExecuteAsync<string>("SELECT DATABASE()", cancellationToken));
-        if (await connection.ExecuteAsync<long?>($"SELECT GET_LOCK('{name}', {timeout})", cancellationToken)
-            != 1)
-        {
-            throw new TimeoutException("Timed out waiting for another node to create the tables.");
-        }
-
+        // The lock outlives transactions. If this node goes silent, only the end of its session releases the lock.
+        await connection.ExecuteAsync("SET wait_timeout = 12", cancellationToken);
         try
         {
+            if (await connection.ExecuteAsync<long?>($"SELECT GET_LOCK('{name}', {timeout})", cancellationToken) != 1)
+            {
+                throw new TimeoutException("Timed out waiting for another node to create the tables.");
+            }
+
             await create(connection);
         }
         finally
         {
-            await connection.ExecuteAsync($"DO RELEASE_LOCK('{name}')", CancellationToken.None);
+            if (connection.TryGetDbConnection() is { State: ConnectionState.Open })
+            {
+                await connection.ExecuteAsync($"DO RELEASE_LOCK('{name}'); SET wait_timeout = DEFAULT", CancellationToken.None);
+            }
         }
     }
 

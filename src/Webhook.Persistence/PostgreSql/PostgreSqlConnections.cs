@@ -1,6 +1,7 @@
 using System.Data.Common;
 using LinqToDB.Interceptors;
 using Npgsql;
+using Webhook.Persistence.Hosts;
 
 namespace Webhook.Persistence.PostgreSql;
 
@@ -21,9 +22,6 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
     /// reported as failed.
     /// </summary>
     public const int CommandTimeout = 15;
-
-    /// <summary>How long Npgsql caches each host's state (primary, standby or offline).</summary>
-    private const int HostRecheckSeconds = 2;
 
     /// <summary>Prefixes every statement, so that Pgpool-II routes it to the primary instead of a lagging standby.</summary>
     public const string PrimaryHint = "/*NO LOAD BALANCE*/ ";
@@ -60,23 +58,45 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
         SetDefault("GSS Encryption Mode", GssEncryptionMode.Disable);
         if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
         {
-            // Only the primary accepts writes. After a switchover, find the new primary within seconds.
+            // For ReadOnlyDatabase, which leaves the choice of the host to Npgsql.
             SetDefault("Target Session Attributes", "Primary");
-            SetDefault("Host Recheck Seconds", HostRecheckSeconds);
         }
 
         return settings.ToString();
 
         void SetDefault(string keyword, object value)
         {
-            if (!settings.Keys.Cast<string>().Contains(keyword, StringComparer.Ordinal))
+            if (!IsSet(settings, keyword))
             {
                 settings[keyword] = value;
             }
         }
     }
 
-    /// <summary>Clears the pool after its server became a standby, so that new connections find the primary.</summary>
+    public static HostList? ListHosts(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString);
+        return HostList.Parse(settings.Host, settings.LoadBalanceHosts, IsSet(settings, "Timeout") ? settings.Timeout : null);
+    }
+
+    public static string UseHost(string connectionString, Primary primary)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString) { Host = primary.Host };
+        // Npgsql rejects this option for a single host.
+        settings.Remove("Target Session Attributes");
+        if (primary.HasShortTimeout)
+        {
+            // A statement that times out fails only once its cancel request has connected, or has used up this timeout.
+            settings.Timeout = (int)PrimarySelector.ShortTimeout.TotalSeconds;
+        }
+
+        return settings.ToString();
+    }
+
+    /// <summary>Npgsql has no codes for client-side errors, so this matches on the message.</summary>
+    public static bool IsPoolExhausted(Exception failure) =>
+        failure is NpgsqlException && failure.Message.Contains("exhausted", StringComparison.Ordinal);
+
     public static void ClearPool(string connectionString)
     {
         using var connection = new NpgsqlConnection(connectionString);
@@ -91,4 +111,7 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
         TextSanitizer.Sanitize(command.Connection, command.Parameters);
         return command;
     }
+
+    private static bool IsSet(NpgsqlConnectionStringBuilder settings, string keyword) =>
+        settings.Keys.Cast<string>().Contains(keyword, StringComparer.Ordinal);
 }

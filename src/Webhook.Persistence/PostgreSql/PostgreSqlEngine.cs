@@ -3,6 +3,7 @@ using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
 using Npgsql;
+using Webhook.Persistence.Hosts;
 
 namespace Webhook.Persistence.PostgreSql;
 
@@ -54,6 +55,10 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
 
     internal override string DurabilityRiskQuery => "SELECT 'fsync=off' WHERE current_setting('fsync') = 'off'";
 
+    // A standby has this setting too.
+    internal override string IsWritableQuery =>
+        $"{PostgreSqlConnections.PrimaryHint}SELECT current_setting('transaction_read_only') = 'off'";
+
     internal override string BeginConsistentRead => "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY";
 
     internal override string TablesQuery =>
@@ -104,11 +109,17 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
         return settings.ConnectionString;
     }
 
+    internal override HostList? ListHosts(string connectionString) => PostgreSqlConnections.ListHosts(connectionString);
+
+    internal override string UseHost(string connectionString, Primary primary) =>
+        PostgreSqlConnections.UseHost(connectionString, primary);
+
     internal override TimeSpan GetTimeout(string connectionString) => PostgreSqlConnections.GetTimeout(connectionString);
 
     internal override void ClearPool(string connectionString) => PostgreSqlConnections.ClearPool(connectionString);
 
-    internal override bool IsReadOnlyError(DbException failure) =>
+    // Npgsql clears the pool by itself when a connection breaks or times out.
+    internal override bool InvalidatesPool(Exception failure) =>
         failure is PostgresException { SqlState: PostgresErrorCodes.ReadOnlySqlTransaction };
 
     internal override bool IsMissingTable(DbException failure) =>
@@ -133,7 +144,7 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
     internal override async Task RunWithSchemaLockAsync(
         Database database, Func<DataConnection, Task> create, CancellationToken cancellationToken)
     {
-        await using var connection = database.Connect();
+        await using var connection = await database.OpenAsync(cancellationToken);
         connection.CommandTimeout = SchemaLockTimeout;
         await using var transaction = await connection.BeginTransactionAsync(cancellationToken);
         // Disable the role's timeouts, which are meant for ordinary statements, while waiting for the lock.

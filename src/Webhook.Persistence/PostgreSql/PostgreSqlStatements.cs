@@ -10,8 +10,9 @@ namespace Webhook.Persistence.PostgreSql;
 /// <param name="open">Opens a pooled connection.</param>
 /// <param name="timeout">The total time for a call, including retries.</param>
 /// <param name="slots">One slot per connection in the pool.</param>
+/// <param name="onFailure">Called for each try that fails.</param>
 public sealed class PostgreSqlStatements(
-    Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots)
+    Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots, Action<Exception> onFailure)
 {
     /// <summary>
     /// Precedes every write. It also disables sequential scans for the transaction: while a table is small, the planner would
@@ -64,7 +65,7 @@ public sealed class PostgreSqlStatements(
         Func<NpgsqlBatch, Task<T>> run,
         CancellationToken cancellationToken
     ) => DatabaseRetry.RunAsync(
-        remaining => TryAsync(statements(), run, remaining, cancellationToken), timeout, cancellationToken);
+        remaining => TryAsync(statements(), run, remaining, cancellationToken), timeout, onFailure, cancellationToken);
 
     private async Task<T> TryAsync<T>(
         NpgsqlBatchCommand[] statements, Func<NpgsqlBatch, Task<T>> run, TimeSpan timeLeft, CancellationToken cancellationToken)
@@ -93,22 +94,13 @@ public sealed class PostgreSqlStatements(
             batch.BatchCommands.Add(statement);
         }
 
-        try
+        if (!await _session.IsPooledAsync(connection, cancellationToken))
         {
-            if (!await _session.IsPooledAsync(connection, cancellationToken))
-            {
-                // Preparing costs one round trip per physical connection.
-                await batch.PrepareAsync(cancellationToken);
-            }
+            // Preparing costs one round trip per physical connection.
+            await batch.PrepareAsync(cancellationToken);
+        }
 
-            return await run(batch);
-        }
-        catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.ReadOnlySqlTransaction)
-        {
-            // The server became a standby; new connections find the primary.
-            NpgsqlConnection.ClearPool(connection);
-            throw;
-        }
+        return await run(batch);
     }
 
     /// <summary>Acquires a slot and a connection. If the server is out of connections, waits for one of this node's.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Data.Common;
+using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using LinqToDB.Interceptors;
@@ -12,7 +13,7 @@ namespace Webhook.Persistence.PostgreSql;
 /// Keeps a node off a former primary. A promotion starts a new timeline, but the old server still calls itself a primary when it
 /// restarts. Every connection is therefore checked against the newest timeline that this node has seen.
 /// </summary>
-internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) : ConnectionInterceptor
+internal sealed class TimelineGuard(Func<ILogger> log) : ConnectionInterceptor
 {
     /// <summary>
     /// A WAL file's name starts with the timeline. The control file has it only after the first checkpoint since the promotion.
@@ -23,48 +24,50 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
         FROM pg_control_system()
         """;
 
-    private ConcurrentDictionary<long, long> _newestBySystem = new();
+    /// <summary>Longer than the time between two attempts to connect, even if each waits for a silent host.</summary>
+    private static readonly TimeSpan RefusalLifetime = TimeSpan.FromSeconds(30);
+
+    private readonly ConcurrentDictionary<long, long> _newestBySystem = new();
     private readonly ConditionalWeakTable<object, Timeline> _byPhysicalConnection = new();
-    private readonly Lock _lock = new();
-    private readonly int _hostCount = new NpgsqlConnectionStringBuilder(connectionString).Host?.Split(',').Length ?? 1;
+    private long _refusedAt;
 
     /// <summary>Set if the server lacks or denies the functions, as some hosted services do.</summary>
     private bool _isUnsupported;
 
-    /// <summary>The connection string, with former primaries at the end of its hosts.</summary>
-    public string ConnectionString { get; private set; } = connectionString;
+    /// <summary>Whether a server was recently refused for its timeline.</summary>
+    public bool IsRefusing => Volatile.Read(ref _refusedAt) is not 0 and var at && Stopwatch.GetElapsedTime(at) < RefusalLifetime;
 
-    /// <summary>Makes both guards reject a timeline that either knows to be old. Call this before the first check.</summary>
-    public void ShareTimelinesOf(TimelineGuard other) => _newestBySystem = other._newestBySystem;
-
-    /// <summary>Moves an open connection to another of the listed hosts if its server is on an older timeline.</summary>
-    /// <exception cref="OlderTimelineException">No other server is available.</exception>
+    /// <summary>Checks a connection that is about to be used, and remembers its timeline.</summary>
+    /// <exception cref="OlderTimelineException">The server is a former primary.</exception>
     public async ValueTask CheckAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
-        for (var tries = 1; await IsOlderAsync(connection, cancellationToken); tries++)
+        // Npgsql keeps one such object per physical connection, so it serves as the connection's identity.
+        if (!_byPhysicalConnection.TryGetValue(connection.PostgresParameters, out var timeline))
+        {
+            timeline = await QueryAsync(connection, cancellationToken);
+            if (timeline is not null)
+            {
+                _newestBySystem.AddOrUpdate(timeline.System, timeline.Number, (_, newest) => Math.Max(newest, timeline.Number));
+            }
+        }
+
+        if (IsOlder(timeline))
         {
             // Back in the pool, the connection would be reused even after DNS or a proxy leads to the current primary again.
             NpgsqlConnection.ClearPool(connection);
-            MoveToEnd(connection.Host!, connection.Port);
             await connection.CloseAsync();
-            if (tries == _hostCount)
-            {
-                throw new OlderTimelineException();
-            }
-
-            connection.ConnectionString = ConnectionString;
-            await connection.OpenAsync(cancellationToken);
+            throw Refuse();
         }
     }
 
-    public override void ConnectionOpening(ConnectionEventData eventData, DbConnection connection) =>
-        connection.ConnectionString = ConnectionString;
-
-    public override Task ConnectionOpeningAsync(
-        ConnectionEventData eventData, DbConnection connection, CancellationToken cancellationToken)
+    /// <summary>Checks a server that this node might not use, so its timeline is not remembered.</summary>
+    /// <exception cref="OlderTimelineException">The server is a former primary.</exception>
+    public async Task ThrowIfOlderAsync(DbConnection connection)
     {
-        ConnectionOpening(eventData, connection);
-        return Task.CompletedTask;
+        if (IsOlder(await QueryAsync((NpgsqlConnection)connection, CancellationToken.None)))
+        {
+            throw Refuse();
+        }
     }
 
     public override void ConnectionOpened(ConnectionEventData eventData, DbConnection connection) =>
@@ -74,21 +77,23 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
         ConnectionEventData eventData, DbConnection connection, CancellationToken cancellationToken) =>
         CheckAsync((NpgsqlConnection)connection, cancellationToken).AsTask();
 
-    private async ValueTask<bool> IsOlderAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
-    {
-        // Npgsql keeps one such object per physical connection, so it serves as the connection's identity.
-        if (!_byPhysicalConnection.TryGetValue(connection.PostgresParameters, out var timeline)
-            && !Volatile.Read(ref _isUnsupported))
-        {
-            timeline = await QueryAsync(connection, cancellationToken);
-        }
+    private bool IsOlder(Timeline? timeline) =>
+        timeline is not null && _newestBySystem.TryGetValue(timeline.System, out var newest) && timeline.Number < newest;
 
-        return timeline is not null && timeline.Number < _newestBySystem[timeline.System];
+    private OlderTimelineException Refuse()
+    {
+        Volatile.Write(ref _refusedAt, Stopwatch.GetTimestamp());
+        return new OlderTimelineException();
     }
 
     /// <summary>Returns null for a standby, which takes no writes and may be promoted while the connection is open.</summary>
     private async Task<Timeline?> QueryAsync(NpgsqlConnection connection, CancellationToken cancellationToken)
     {
+        if (Volatile.Read(ref _isUnsupported))
+        {
+            return null;
+        }
+
         try
         {
             await using var command = new NpgsqlCommand(Query, connection);
@@ -101,7 +106,6 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
 
             var timeline = new Timeline(
                 reader.GetInt64(1), long.Parse(reader.GetString(2), NumberStyles.HexNumber, CultureInfo.InvariantCulture));
-            _newestBySystem.AddOrUpdate(timeline.System, timeline.Number, (_, newest) => Math.Max(newest, timeline.Number));
             // A pooler sends a made-up process id, and can switch servers while the connection stays open.
             if (reader.GetInt32(0) == connection.ProcessID)
             {
@@ -126,23 +130,6 @@ internal sealed class TimelineGuard(string connectionString, Func<ILogger> log) 
             }
 
             return null;
-        }
-    }
-
-    /// <summary>Npgsql uses the first listed host that is a primary, and keeps one pool for each connection string.</summary>
-    private void MoveToEnd(string host, int port)
-    {
-        lock (_lock)
-        {
-            var settings = new NpgsqlConnectionStringBuilder(ConnectionString);
-            var hosts = string.Join(',', settings.Host!.Split(',').OrderBy(entry => entry.Trim() is var name
-                && (name == $"{host}:{port}" || name == $"[{host}]:{port}" || (name == host && port == settings.Port))));
-            if (hosts != settings.Host)
-            {
-                PostgreSqlConnections.ClearPool(ConnectionString);
-                settings.Host = hosts;
-                ConnectionString = settings.ToString();
-            }
         }
     }
 

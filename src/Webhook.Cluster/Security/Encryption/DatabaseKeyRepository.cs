@@ -73,7 +73,7 @@ internal sealed class DatabaseKeyRepository(Database database, Func<IReadOnlyLis
     {
         // Data Protection calls this synchronously. Task.Run avoids a deadlock on Blazor's synchronization context.
         Task.Run(() => database.EnsureAsync(_definition)).GetAwaiter().GetResult();
-        return database.Connect();
+        return Task.Run(() => database.OpenAsync()).GetAwaiter().GetResult();
     }
 
     private static string ColumnsFor(DatabaseEngine engine) =>

@@ -141,7 +141,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
 
     private async Task<List<RecordHeader>> ReadHeadersAsync(string subscriptionId, long from, long to, long summariesBefore)
     {
-        await using var connection = database.Connect();
+        await using var connection = await database.OpenAsync();
         var rows = await JournalReader.RecordsOf(connection, subscriptionId)
             .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to)
             .OrderBy(r => r.SequenceNumber)

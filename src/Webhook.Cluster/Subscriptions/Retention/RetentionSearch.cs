@@ -43,7 +43,7 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
         string after, DateTimeOffset writtenBefore, CancellationToken cancellationToken)
     {
         var summariesBefore = policy.SummariesBefore(writtenBefore).UtcTicks;
-        await using var connection = database.Connect();
+        await using var connection = await database.OpenAsync(cancellationToken);
         var page = await connection.GetTable<JournalRecord>()
             .Where(r => r.PersistenceId.CompareTo(after) > 0)
             .Where(r => !JournalRecords.Summaries.Contains(r.Manifest) || r.Created < summariesBefore)

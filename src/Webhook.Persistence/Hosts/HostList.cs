@@ -1,0 +1,32 @@
+namespace Webhook.Persistence.Hosts;
+
+/// <summary>The hosts of a connection string that has more than one.</summary>
+/// <param name="Names">The hosts, in the order in which to try them.</param>
+/// <param name="ExplicitTimeout">The connect timeout, if the connection string sets one.</param>
+internal sealed record HostList(string[] Names, TimeSpan? ExplicitTimeout)
+{
+    /// <summary>Returns null for a single host.</summary>
+    /// <param name="hosts">The hosts, separated by commas.</param>
+    /// <param name="isBalanced">Whether the operator asked for load balancing. Each node then has its own order.</param>
+    /// <param name="explicitSeconds">The connect timeout, if the connection string sets one. Zero means no limit.</param>
+    public static HostList? Parse(string? hosts, bool isBalanced, int? explicitSeconds)
+    {
+        var names = (hosts ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        if (names.Length < 2)
+        {
+            return null;
+        }
+
+        if (isBalanced)
+        {
+            Random.Shared.Shuffle(names);
+        }
+
+        return new HostList(names, explicitSeconds switch
+        {
+            null => null,
+            0 => Timeout.InfiniteTimeSpan,
+            var seconds => TimeSpan.FromSeconds(seconds.Value),
+        });
+    }
+}

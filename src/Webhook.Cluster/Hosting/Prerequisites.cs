@@ -14,8 +14,8 @@ namespace Webhook.Cluster.Hosting;
 /// </summary>
 /// <remarks>While the database is unavailable, each check keeps its last result.</remarks>
 internal sealed partial class Prerequisites(
-    Database database, KeyRing keys, SecretVault vault, JournalHealthCheck journal, JoinStatus join, TimeProvider clock,
-    ILogger<Prerequisites> log) : BackgroundService
+    Database database, KeyRing keys, SecretVault vault, JournalHealthCheck journal, JoinStatus join,
+    SchemaCreationService creation, TimeProvider clock, ILogger<Prerequisites> log) : BackgroundService
 {
     private const string FolderProblem =
         "The encryption keys cannot be used. Give the node's user read and write access to the keys folder next to the database.";
@@ -31,7 +31,7 @@ internal sealed partial class Prerequisites(
     /// <summary>The problem and its fix; null if none is known.</summary>
     public string? Problem => _schema?.Problem ?? _keys?.Problem;
 
-    public HealthCheckResult SchemaHealth => ToHealth(_schema, "The tables have not been checked yet.");
+    public HealthCheckResult SchemaHealth => ToHealth(_schema, "The tables have not been created or checked yet.");
 
     public HealthCheckResult KeysHealth => ToHealth(_keys, "The encryption keys have not been checked yet.");
 
@@ -40,7 +40,12 @@ internal sealed partial class Prerequisites(
     /// <summary>Reports healthy if the prerequisites are met and the database is writable.</summary>
     public async Task<HealthCheckResult> CheckBeforeJoinAsync(ActorSystem system, CancellationToken cancellationToken)
     {
-        var result = Problem is null ? await journal.CheckAsync(system, cancellationToken) : HealthCheckResult.Unhealthy();
+        if (Problem is not null || creation.IsCreating)
+        {
+            return HealthCheckResult.Unhealthy();
+        }
+
+        var result = await journal.CheckAsync(system, cancellationToken);
         return result.Status == HealthStatus.Healthy && !AreMet ? HealthCheckResult.Unhealthy() : result;
     }
 
@@ -61,6 +66,11 @@ internal sealed partial class Prerequisites(
 
     private async Task<Result?> CheckSchemaAsync(CancellationToken stopping)
     {
+        if (creation.IsCreating)
+        {
+            return null;
+        }
+
         try
         {
             var problems = await SchemaCheck.FindProblemsAsync(database, SchemaCreationService.TablesOf(database), stopping);

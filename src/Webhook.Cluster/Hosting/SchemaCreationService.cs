@@ -43,6 +43,11 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
     /// <summary>How long startup waits for the tables before continuing without them.</summary>
     private static readonly TimeSpan StartupTimeout = TimeSpan.FromSeconds(10);
 
+    private volatile bool _isCreating = true;
+
+    /// <summary>Whether the node is still creating its tables, so that a missing table needs no operator.</summary>
+    public bool IsCreating => _isCreating;
+
     /// <summary>All tables besides the journal's that any node may have.</summary>
     internal static IEnumerable<TableDefinition> AllTables => Tables.Append(DatabaseKeyRepository.Table);
 
@@ -90,6 +95,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             try
             {
                 await CreateAsync(database, stoppingToken);
+                _isCreating = false;
                 if (await database.FindDurabilityRiskAsync(stoppingToken) is { } setting)
                 {
                     LogRisk(setting);
@@ -100,6 +106,8 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
                 LogFailure(DatabaseFault.Describe(e), RetryDelay.TotalSeconds);
+                // Another try cannot get the privileges that this one lacked.
+                _isCreating = !DatabaseFault.IsSchemaError(e);
                 await Task.Delay(RetryDelay, stoppingToken);
             }
         }

@@ -7,6 +7,22 @@ namespace Webhook.Tests.Hosting;
 [HasSystemTests]
 public sealed class PrerequisitesTests
 {
+    [Fact]
+    [SystemTest]
+    public async Task A_node_that_is_still_creating_its_tables_asks_for_no_migration()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await using (var writer = Database.Open(DatabaseProvider.Sqlite, node.Setup.Database!.ConnectionString).Connect())
+        {
+            await writer.BeginTransactionAsync();
+            await node.StartAsync(health: "not been created");
+            await Eventually.TrueAsync(() => node.Output.Contains("has not joined", StringComparison.Ordinal), () => node.Output);
+        }
+
+        await node.UntilHealthAsync("Healthy");
+        Assert.DoesNotContain("database migrate", node.Output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]

@@ -8,6 +8,9 @@ internal enum DatabaseKind
 
     /// <summary>A SQLite file, synced to disk at each commit.</summary>
     Sqlite,
+
+    /// <summary>A throw-away MariaDB server; only for the <c>failover</c> scenario.</summary>
+    MariaDb,
 }
 
 /// <summary>What a run is told.</summary>

@@ -20,6 +20,7 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     private readonly string _folder = Directory.CreateTempSubdirectory("webhook-bench-").FullName;
     private readonly List<NodeProcess> _nodes = [];
+    private readonly Dictionary<int, DatabaseLinks> _linksByPort = [];
     private RoleProcess? _endpoint;
     private RoleProcess? _sender;
     private RoleProcess? _hostile;
@@ -42,6 +43,9 @@ internal sealed class BenchCluster : IAsyncDisposable
     }
 
     public PostgresServer? Postgres { get; private set; }
+
+    /// <summary>Set instead of <see cref="Postgres"/> if the scenario needs it.</summary>
+    public ServerPair? Servers { get; private set; }
 
     public IReadOnlyList<NodeProcess> Nodes => _nodes;
 
@@ -84,6 +88,8 @@ internal sealed class BenchCluster : IAsyncDisposable
             throw;
         }
     }
+
+    public DatabaseLinks LinksOf(NodeProcess node) => _linksByPort[node.Setup.RemotingPort];
 
     /// <summary>The number of the first of <paramref name="count"/> events that nobody else uses.</summary>
     public long TakeEvents(long count) => (_nextEvent += count) - count;
@@ -131,6 +137,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             await Postgres.DisposeAsync();
         }
 
+        await (Servers?.DisposeAsync() ?? ValueTask.CompletedTask);
         Arrivals.Dispose();
         Failures.Dispose();
         Receipts.Dispose();
@@ -220,7 +227,15 @@ internal sealed class BenchCluster : IAsyncDisposable
         ReferenceSeconds = settings.ReferenceSeconds;
         Plain = RoleProcess.Start(PlainRole.Name, _environment);
         NodeDatabase? database = null;
-        if (settings.Database == DatabaseKind.PostgreSql)
+        if (scenario.NeedsServerPair && settings.Database != DatabaseKind.Sqlite)
+        {
+            Servers = await (settings.Database == DatabaseKind.MariaDb ? ServerPair.StartMySqlAsync() : ServerPair.StartPostgreSqlAsync());
+        }
+        else if (settings.Database == DatabaseKind.MariaDb)
+        {
+            throw new InvalidOperationException("Only the failover scenario runs on MariaDB.");
+        }
+        else if (settings.Database == DatabaseKind.PostgreSql)
         {
             Postgres = await PostgresServer.StartNewAsync();
             await scenario.PrepareDatabaseAsync(Postgres, cancellation);
@@ -233,7 +248,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             LogLevel = "Warning",
             Environment = _environment.Concat(scenario.NodeEnvironment).ToDictionary(),
             Settings = [.. scenario.NodeSettings, .. settings.Settings],
-        }).ToList();
+        }).Select(AddLinks).ToList();
         string[] seeds = setups.Count == 1 ? [] : [.. setups.Select(s => s.ContactPoint)];
         _nodes.AddRange(setups.Select(s => new NodeProcess(s with { SeedNodes = seeds, Program = settings.Program ?? s.Program })));
         foreach (var node in _nodes)
@@ -242,6 +257,18 @@ internal sealed class BenchCluster : IAsyncDisposable
         }
 
         _sender = RoleProcess.Start(SenderRole.Name, _environment, ["--times", ReceiptsPath, "--url", _nodes[0].Setup.Url.AbsoluteUri, "--contact", .. _nodes.Select(n => n.ContactPoint)]);
+    }
+
+    private NodeSetup AddLinks(NodeSetup setup)
+    {
+        if (Servers is null)
+        {
+            return setup;
+        }
+
+        var links = Servers.AddLinks();
+        _linksByPort[setup.RemotingPort] = links;
+        return setup with { Database = links.BothHosts };
     }
 
     private NodeDatabase Late(PostgresServer server, TimeSpan late)

@@ -8,7 +8,7 @@ namespace Webhook.Bench.Running;
 internal sealed class SteadySender(LessonEventSenderOptions options) : IAsyncDisposable
 {
     private readonly LessonEventSender _sender = LessonEventSender.Connect(options, NullLogger<LessonEventSender>.Instance);
-    private readonly List<Task<TimeSpan>> _waits = [];
+    private readonly List<Task<(long From, long To)>> _waits = [];
 
     public bool UsesHttp => options.Url is not null;
 
@@ -17,22 +17,22 @@ internal sealed class SteadySender(LessonEventSenderOptions options) : IAsyncDis
 
     public void Send(LessonCompleted lesson) => _waits.Add(SendAsync(lesson));
 
-    /// <summary>Waits for all receipts, and returns the longest wait since the previous call.</summary>
+    /// <summary>Waits for all receipts, and returns the longest wait since the previous call. Time before the timestamp <paramref name="from"/> does not count.</summary>
     /// <exception cref="InvalidOperationException">An event was rejected.</exception>
-    public async Task<TimeSpan> DrainAsync(TimeSpan timeout, CancellationToken cancellation)
+    public async Task<TimeSpan> DrainAsync(long from, TimeSpan timeout, CancellationToken cancellation)
     {
         var waits = await Task.WhenAll(_waits).WaitAsync(timeout, cancellation);
         _waits.Clear();
-        return waits.Max();
+        return waits.Max(wait => Stopwatch.GetElapsedTime(Math.Max(from, wait.From), wait.To));
     }
 
     public ValueTask DisposeAsync() => _sender.DisposeAsync();
 
-    private async Task<TimeSpan> SendAsync(LessonCompleted lesson)
+    private async Task<(long From, long To)> SendAsync(LessonCompleted lesson)
     {
         var sentAt = Stopwatch.GetTimestamp();
         return await _sender.SendAsync(lesson) is Rejected rejected
             ? throw new InvalidOperationException($"Event {rejected.EventId} was rejected as {rejected.Reason}.")
-            : Stopwatch.GetElapsedTime(sentAt);
+            : (sentAt, Stopwatch.GetTimestamp());
     }
 }

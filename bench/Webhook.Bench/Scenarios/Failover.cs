@@ -6,6 +6,7 @@ using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
 using Webhook.Bench.Running;
+using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
 using Webhook.Harness.Waiting;
 using Webhook.Messages;
@@ -13,8 +14,8 @@ using Webhook.Messages;
 namespace Webhook.Bench.Scenarios;
 
 /// <summary>
-/// Measures the longest wait for a receipt while nodes fail. There is one sender for each node and transport, so the figure
-/// covers senders that use a failed node as well as those that do not. All faults reuse one cluster.
+/// Measures the longest wait for a receipt while nodes or the database fail. There is one sender for each node and transport,
+/// so the figure covers senders that use a failed node as well as those that do not. All faults reuse one cluster.
 /// </summary>
 internal sealed class Failover : Scenario
 {
@@ -24,6 +25,9 @@ internal sealed class Failover : Scenario
     private static readonly TimeSpan SendInterval = TimeSpan.FromMilliseconds(100);
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>How long a failover manager takes to notice that the primary is gone.</summary>
+    private static readonly TimeSpan PromotionDelay = TimeSpan.FromSeconds(5);
 
     private static readonly IReadOnlyList<Fault> Faults =
     [
@@ -37,6 +41,11 @@ internal sealed class Failover : Scenario
         new("restart-oldest", FaultKind.Restart, ..1),
         new("shutdown", FaultKind.Shutdown, 1..2),
         new("shutdown-oldest", FaultKind.Shutdown, ..1),
+        new("silent-primary", FaultKind.SilentPrimary, ..0),
+        new("silent-in-write", FaultKind.SilentInWrite, 1..2),
+        new("silent-in-heartbeat", FaultKind.SilentInHeartbeat, 1..2),
+        new("no-database", FaultKind.NoDatabase, 1..2),
+        new("silent-primary-and-nodes", FaultKind.SilentPrimary, ..^1),
     ];
 
     private enum FaultKind
@@ -45,13 +54,25 @@ internal sealed class Failover : Scenario
         Freeze,
         Restart,
         Shutdown,
+
+        /// <summary>The primary goes silent, as do any victims, and the standby is promoted. Waits count from the promotion.</summary>
+        SilentPrimary,
+
+        /// <summary>The victim goes silent once the database has received a journal write from it.</summary>
+        SilentInWrite,
+
+        /// <summary>The victim goes silent once its heartbeat has locked its row.</summary>
+        SilentInHeartbeat,
+
+        /// <summary>The victim keeps running, but gets no response from any database server.</summary>
+        NoDatabase,
     }
 
     public static IEnumerable<string> FaultNames => Faults.Select(fault => fault.Name);
 
     public override string Name => "failover";
 
-    public override string Description => "the longest wait for a receipt while nodes fail, by remoting and through nginx";
+    public override string Description => "the longest wait for a receipt while nodes or the database fail, by remoting and through nginx";
 
     /// <summary>The load is light, so optimizing code would only take processor time from the other nodes.</summary>
     public override IReadOnlyDictionary<string, string> NodeEnvironment => new Dictionary<string, string>
@@ -62,10 +83,12 @@ internal sealed class Failover : Scenario
         ["DOTNET_gcServer"] = "0",
     };
 
+    public override bool NeedsServerPair => true;
+
     public override Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
-        settings is { Nodes: > 1, Database: DatabaseKind.PostgreSql }
+        settings is { Nodes: > 1, Database: not DatabaseKind.Sqlite }
             ? cluster.SubscribeAsync(0, settings.Subscriptions ?? Subscriptions, EndpointPaths.Well, 1, cancellation)
-            : throw new InvalidOperationException("The failover scenario needs PostgreSQL and a cluster. Add --nodes 3.");
+            : throw new InvalidOperationException("The failover scenario needs a database server and a cluster. Add --nodes 3.");
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
@@ -73,6 +96,7 @@ internal sealed class Failover : Scenario
         foreach (var fault in Faults.Where(fault => settings.Faults.Count == 0 || settings.Faults.Contains(fault.Name)))
         {
             await RepairAsync(cluster, cancellation);
+            await (fault.Kind == FaultKind.SilentPrimary ? cluster.Servers!.StartStandbyAsync() : Task.CompletedTask);
             // New senders and a new proxy remember nothing of the previous fault.
             await using var balancer = new LoadBalancer(cluster.Nodes);
             List<SteadySender> senders =
@@ -104,18 +128,22 @@ internal sealed class Failover : Scenario
         var (firstEvent, subscriptions, ticks) = (cluster.TakeEvents(0), settings.Subscriptions ?? Subscriptions, 0);
         using var timer = new PeriodicTimer(SendInterval);
         await SendUntilAsync(() => ticks >= 10);
-        await DrainAsync();
+        await DrainAsync(from: 0);
 
         var nodes = cluster.Nodes.OrderBy(StartTime).ToArray();
-        await Eventually.TrueAsync(() => HasShardsAsync(nodes[fault.Victims][0], cancellation), () => "the node that will fail has shards", Timeout, cancellation);
+        foreach (var victim in nodes[fault.Victims].Take(1))
+        {
+            await Eventually.TrueAsync(() => HasShardsAsync(victim, cancellation), () => "the node that will fail has shards", Timeout, cancellation);
+        }
+
         ticks = 0;
-        var recovery = InjectAsync(fault.Kind, nodes[fault.Victims], nodes.Except(nodes[fault.Victims]).First(), nodes.Length, cancellation);
+        var recovery = InjectAsync(cluster, fault.Kind, nodes[fault.Victims], settings.Database, cancellation);
         await SendUntilAsync(() => recovery.IsCompleted);
-        await recovery;
+        var countFrom = await recovery;
         // A service keeps sending while its earlier events wait, and so does the benchmark.
         var sent = ticks;
         await SendUntilAsync(() => !senders.Exists(sender => sender.IsWaiting(sent)) || ticks * SendInterval > Timeout);
-        var waits = await DrainAsync();
+        var waits = await DrainAsync(countFrom);
 
         if (nodes.Except(nodes[fault.Victims]).FirstOrDefault(node => !node.IsRunning) is { } exited)
         {
@@ -125,12 +153,13 @@ internal sealed class Failover : Scenario
         var events = Enumerable.Range(0, (int)(cluster.TakeEvents(0) - firstEvent));
         await Eventually.TrueAsync(
             () => events.All(i => cluster.Arrivals.At(firstEvent + i) != 0), () => $"every event arrives after {fault.Name}", Timeout, cancellation);
-        foreach (var frozen in fault.Kind == FaultKind.Freeze ? nodes[fault.Victims] : [])
+        foreach (var frozen in nodes[fault.Victims].Where(node => node.IsRunning && fault.Kind != FaultKind.Restart))
         {
             frozen.Kill();
             await frozen.ExitedAsync();
         }
 
+        await (fault.Kind >= FaultKind.SilentPrimary ? cluster.Servers!.ResetAsync() : Task.CompletedTask);
         return waits;
 
         async Task SendUntilAsync(Func<bool> isDone)
@@ -142,28 +171,60 @@ internal sealed class Failover : Scenario
             }
         }
 
-        Task<TimeSpan[]> DrainAsync() => Task.WhenAll(senders.Select(sender => sender.DrainAsync(Timeout, cancellation)));
+        Task<TimeSpan[]> DrainAsync(long from) => Task.WhenAll(senders.Select(sender => sender.DrainAsync(from, Timeout, cancellation)));
     }
 
-    /// <summary>Completes when the cluster has removed or replaced the victims.</summary>
-    private static async Task InjectAsync(FaultKind kind, NodeProcess[] victims, NodeProcess survivor, int nodes, CancellationToken cancellation)
+    /// <summary>Completes when the cluster has removed or replaced the victims. Returns the timestamp from which waits count.</summary>
+    private static async Task<long> InjectAsync(BenchCluster cluster, FaultKind kind, NodeProcess[] victims, DatabaseKind database, CancellationToken cancellation)
     {
-        Array.ForEach(victims, kind switch
+        await Task.WhenAll(victims.Select(victim => FailAsync(victim, cluster.LinksOf(victim), kind, database, cancellation)));
+        var countFrom = 0L;
+        if (kind == FaultKind.SilentPrimary)
         {
-            FaultKind.Freeze => node => node.Freeze(),
-            FaultKind.Shutdown => node => node.Terminate(),
-            _ => node => node.Kill(),
-        });
-        foreach (var victim in kind == FaultKind.Freeze ? [] : victims)
-        {
-            await victim.ExitedAsync();
-            if (kind == FaultKind.Restart)
-            {
-                await victim.StartAsync(cancellation: cancellation);
-            }
+            cluster.Servers!.SilencePrimary();
+            await Task.Delay(PromotionDelay, cancellation);
+            await cluster.Servers.PromoteAsync();
+            countFrom = Stopwatch.GetTimestamp();
         }
 
-        await UntilMembersAsync(survivor, kind == FaultKind.Restart ? nodes : nodes - victims.Length, cancellation);
+        var remaining = cluster.Nodes.Count - (kind == FaultKind.Restart ? 0 : victims.Length);
+        await UntilMembersAsync(cluster.Nodes.Except(victims).First(), remaining, cancellation);
+        return countFrom;
+    }
+
+    private static async Task FailAsync(NodeProcess victim, DatabaseLinks links, FaultKind kind, DatabaseKind database, CancellationToken cancellation)
+    {
+        switch (kind)
+        {
+            case FaultKind.Kill:
+                victim.Kill();
+                await victim.ExitedAsync();
+                break;
+            case FaultKind.Restart:
+                victim.Kill();
+                await victim.ExitedAsync();
+                await victim.StartAsync(cancellation: cancellation);
+                break;
+            case FaultKind.Shutdown:
+                victim.Terminate();
+                await victim.ExitedAsync();
+                break;
+            case FaultKind.Freeze:
+                victim.Freeze();
+                break;
+            case FaultKind.NoDatabase:
+                links.Silence();
+                await victim.ExitedAsync();
+                break;
+            default:
+                // On PostgreSQL, the journal's statement is prepared, so only its values are sent.
+                string[] write = database == DatabaseKind.MariaDb ? ["INSERT INTO journal", "subscription-"] : ["subscription-", "completed_at"];
+                string[] statement = kind == FaultKind.SilentInWrite ? write : ["INSERT INTO", "webhook_members"];
+                await (kind == FaultKind.SilentPrimary ? Task.CompletedTask : links.First.SilenceAtAsync(statement).WaitAsync(Timeout, cancellation));
+                links.Silence();
+                victim.Freeze();
+                break;
+        }
     }
 
     /// <summary>Starts the failed nodes again, one after another, so that the processes' ages are those of the members.</summary>

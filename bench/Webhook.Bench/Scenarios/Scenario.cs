@@ -31,6 +31,9 @@ internal abstract class Scenario
     /// <summary>Whether the run starts with one node, and <c>--nodes</c> is the size that the cluster grows to.</summary>
     public virtual bool AddsNodes => false;
 
+    /// <summary>Whether each node reaches a primary and a standby through links that can go silent.</summary>
+    public virtual bool NeedsServerPair => false;
+
     /// <summary>How late the database's answers are to arrive at the nodes.</summary>
     public virtual TimeSpan DatabaseLate => TimeSpan.Zero;
 

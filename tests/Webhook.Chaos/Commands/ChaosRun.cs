@@ -53,7 +53,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
             (network, var reason) = await NetworkNamespaces.TryCreateAsync(settings.Nodes);
             if (network is null)
             {
-                _progress.Log($"Skipping {string.Join(" and ", kinds.Where(FaultKinds.NeedsNetwork))}: {reason}", "red");
+                _progress.Log($"Skipping {string.Join(", ", kinds.Where(FaultKinds.NeedsNetwork))}: {reason}", "red");
                 kinds = [.. kinds.Where(k => !k.NeedsNetwork())];
             }
         }
@@ -119,6 +119,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
             await using var retention = new RetentionAccelerator(database, journal, _subscriptions);
             var untouched = new UntouchedSubscriptions(fleet, endpoints);
             var injector = new FaultInjector(fleet, database, journal, _subscriptions, untouched, new DirectTraffic(fleet, endpoints, direct), outboxes, _progress);
+            await using var readiness = new ReadinessMonitor(fleet, database);
             var faults = await new FaultLoop(settings, kinds, injector, _progress).RunAsync(cancellation);
             var drain = await new FinalDrain(fleet, endpoints, senders, direct, all, _progress).RunAsync(cancellation);
             await endpoints.SaveAsync(Path.Combine(folder, "arrivals.tsv"));
@@ -138,7 +139,7 @@ internal sealed class ChaosRun(ChaosSettings settings)
             {
                 ResentFromMemory = [.. fleet.Nodes.SelectMany(n => n.ReadResentFromMemory())],
             });
-            IReadOnlyList<string> failures = [.. Verdict.Failures(findings, settings.Limits), .. faults.Failures, .. drain.Failures];
+            IReadOnlyList<string> failures = [.. Verdict.Failures(findings, settings.Limits), .. faults.Failures, .. drain.Failures, .. await readiness.StopAsync()];
             ReportTable.Print(findings, failures);
             fleet.LogMemory();
             return failures;

@@ -24,6 +24,8 @@ internal sealed class DatabaseFault(DatabasePair servers, NodeFleet fleet, Plann
 
     private static readonly TimeSpan CatchUpTimeout = TimeSpan.FromSeconds(60);
 
+    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromSeconds(60);
+
     private DateTimeOffset _standbyStoppedAt;
 
     public bool IsLossy => step.Kind == FaultKind.AsyncFailover;
@@ -46,7 +48,7 @@ internal sealed class DatabaseFault(DatabasePair servers, NodeFleet fleet, Plann
 
         if (step.Kind is not (FaultKind.Database or FaultKind.ReadOnly))
         {
-            await servers.StartStandbyAsync(isSynchronous: step.Kind is FaultKind.Failover or FaultKind.StandbyDownFirst);
+            await servers.StartStandbyAsync(isSynchronous: step.Kind is FaultKind.Failover or FaultKind.StandbyDownFirst or FaultKind.SilentPrimary);
         }
 
         return new(servers, fleet, step);
@@ -82,6 +84,8 @@ internal sealed class DatabaseFault(DatabasePair servers, NodeFleet fleet, Plann
                 break;
             case FaultKind.OldPrimaryReturns:
                 return await FailOverAndReturnAsync(cancellation);
+            case FaultKind.SilentPrimary:
+                return await FailOverSilentlyAsync(cancellation);
             case FaultKind.ReadOnly:
                 await servers.Primary.SetReadOnlyAsync(true);
                 await Task.Delay(step.Duration, cancellation);
@@ -120,6 +124,17 @@ internal sealed class DatabaseFault(DatabasePair servers, NodeFleet fleet, Plann
         await servers.Primary.KillAsync();
         StandbyGap = (_standbyStoppedAt, DateTimeOffset.UtcNow);
         await servers.FailOverAsync(step.Duration, keepAddress: IsEvenPick, cancellation);
+    }
+
+    private async Task<StepOutcome> FailOverSilentlyAsync(CancellationToken cancellation)
+    {
+        int[] port = [servers.PrimaryPort];
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Network!.SilenceAsync(node.Index, port)));
+        await servers.FailOverAsync(step.Duration, keepAddress: false, cancellation);
+        var promoted = DateTimeOffset.UtcNow;
+        var healed = await fleet.HealedAsync(cancellation);
+        await Task.WhenAll(fleet.Nodes.Select(node => fleet.Network!.UnsilenceAsync(node.Index)));
+        return new(promoted, healed - promoted <= RecoveryLimit ? null : $"The nodes were not ready {RecoveryLimit.TotalSeconds:0} s after the promotion.");
     }
 
     /// <summary>A graceful shutdown sends every commit to the standby, so only writes to the old primary can be lost.</summary>

@@ -36,7 +36,7 @@ internal sealed class FaultInjector(
         await (databaseFault?.StartLagAsync(cancellation) ?? Task.CompletedTask);
         var lagging = databaseFault is { IsLossy: true } ? direct.SendDuringLagAsync(placement, () => databaseFault.StandbyGap is not null, cancellation) : null;
         var outcomes = await Task.WhenAll(targets
-            .Select(t => new NodeFault(t.Node, fleet.Network, mayLoseQuorum).InjectAsync(t.Step, cancellation))
+            .Select(t => new NodeFault(t.Node, fleet.Network, database.AllPorts, mayLoseQuorum).InjectAsync(t.Step, cancellation))
             .Concat(databaseFault is null ? [] : [databaseFault.InjectAsync(cancellation)])
             .Concat(restore is null ? [] : [restore.InjectAsync(cancellation)]));
         var newer = await journal.LatestSnapshotsAsync(cancellation);

@@ -20,6 +20,9 @@ internal enum FaultKind
     /// <summary>A node loses only its peers, so it could keep writing and delivering after they have taken over.</summary>
     Isolate,
 
+    /// <summary>A node loses only the database, so its peers can take over only if it leaves by itself.</summary>
+    NoDatabase,
+
     /// <summary>The database stops or crashes, and restarts.</summary>
     Database,
 
@@ -37,6 +40,9 @@ internal enum FaultKind
 
     /// <summary>The primary shuts down and its standby takes over. Then the old primary starts again, and accepts writes.</summary>
     OldPrimaryReturns,
+
+    /// <summary>Like <see cref="Failover"/>, but the primary drops all packets until the cluster has healed.</summary>
+    SilentPrimary,
 
     /// <summary>SIGKILL to all nodes.</summary>
     KillAll,
@@ -67,11 +73,14 @@ internal static class FaultKinds
 {
     /// <summary>The faults that hit a single node.</summary>
     public static readonly IReadOnlyList<FaultKind> Node =
-        [FaultKind.Kill, FaultKind.KillOldest, FaultKind.Terminate, FaultKind.Freeze, FaultKind.Cut, FaultKind.Isolate];
+        [FaultKind.Kill, FaultKind.KillOldest, FaultKind.Terminate, FaultKind.Freeze, FaultKind.Cut, FaultKind.Isolate, FaultKind.NoDatabase];
 
     /// <summary>The faults that hit only the database.</summary>
     public static readonly IReadOnlyList<FaultKind> Database =
-        [FaultKind.Database, FaultKind.ReadOnly, FaultKind.Failover, FaultKind.AsyncFailover, FaultKind.StandbyDownFirst, FaultKind.OldPrimaryReturns];
+    [
+        FaultKind.Database, FaultKind.ReadOnly, FaultKind.Failover, FaultKind.AsyncFailover, FaultKind.StandbyDownFirst, FaultKind.OldPrimaryReturns,
+        FaultKind.SilentPrimary,
+    ];
 
     /// <summary>The faults that consist of two overlapping steps.</summary>
     public static readonly IReadOnlyList<FaultKind> Overlapping =
@@ -82,5 +91,5 @@ internal static class FaultKinds
     public static bool IsRestore(this FaultKind kind) => kind is FaultKind.Restore or FaultKind.EmptyDatabaseAndRestore;
 
     /// <summary>Whether the nodes must run in network namespaces.</summary>
-    public static bool NeedsNetwork(this FaultKind kind) => kind is FaultKind.Cut or FaultKind.Isolate;
+    public static bool NeedsNetwork(this FaultKind kind) => kind is FaultKind.Cut or FaultKind.Isolate or FaultKind.NoDatabase or FaultKind.SilentPrimary;
 }

@@ -6,8 +6,14 @@ internal static class FaultPlan
     /// <summary>Longer than failure detection plus the split brain resolver's <c>stable-after</c>.</summary>
     private static readonly TimeSpan LongEnoughToBeDowned = TimeSpan.FromSeconds(35);
 
-    /// <summary>A node that starts while an old primary is running cannot know that it is old, so that fault never overlaps.</summary>
-    private static readonly FaultKind[] OverlappingDatabaseKinds = [.. FaultKinds.Database.Except([FaultKind.OldPrimaryReturns])];
+    /// <summary>Longer than a node waits for the database before it downs itself.</summary>
+    private static readonly TimeSpan LongEnoughToLeave = TimeSpan.FromSeconds(50);
+
+    /// <summary>
+    /// A node that starts while an old primary is running cannot know that it is old, so that fault never overlaps. A silent primary
+    /// lasts until the cluster has healed, which another fault would delay.
+    /// </summary>
+    private static readonly FaultKind[] OverlappingDatabaseKinds = [.. FaultKinds.Database.Except([FaultKind.OldPrimaryReturns, FaultKind.SilentPrimary])];
 
     /// <summary>Each database fault with each length, and each other kind once.</summary>
     public static FaultVariant[] Variants(IReadOnlyList<FaultKind> kinds, IReadOnlyList<TimeSpan> lengths) =>
@@ -21,8 +27,8 @@ internal static class FaultPlan
     public static IEnumerable<PlannedFault> Random(int seed, IReadOnlyList<FaultKind> kinds, IReadOnlyList<TimeSpan> lengths)
     {
         var random = new Random(seed);
-        // Network namespaces exist only if a selected kind needs them.
-        FaultKind[] nodeKinds = [.. FaultKinds.Node.Where(k => !k.NeedsNetwork() || kinds.Contains(k))];
+        // Network namespaces exist only if a selected kind needs them. A node without a database leaves only if its peers are well.
+        FaultKind[] nodeKinds = [.. FaultKinds.Node.Where(k => k != FaultKind.NoDatabase && (!k.NeedsNetwork() || kinds.Contains(k)))];
         while (kinds.Count > 0)
         {
             var round = Variants(kinds, lengths);
@@ -88,6 +94,7 @@ internal static class FaultPlan
         // Long enough for the split brain resolver to down the survivor, unless it has evicted the other nodes.
         FaultKind.KillMajority => LongEnoughToBeDowned,
         FaultKind.Freeze or FaultKind.Cut or FaultKind.Isolate => LongEnoughToBeDowned + Between(random, 0, 10),
+        FaultKind.NoDatabase => LongEnoughToLeave,
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, null),
     });
 

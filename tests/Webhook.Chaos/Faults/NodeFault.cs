@@ -3,7 +3,7 @@ using Webhook.Chaos.Fleet;
 namespace Webhook.Chaos.Faults;
 
 /// <summary>Injects a fault into one node, and checks that the node exits when it should.</summary>
-internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network, bool mayLoseQuorum)
+internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network, IReadOnlyList<int> databasePorts, bool mayLoseQuorum)
 {
     /// <summary>The exit code of a node that was downed.</summary>
     private const int Downed = 3;
@@ -28,6 +28,7 @@ internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network,
                 FaultKind.Freeze => await FreezeAsync(step.Duration, cancellation),
                 FaultKind.Cut => await PartitionAsync(network!.CutAsync, network!.JoinAsync, step.Duration, cancellation),
                 FaultKind.Isolate => await PartitionAsync(network!.IsolateAsync, network!.RejoinAsync, step.Duration, cancellation),
+                FaultKind.NoDatabase => await LoseDatabaseAsync(step.Duration, cancellation),
                 _ => throw new ArgumentOutOfRangeException(nameof(step), step.Kind, null),
             };
         }
@@ -76,6 +77,17 @@ internal sealed class NodeFault(SupervisedNode node, NetworkNamespaces? network,
         await Task.Delay(duration, cancellation);
         await reconnect(node.Index);
         return await node.RestartsAsync(since, DownedExitTimeout, cancellation) ? new(DateTimeOffset.UtcNow) : await KillAsync(DidNotExit("partition"));
+    }
+
+    private async Task<StepOutcome> LoseDatabaseAsync(TimeSpan duration, CancellationToken cancellation)
+    {
+        node.ExpectExit();
+        var since = DateTimeOffset.UtcNow;
+        await network!.SilenceAsync(node.Index, databasePorts);
+        await Task.Delay(duration, cancellation);
+        var hasStayed = node.HasRunSince(since);
+        await network.UnsilenceAsync(node.Index);
+        return new(DateTimeOffset.UtcNow, hasStayed ? $"{node.ContactPoint} kept running for {duration.TotalSeconds:0} s without the database." : null);
     }
 
     private async Task<StepOutcome> KillAsync(string? violation)

@@ -25,7 +25,9 @@ internal sealed class DatabasePair : IAsyncDisposable
     /// <summary>Reaches only the current primary.</summary>
     public string ConnectionString => Primary.ConnectionString;
 
-    private int PrimaryPort => new NpgsqlConnectionStringBuilder(ConnectionString).Port;
+    public IReadOnlyList<int> AllPorts => _ports;
+
+    public int PrimaryPort => new NpgsqlConnectionStringBuilder(ConnectionString).Port;
 
     public static async Task<DatabasePair> StartAsync(IPAddress host) => new(await PostgresServer.StartNewAsync(host), host);
 

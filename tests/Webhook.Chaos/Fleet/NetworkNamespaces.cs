@@ -71,6 +71,21 @@ internal sealed class NetworkNamespaces : IAsyncDisposable
     /// <summary>Reverts <see cref="IsolateAsync"/>.</summary>
     public Task RejoinAsync(int node) => ForEachPeerAsync(node, (from, to) => IpAsync("-n", Namespace(from), "neigh", "del", $"{AddressOf(to)}", "dev", "eth0"));
 
+    /// <summary>Drops all packets between a node and these ports of the host, on open and new connections. Neither end is told.</summary>
+    public Task SilenceAsync(int node, IEnumerable<int> ports)
+    {
+        var set = string.Join(", ", ports);
+        return NftAsync(node, $$"""
+            table ip silence {
+                chain in { type filter hook input priority 0; tcp sport { {{set}} } drop; }
+                chain out { type filter hook output priority 0; tcp dport { {{set}} } drop; }
+            }
+            """);
+    }
+
+    /// <summary>Reverts <see cref="SilenceAsync"/>.</summary>
+    public Task UnsilenceAsync(int node) => NftAsync(node, "delete table ip silence");
+
     public async ValueTask DisposeAsync()
     {
         for (var node = 0; node < _count; node++)
@@ -107,6 +122,8 @@ internal sealed class NetworkNamespaces : IAsyncDisposable
             await act(peer, node);
         }
     }
+
+    private Task<string> NftAsync(int node, string commands) => ToolRun.OfAsync([.. LauncherOf(node), "nft", commands]);
 
     private string Namespace(int node) => $"whn{_tag}-{node}";
 

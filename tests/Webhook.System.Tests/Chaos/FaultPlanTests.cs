@@ -43,11 +43,11 @@ public sealed class FaultPlanTests
             Plan(3, [FaultKind.Kill]).Take(100).Select(f => f.Duration).Distinct().Order());
 
     [Fact]
-    public void A_node_fault_overlaps_with_every_database_fault_except_a_returning_primary()
+    public void A_node_fault_overlaps_with_every_database_fault_except_a_returning_or_silent_primary()
     {
         var steps = Plan(3, [FaultKind.NodeAndDatabase]).Take(100).Select(f => f.Steps()).ToList();
         Assert.All(steps, s => Assert.Contains(s[0].Kind, FaultKinds.Node));
-        Assert.Equal(FaultKinds.Database.Except([FaultKind.OldPrimaryReturns]), steps.Select(s => s[1].Kind).Distinct().Order());
+        Assert.Equal(FaultKinds.Database.Except([FaultKind.OldPrimaryReturns, FaultKind.SilentPrimary]), steps.Select(s => s[1].Kind).Distinct().Order());
         Assert.All(steps.Where(s => s[0].Duration > TimeSpan.Zero), s => Assert.True(s[1].Pause < s[0].Duration));
     }
 

@@ -96,15 +96,18 @@ tests:
       - { series: 'webhook_health{check="member",instance="a"}', values: '0x24' }
       - { series: 'webhook_health{check="delivery",instance="b"}', values: '1x4 0x20' }
       - { series: 'webhook_journal_failures_total{instance="b"}', values: '0x4 5x20' }
+      - { series: 'webhook_health{check="heartbeat",instance="c"}', values: '1x4 0x20' }
     alert_rule_test:
       - { eval_time: 2m, alertname: WebhookJournalFailing, exp_alerts: [] }
       - eval_time: 4m
         alertname: WebhookJournalFailing
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
-            exp_annotations: { summary: 'The journal is failing on a: events are being rejected as Overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
+            exp_annotations: { summary: 'The journal is failing on a: events are being rejected as Overloaded. Read its /healthz/ready before you restart it.', runbook: docs/monitoring.md#webhookjournalfailing }
           - exp_labels: { severity: critical, instance: b }
-            exp_annotations: { summary: 'The journal is failing on b: events are being rejected as Overloaded.', runbook: docs/monitoring.md#webhookjournalfailing }
+            exp_annotations: { summary: 'The journal is failing on b: events are being rejected as Overloaded. Read its /healthz/ready before you restart it.', runbook: docs/monitoring.md#webhookjournalfailing }
+          - exp_labels: { severity: critical, instance: c }
+            exp_annotations: { summary: 'The journal is failing on c: events are being rejected as Overloaded. Read its /healthz/ready before you restart it.', runbook: docs/monitoring.md#webhookjournalfailing }
       - { eval_time: 2m, alertname: WebhookNodeCannotSend, exp_alerts: [] }
       - eval_time: 4m
         alertname: WebhookNodeCannotSend

@@ -61,11 +61,11 @@ groups:
           runbook: docs/monitoring.md#webhookmanysuspensions
 
       - alert: WebhookJournalFailing
-        expr: min by (instance) (webhook_health{check="journal"}) == 0 or sum by (instance) (increase(webhook_journal_failures_total[5m])) > 0
+        expr: min by (instance) (webhook_health{check=~"journal|heartbeat"}) == 0 or sum by (instance) (increase(webhook_journal_failures_total[5m])) > 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "The journal is failing on {{ $labels.instance }}: events are being rejected as Overloaded."
+          summary: "The journal is failing on {{ $labels.instance }}: events are being rejected as Overloaded. Read its /healthz/ready before you restart it."
           runbook: docs/monitoring.md#webhookjournalfailing
 
       - alert: WebhookDatabaseLostRecords

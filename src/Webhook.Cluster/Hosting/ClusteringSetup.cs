@@ -17,26 +17,34 @@ internal static class ClusteringSetup
     /// Adds cluster membership and reporting. The hosted services that join and leave the cluster are registered later, because
     /// they need the actor system.
     /// </summary>
-    public static IServiceCollection AddWebhookClustering(this IServiceCollection services, WebhookOptions options) => services
-        .AddSingleton(options.Cluster)
-        .AddSingleton(options.Remoting)
-        .AddSingleton<MemberTable>()
-        .AddSingleton<JournalHealthCheck>()
-        .AddSingleton<JoinStatus>()
-        .AddSingleton<DatabaseLosses>()
-        .AddSingleton<DatabaseEpoch>()
-        .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
-            s,
-            new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
-                s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))
-        .AddSingleton<NodeShutdown>()
-        .AddSingleton<ISweepGate, MemberSweepGate>()
-        .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
-            s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
-        .AddSingleton<ClusterReports>()
-        .AddSingleton(s =>
-        {
-            var region = s.GetRequiredService<IRequiredActor<SubscriptionActor>>();
-            return new ClusterInspector(s.GetRequiredService<ActorSystem>(), () => region.ActorRef);
-        });
+    public static IServiceCollection AddWebhookClustering(this IServiceCollection services, WebhookOptions options)
+    {
+        services.AddHealthChecks()
+            .Add(new("heartbeat", s => s.GetRequiredService<HeartbeatWatchdog>(), null, [HealthSetup.Ready]));
+        return services
+            .AddSingleton(options.Cluster)
+            .AddSingleton(options.Remoting)
+            .AddSingleton<MemberTable>()
+            .AddSingleton<PeerTracker>()
+            .AddSingleton(s => ActivatorUtilities.CreateInstance<HeartbeatWatchdog>(
+                s, () => s.GetRequiredService<ClusterReports>().AskPeersAsync()))
+            .AddSingleton<JournalHealthCheck>()
+            .AddSingleton<JoinStatus>()
+            .AddSingleton<DatabaseLosses>()
+            .AddSingleton<DatabaseEpoch>()
+            .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
+                s,
+                new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
+                    s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))
+            .AddSingleton<NodeShutdown>()
+            .AddSingleton<ISweepGate, MemberSweepGate>()
+            .AddSingleton(s => ActivatorUtilities.CreateInstance<NodeState>(
+                s, () => s.GetRequiredService<SubscriptionListWriter>().Lag))
+            .AddSingleton<ClusterReports>()
+            .AddSingleton(s =>
+            {
+                var region = s.GetRequiredService<IRequiredActor<SubscriptionActor>>();
+                return new ClusterInspector(s.GetRequiredService<ActorSystem>(), () => region.ActorRef);
+            });
+    }
 }

@@ -13,14 +13,13 @@ using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using Webhook.Persistence;
 using Webhook.Tests.Messages;
+using static Webhook.Tests.Clustering.TwoNodes;
 
 namespace Webhook.Tests.Clustering;
 
 /// <summary>The lost node is the oldest. Unless a test says otherwise it has the lower address, so the resolver alone would keep it.</summary>
 public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
 {
-    private static readonly string[] Ids = ["customer-1", "customer-2", "customer-3", "customer-4"];
-
     [Theory]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.MySql)]
@@ -39,7 +38,7 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         var system = survivor.Services.GetRequiredService<ActorSystem>();
         await Eventually.TrueAsync(() => Akka.Cluster.Cluster.Get(system).State.Unreachable.Count > 0, "the victim is unreachable", seconds: 60);
         // These events are sent only once, so the gateway has to retry those that go to the victim.
-        var receipts = Task.WhenAll(Ids.Select(id =>
+        var receipts = Task.WhenAll(Customers.Select(id =>
             system.ActorSelection($"/user/{LessonGateway.Name}").Ask<Receipt>(Lessons.Sample(id, "during"), TimeSpan.FromMinutes(2))));
         await AwaitMembersAsync(survivor, 1);
         Assert.Contains("Evicting member", survivor.Output, StringComparison.Ordinal);
@@ -63,10 +62,10 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
         leaving.Services.GetRequiredService<NodeShutdown>().Follow(signal, () => gateway.Tell(LessonGateway.Close.Instance), gateway);
         await CoordinatedShutdown.Get(signal).Run(CoordinatedShutdown.UnknownReason.Instance);
 
-        var payload = JsonSerializer.Deserialize<JsonElement>(LessonPayload.ToRendered(Lessons.Sample(Ids[0], "during")).Payload.Span);
-        using var response = await leaving.Api.PostAsJsonAsync("/v1/events", new { events = Ids.Select(id => new { subscription = id, event_id = "during", payload }) });
+        var payload = JsonSerializer.Deserialize<JsonElement>(LessonPayload.ToRendered(Lessons.Sample(Customers[0], "during")).Payload.Span);
+        using var response = await leaving.Api.PostAsJsonAsync("/v1/events", new { events = Customers.Select(id => new { subscription = id, event_id = "during", payload }) });
         var receipts = (await response.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("receipts").EnumerateArray();
-        Assert.Equal(Ids.Select(_ => "accepted"), receipts.Select(receipt => receipt.GetProperty("receipt").GetString()));
+        Assert.Equal(Customers.Select(_ => "accepted"), receipts.Select(receipt => receipt.GetProperty("receipt").GetString()));
     }
 
     [Fact]
@@ -205,42 +204,4 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
             (await other.Services.GetRequiredService<MemberTable>().ReadAsync(TimeSpan.Zero, CancellationToken.None))
                 .Single(row => row.Address.EndsWith(saturated.ContactPoint, StringComparison.Ordinal)).SeenAt;
     }
-
-    /// <summary>Nodes in the order of their addresses. The first bootstraps the cluster.</summary>
-    private static List<NodeSetup> Plan(int count, NodeDatabase database)
-    {
-        var setups = Enumerable.Range(0, count).Select(_ => new NodeSetup { Database = database }).OrderBy(s => s.RemotingPort).ToList();
-        return setups.ConvertAll(s => s with { SeedNodes = [setups[0].ContactPoint] });
-    }
-
-    private static async Task QueueEventsAsync(INode node, ScriptedEndpoint endpoint)
-    {
-        await AwaitMembersAsync(node, 2);
-        foreach (var id in Ids)
-        {
-            await node.CreateSubscriptionAsync(id, endpoint.UrlOf(id));
-            await node.HandOverUntilAcceptedAsync(id, "before");
-        }
-    }
-
-    /// <summary>Checks that every subscription accepts a new event, and still has the one that was queued.</summary>
-    private static async Task DeliverAsync(LocalNode node, ScriptedEndpoint endpoint)
-    {
-        endpoint.Answer = _ => 200;
-        await Task.WhenAll(Ids.Select(async id =>
-        {
-            await node.HandOverUntilAcceptedAsync(id, "after");
-            await Eventually.TrueAsync(
-                async () =>
-                {
-                    using var resumed = await node.Api.PostAsync(new Uri($"/v1/subscriptions/{id}/resume", UriKind.Relative), null);
-                    return endpoint.Has(id, "before") && endpoint.Has(id, "after");
-                },
-                () => $"{id} delivers; {node.Output}",
-                seconds: 60);
-        }));
-    }
-
-    private static Task AwaitMembersAsync(INode node, int count) =>
-        Eventually.TrueAsync(() => node.HasMembersAsync(count), () => $"{count} members; {node.Output}", seconds: 60);
 }

@@ -6,6 +6,9 @@ namespace Webhook.Cluster.Clustering;
 /// </summary>
 internal static class EvictionRules
 {
+    /// <summary>How long a node tries to reach the database before it leaves its subscriptions to a peer that can.</summary>
+    public static readonly TimeSpan DatabaseGracePeriod = TimeSpan.FromSeconds(30);
+
     /// <summary>Akka reports a member as unreachable at least this long after it has failed.</summary>
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(4);
 
@@ -13,9 +16,7 @@ internal static class EvictionRules
     public static bool IsDead(Silence silence, TimeSpan stableAfter) =>
         // By now, the member's write gate has closed.
         silence.HeartbeatUnchangedFor >= stableAfter
-        // Otherwise the database may be why the member is silent.
-        && silence.OwnHeartbeatsCommittedFor >= stableAfter
-        // A member that has lost only its database connection recovers by itself.
+        // A member that has lost only its database connection decides for itself, by MustDownItself.
         && silence.UnreachableFor >= stableAfter - DetectionTime
         // Older nodes have no write gate, and ignore marks.
         && !silence.HasOlderMember;
@@ -27,11 +28,39 @@ internal static class EvictionRules
         && !check.IsSelfDown
         // A new heartbeat has reopened the member's write gate.
         && !check.HasSuspectRenewed;
+
+    /// <summary>Whether a node that cannot write its heartbeat should leave, so that other nodes take over.</summary>
+    public static bool MustDownItself(Outage outage) =>
+        outage.FailingFor >= DatabaseGracePeriod
+        // Otherwise the database has failed, and no other node could work either.
+        && outage.PeerCommittedFor >= DatabaseGracePeriod
+        // In these two cases, this node's memory may hold the only copy of accepted events.
+        && !outage.RefusesOlderTimeline
+        && !outage.HasPeerFoundLoss;
 }
 
-/// <summary>What a node has observed about another member, on its own monotonic clock.</summary>
-internal readonly record struct Silence(
-    TimeSpan HeartbeatUnchangedFor, TimeSpan OwnHeartbeatsCommittedFor, TimeSpan UnreachableFor, bool HasOlderMember);
+/// <summary>
+/// What a node has observed about another member, on its own monotonic clock. <c>HeartbeatUnchangedFor</c> counts only the time
+/// in which the node's own heartbeats kept committing. At other times, the database may be why the member is silent.
+/// </summary>
+internal readonly record struct Silence(TimeSpan HeartbeatUnchangedFor, TimeSpan UnreachableFor, bool HasOlderMember);
+
+/// <summary>What a node knows while its own heartbeats are failing.</summary>
+/// <param name="FailingFor">The time since its last confirmed heartbeat.</param>
+/// <param name="PeerCommittedFor">The longest time for which a reachable peer's heartbeats have kept committing.</param>
+/// <param name="RefusesOlderTimeline">Whether the node can reach only a former primary.</param>
+/// <param name="HasPeerFoundLoss">Whether a peer has found lost records since that last confirmed heartbeat.</param>
+internal readonly record struct Outage(
+    TimeSpan FailingFor, TimeSpan PeerCommittedFor, bool RefusesOlderTimeline, bool HasPeerFoundLoss)
+{
+    public static Outage From(TimeSpan failingFor, bool refusesOlderTimeline, IReadOnlyList<NodeReport> peers) => new(
+        failingFor,
+        TimeSpan.FromSeconds(peers.Max(peer => peer.HeartbeatsCommittedFor) ?? 0),
+        refusesOlderTimeline,
+        // compat: 0.8
+        // An older node does not say when it found its loss.
+        peers.Any(peer => peer.LossFoundAgo is { } ago ? ago <= failingFor.TotalSeconds : peer.RecordsLostSince is not null));
+}
 
 /// <summary>What a node finds when it is about to write a mark.</summary>
 internal readonly record struct MarkCheck(bool IsSelfMarked, bool IsSelfDown, bool HasSuspectRenewed);

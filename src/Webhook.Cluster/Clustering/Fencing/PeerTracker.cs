@@ -25,6 +25,32 @@ internal sealed class PeerTracker(TimeProvider clock)
         }
     }
 
+    /// <summary>How long this node's heartbeats have kept committing; zero if they are failing.</summary>
+    public TimeSpan CommittedFor
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return GetCommittingSince(clock.GetTimestamp()) is { } first
+                    ? clock.GetElapsedTime(first, _ownHeartbeats!.Value.Last)
+                    : TimeSpan.Zero;
+            }
+        }
+    }
+
+    /// <summary>The timestamp of this node's last confirmed heartbeat; null before the first.</summary>
+    public long? ConfirmedAt
+    {
+        get
+        {
+            lock (_lock)
+            {
+                return _ownHeartbeats?.Last;
+            }
+        }
+    }
+
     /// <param name="member">Another member. Adding it again changes nothing.</param>
     /// <param name="isOlder">Whether the member's version ignores marks.</param>
     public void Add(MemberId member, bool isOlder)
@@ -50,15 +76,15 @@ internal sealed class PeerTracker(TimeProvider clock)
         lock (_lock)
         {
             var now = clock.GetTimestamp();
-            _ownHeartbeats = (GetCommittingSince(now) ?? now, now);
+            var first = GetCommittingSince(now);
+            // A gap is not counted. It does not restart the count either, or the resolver would decide before the eviction.
+            var interval = first is null ? TimeSpan.Zero : clock.GetElapsedTime(_ownHeartbeats!.Value.Last, now);
+            _ownHeartbeats = (first ?? now, now);
             foreach (var (member, peer) in _peers.ToList())
             {
                 var seenAt = member.FindRow(rows)?.SeenAt;
-                if (peer.UnchangedSince is null || peer.SeenAt != seenAt)
-                {
-                    (peer.SeenAt, peer.UnchangedSince) = (seenAt, now);
-                }
-
+                peer.UnchangedFor = peer.UnchangedFor is { } time && peer.SeenAt == seenAt ? time + interval : TimeSpan.Zero;
+                peer.SeenAt = seenAt;
                 if (member.IsMarkedIn(rows))
                 {
                     SetMarked(member);
@@ -81,9 +107,7 @@ internal sealed class PeerTracker(TimeProvider clock)
             ];
 
             Silence SilenceOf(Peer peer) => new(
-                Elapsed(peer.UnchangedSince), Elapsed(GetCommittingSince(now)), Elapsed(peer.UnreachableSince), hasOlderMember);
-
-            TimeSpan Elapsed(long? since) => clock.GetElapsedTime(since ?? now, now);
+                peer.UnchangedFor ?? TimeSpan.Zero, clock.GetElapsedTime(peer.UnreachableSince ?? now, now), hasOlderMember);
         }
     }
 
@@ -118,7 +142,7 @@ internal sealed class PeerTracker(TimeProvider clock)
     {
         public long? SeenAt { get; set; }
 
-        public long? UnchangedSince { get; set; }
+        public TimeSpan? UnchangedFor { get; set; }
 
         public long? UnreachableSince { get; set; }
 

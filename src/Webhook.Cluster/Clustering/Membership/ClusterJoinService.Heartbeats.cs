@@ -11,32 +11,30 @@ internal sealed partial class ClusterJoinService
 
     private static readonly TimeSpan LoneHeartbeatInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>For all marks together, so that a frozen member's lock cannot hold up the next heartbeat.</summary>
-    private static readonly TimeSpan MarkTimeout = TimeSpan.FromSeconds(3);
-
-    private readonly PeerTracker _peers = new(clock);
-
     private void TrackPeers(ActorSystem system)
     {
-        var peers = _peers;
-        system.ActorOf(Props.Create(() => new PeerListener(peers)), "peer-listener");
-        database.WriteGate.HasPeers = () => peers.HasPeers;
+        system.ActorOf(Props.Create(() => new PeerListener(tracker)), "peer-listener");
+        database.WriteGate.HasPeers = () => tracker.HasPeers;
     }
 
     private async Task RunHeartbeatsAsync(Akka.Cluster.Cluster cluster, string process, bool written, CancellationToken stopping)
     {
         var self = MemberId.From(cluster.SelfUniqueAddress);
         var nonMembers = new PresenceTimer<string>(clock);
+        var live = new LiveHeartbeats(clock);
         var silent = new SilentMembers(clock);
+        var eviction = Task.CompletedTask;
         var heartbeats = new OwnHeartbeats(process);
         while (!cluster.System.WhenTerminated.IsCompleted && !stopping.IsCancellationRequested)
         {
-            var pause = PauseAsync(_peers.HasPeers ? HeartbeatInterval : LoneHeartbeatInterval, cluster.System, stopping);
+            var pause = PauseAsync(tracker.HasPeers ? HeartbeatInterval : LoneHeartbeatInterval, cluster.System, stopping);
             DownDeliveringMembers(cluster);
             var peers = cluster.State.Members.Select(m => $"{m.Address}").Where(a => a != self.Address).ToHashSet();
             var beganAt = database.WriteGate.GetTimestamp();
+            // A heartbeat that is waiting for a silent primary gives up as soon as there is a new one.
+            using var abandon = CancellationTokenSource.CreateLinkedTokenSource(stopping, database.PrimaryReplaced);
             var heartbeat = await TryAsync(
-                token => HeartbeatAsync(self, process, written, heartbeats, peers, token), database.Timeout, stopping);
+                token => HeartbeatAsync(self, process, written, heartbeats, peers, token), database.Timeout, abandon.Token);
             if (heartbeat is { SeenAt: null })
             {
                 await ExitAsync(cluster, self, process, heartbeat.Rows, stopping);
@@ -48,11 +46,15 @@ internal sealed partial class ClusterJoinService
                 written = true;
                 heartbeats.Confirmed(seenAt);
                 database.WriteGate.Renew(beganAt);
-                _peers.Observe(heartbeat.Rows);
+                tracker.Observe(heartbeat.Rows);
                 if (!IsDown(cluster))
                 {
+                    var advancing = live.Observe(heartbeat.Rows.Where(row => row.Process != process)).Select(row => row.Address);
+                    nonMembers.Observe(advancing.Except([self.Address, .. peers]));
                     ResolveSplitBrain(cluster, nonMembers, [self.Address, .. peers], FindOthers(heartbeat.Rows, process));
-                    await EvictAsync(cluster, self, stopping);
+                    DownMarkedMembers(cluster);
+                    // Heartbeats continue meanwhile, because a mark can wait for a frozen member's lock or for a busy CPU.
+                    eviction = eviction.IsCompleted ? EvictAsync(cluster, self, stopping) : eviction;
                 }
             }
 
@@ -103,13 +105,11 @@ internal sealed partial class ClusterJoinService
     /// <summary>Marks dead and downed members, and then downs every marked member.</summary>
     private async Task EvictAsync(Akka.Cluster.Cluster cluster, MemberId self, CancellationToken stopping)
     {
-        var startedAt = clock.GetTimestamp();
-        foreach (var mark in _peers.FindMarks(silence => EvictionRules.IsDead(silence, options.StableAfter)))
+        foreach (var mark in tracker.FindMarks(silence => EvictionRules.IsDead(silence, options.StableAfter)))
         {
-            if (MarkTimeout - clock.GetElapsedTime(startedAt) is { Ticks: > 0 } remaining
-                && await TryAsync(token => members.MarkAsync(mark, self, () => IsDown(cluster), token), remaining, stopping))
+            if (await TryAsync(token => members.MarkAsync(mark, self, () => IsDown(cluster), token), database.Timeout, stopping))
             {
-                _peers.SetMarked(mark.Member);
+                tracker.SetMarked(mark.Member);
                 if (mark.IsEviction)
                 {
                     LogEvicting(mark.Member.Address, options.StableAfter.TotalSeconds);
@@ -117,8 +117,13 @@ internal sealed partial class ClusterJoinService
             }
         }
 
+        DownMarkedMembers(cluster);
+    }
+
+    private void DownMarkedMembers(Akka.Cluster.Cluster cluster)
+    {
         // Akka downs whichever process has the address now, so compare the UID first.
-        var marked = _peers.FindMembersToDown();
+        var marked = tracker.FindMembersToDown();
         foreach (var member in cluster.State.Members.Where(m => marked.Contains(MemberId.From(m.UniqueAddress))))
         {
             cluster.Down(member.Address);
@@ -178,9 +183,7 @@ internal sealed partial class ClusterJoinService
     private void ResolveSplitBrain(
         Akka.Cluster.Cluster cluster, PresenceTimer<string> nonMembers, HashSet<string> own, string[] others)
     {
-        // A crashed member's heartbeat stays recent for a while after its removal. Only a non-member whose heartbeat stays recent
-        // beyond that window belongs to another cluster.
-        nonMembers.Observe(others.Where(o => !own.Contains(o)));
+        // A removed member can write a last heartbeat. Only a non-member whose heartbeat keeps advancing has its own cluster.
         string[] theirs = [.. others.Where(o => nonMembers.Elapsed(o) > SeedNodePolicy.MemberWindow)];
         if (theirs.Length == 0)
         {

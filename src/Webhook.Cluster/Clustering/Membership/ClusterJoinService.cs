@@ -20,6 +20,8 @@ internal sealed partial class ClusterJoinService(
     RemotingOptions remoting,
     IServiceProvider services,
     MemberTable members,
+    PeerTracker tracker,
+    HeartbeatWatchdog watchdog,
     Database database,
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
     JoinStatus status,
@@ -54,7 +56,8 @@ internal sealed partial class ClusterJoinService(
         var written = await JoinAsync(cluster, process, stoppingToken);
         if (cluster.SelfMember.Status != MemberStatus.Removed)
         {
-            await RunHeartbeatsAsync(cluster, process.Text, written, stoppingToken);
+            await Task.WhenAll(
+                RunHeartbeatsAsync(cluster, process.Text, written, stoppingToken), watchdog.RunAsync(cluster, stoppingToken));
         }
 
         await ForgetAsync(process.Text, CancellationToken.None);
@@ -94,7 +97,10 @@ internal sealed partial class ClusterJoinService(
                 rows is not null && !claim.MayShareAddress && !contacts.Intersect(otherSeeds).Any()
                 && await MemberLookup.FindAsync(cluster, otherSeeds, stopping) is not null;
             unprovenSince = hasUnprovenCluster ? unprovenSince ?? clock.GetTimestamp() : null;
-            if (!hasUnprovenCluster)
+            // A predecessor's abandoned transaction can hold this node's row. Without heartbeats, the node could not write.
+            var isRowLocked = contacts is not [] && !database.Engine.IsEmbedded
+                && !await TryAsync(token => members.WaitUntilUnlockedAsync($"{self}", token), stopping);
+            if (!hasUnprovenCluster && !isRowLocked)
             {
                 await RequestJoinAsync(cluster, contacts, stopping);
             }
@@ -128,11 +134,14 @@ internal sealed partial class ClusterJoinService(
                 break;
             }
 
-            var obstacle = hasOtherMode
-                ? JoinObstacle.DifferentDeliveryMode
-                : SeedNodePolicy.ObstacleFor(
-                    self, seeds, rows is null ? null : claim.Alive, live,
-                    unprovenSince is { } unproven ? clock.GetElapsedTime(unproven) : null);
+            var obstacle = SeedNodePolicy.ObstacleFor(
+                self, seeds, rows is null ? null : claim.Alive, live,
+                unprovenSince is { } unproven ? clock.GetElapsedTime(unproven) : null);
+            if (hasOtherMode || isRowLocked)
+            {
+                obstacle = hasOtherMode ? JoinObstacle.DifferentDeliveryMode : JoinObstacle.RowLocked;
+            }
+
             status.Report(obstacle, $"{self}", options.SeedNodes, others ?? []);
 
             var isStuck = isAddressTaken
@@ -256,7 +265,7 @@ internal sealed partial class ClusterJoinService(
         }
         catch (Exception)
         {
-            // The node is stopping, so the result no longer matters.
+            // The caller has given up, so the result no longer matters.
         }
 
         return default;

@@ -18,6 +18,9 @@ public enum JoinObstacle
     /// <summary>Another running node has this node's address.</summary>
     SameAddress,
 
+    /// <summary>An open transaction holds this node's row in the member table.</summary>
+    RowLocked,
+
     /// <summary>Other nodes share the database, but none has admitted this node.</summary>
     NotAdmitted,
 
@@ -65,6 +68,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
         JoinObstacle.SameAddress =>
             "Another node on this database is announcing the same address as this node. Unless that node stops, this node "
                 + "will exit. Give each node its own address in Webhook:Remoting.",
+        JoinObstacle.RowLocked =>
+            "This node's row in webhook_members is locked, probably by an open transaction of its previous process. The node "
+                + "will join when the lock is released. If this persists, end that session on the database server.",
         JoinObstacle.NotAdmitted =>
             "Other nodes are using this database, but none has admitted this node yet. If this persists, check that each node "
                 + "is reachable at the address that it announces (Webhook:Remoting:PublicHostName or PublicNetwork), and that "

@@ -90,12 +90,9 @@ public sealed class MemberTable(Database database)
     /// The transaction is serializable, so of two nodes that mark each other, at most one succeeds.
     /// </summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
-    internal async Task<bool> MarkAsync(Mark mark, MemberId self, Func<bool> isSelfDown, CancellationToken cancellationToken)
-    {
-        await using var connection = database.Reserved.Connect();
-        try
+    internal Task<bool> MarkAsync(Mark mark, MemberId self, Func<bool> isSelfDown, CancellationToken cancellationToken) =>
+        TrySerializableAsync(database.Reserved, async connection =>
         {
-            await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.Serializable, cancellationToken);
             // Lock the member's row first. If a frozen member holds it, this transaction waits without blocking other nodes.
             var target = RowOf(connection, mark.Member.Address);
             await target.Set(r => r.MarkedUids, r => r.MarkedUids).UpdateAsync(cancellationToken);
@@ -125,14 +122,19 @@ public sealed class MemberTable(Database database)
                 await target.Set(r => r.MarkedUids, marks).UpdateAsync(cancellationToken);
             }
 
-            await transaction.CommitAsync(cancellationToken);
             return true;
-        }
-        catch (DbException e) when (e.SqlState is SerializationFailure or Deadlock)
-        {
-            return false;
-        }
-    }
+        }, cancellationToken);
+
+    /// <summary>
+    /// Completes when no other transaction holds the row of <paramref name="address"/>. The write is rolled back, because members
+    /// would mistake the row for a second cluster.
+    /// </summary>
+    /// <exception cref="DbException">The database is unavailable.</exception>
+    internal Task WaitUntilUnlockedAsync(string address, CancellationToken cancellationToken) => database.InTransactionAsync(
+        IsolationLevel.ReadCommitted,
+        connection => connection.GetTable<MemberRow>().InsertOrUpdateAsync(
+            () => new MemberRow { Address = address, SeenAt = 0 }, r => new MemberRow { SeenAt = r.SeenAt }, cancellationToken),
+        cancellationToken);
 
     /// <summary>Deletes the row of <paramref name="process"/>.</summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
@@ -154,15 +156,12 @@ public sealed class MemberTable(Database database)
     /// </param>
     /// <param name="cancellationToken">Cancels the claim.</param>
     /// <exception cref="DbException">The database is unavailable.</exception>
-    public async Task<bool> ClaimAsync(
+    public Task<bool> ClaimAsync(
         string address, string process, IReadOnlyCollection<MemberHeartbeat> dead, bool bootstraps,
-        CancellationToken cancellationToken)
-    {
-        var written = dead.Select(d => (d.Address, d.SeenAt)).ToHashSet();
-        await using var connection = database.Connect();
-        try
+        CancellationToken cancellationToken) =>
+        TrySerializableAsync(database, async connection =>
         {
-            await using var transaction = await connection.BeginTransactionAsync(IsolationLevel.Serializable, cancellationToken);
+            var written = dead.Select(d => (d.Address, d.SeenAt)).ToHashSet();
             var rows = await RowsAsync(connection, cancellationToken);
             if (!rows.TrueForAll(r => r.Process == process || written.Contains((r.Address, r.SeenAt))))
             {
@@ -172,23 +171,10 @@ public sealed class MemberTable(Database database)
             await connection.GetTable<MemberRow>().Where(r => bootstraps || r.Address == address)
                 .DeleteAsync(cancellationToken);
             var now = await NowAsync(connection, cancellationToken);
-            await connection
-                .InsertAsync(
-                    new MemberRow
-                    {
-                        Address = address,
-                        SeenAt = now,
-                        Process = process,
-                    },
-                    token: cancellationToken);
-            await transaction.CommitAsync(cancellationToken);
+            await connection.InsertAsync(
+                new MemberRow { Address = address, SeenAt = now, Process = process }, token: cancellationToken);
             return true;
-        }
-        catch (DbException e) when (e.SqlState == SerializationFailure)
-        {
-            return false;
-        }
-    }
+        }, cancellationToken);
 
     /// <summary>Reads all rows, including those left by crashed members.</summary>
     /// <param name="window">
@@ -208,6 +194,31 @@ public sealed class MemberTable(Database database)
                 return rows.ConvertAll(r => r.ToHeartbeat(now, window));
             },
             cancellationToken);
+    }
+
+    /// <summary>Commits if <paramref name="work"/> returns true. Returns false if a concurrent transaction has won.</summary>
+    private static async Task<bool> TrySerializableAsync(
+        Database database, Func<DataConnection, Task<bool>> work, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await database.InTransactionAsync(IsolationLevel.Serializable, CommitIfDoneAsync, cancellationToken);
+        }
+        catch (DbException e) when (e.SqlState is SerializationFailure or Deadlock)
+        {
+            return false;
+        }
+
+        async Task<bool> CommitIfDoneAsync(DataConnection connection)
+        {
+            if (!await work(connection))
+            {
+                return false;
+            }
+
+            await connection.CommitTransactionAsync(cancellationToken);
+            return true;
+        }
     }
 
     /// <summary>Adds the columns that older versions lack. Older nodes keep writing their rows without them.</summary>

@@ -15,8 +15,11 @@ public static class PeerFailure
     /// </summary>
     public static readonly TimeSpan MinStableAfter = WriteGate.Lease;
 
-    /// <summary>Gives an eviction time to finish before the resolver would down the surviving minority.</summary>
-    public static readonly TimeSpan ResolverDelay = TimeSpan.FromSeconds(5);
+    /// <summary>
+    /// Gives an eviction time to finish before the resolver would down the surviving minority, even if the database stalls for
+    /// 8 s or fails over meanwhile.
+    /// </summary>
+    public static readonly TimeSpan ResolverDelay = TimeSpan.FromSeconds(13);
 
     /// <summary>The split-brain resolver's timeouts.</summary>
     /// <remarks>

@@ -15,6 +15,14 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
         return reports.ToDictionary(r => r.Address, r => r.Report, StringComparer.Ordinal);
     }
 
+    /// <summary>Returns the reports of the other members that are up and reachable, and that reply in time.</summary>
+    public async Task<IReadOnlyList<NodeReport>> AskPeersAsync()
+    {
+        var peers = Akka.Cluster.Cluster.Get(system).GetWorkingPeers();
+        var reports = await Task.WhenAll(peers.Select(peer => AskAsync($"{peer}", CancellationToken.None)));
+        return [.. reports.OfType<NodeReport>()];
+    }
+
     private async Task<NodeReport?> AskAsync(MemberView member, string here, CancellationToken cancellation)
     {
         if (member.Address == here)
@@ -22,14 +30,14 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
             return self.Report();
         }
 
-        if (!member.Reachable)
-        {
-            return null;
-        }
+        return member.Reachable ? await AskAsync(member.Address, cancellation) : null;
+    }
 
+    private async Task<NodeReport?> AskAsync(string address, CancellationToken cancellation)
+    {
         try
         {
-            return await system.ActorSelection($"{member.Address}/user/{NodeReporter.Name}")
+            return await system.ActorSelection($"{address}/user/{NodeReporter.Name}")
                 .Ask<NodeReport>(GetNodeReport.Instance, Timeout, cancellation);
         }
         catch (AskTimeoutException)

@@ -47,6 +47,12 @@ public sealed record NodeReport(
 
     /// <summary>The time from which the database may have lost records; null if the node has found no recent loss.</summary>
     public DateTimeOffset? RecordsLostSince { get; init; }
+
+    /// <summary>The seconds since the node last found a loss; null if it has found none, or is older than 0.9.0.</summary>
+    public double? LossFoundAgo { get; init; }
+
+    /// <summary>For how many seconds the node's heartbeats have kept committing; null from a node older than 0.9.0.</summary>
+    public double? HeartbeatsCommittedFor { get; init; }
 }
 
 /// <summary>The wire formats of the report messages.</summary>

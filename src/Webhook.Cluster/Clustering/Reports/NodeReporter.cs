@@ -16,7 +16,7 @@ public sealed class NodeReporter : ReceiveActor
 /// <summary>Builds this node's <see cref="NodeReport"/>.</summary>
 internal sealed class NodeState(
     ActivityHistory history, DeliveryLimiter limiter, HealthGauges health, CertificateGauges certificates,
-    RejectionLog rejections, DatabaseLosses losses, Func<TimeSpan> listLag)
+    RejectionLog rejections, DatabaseLosses losses, PeerTracker tracker, Func<TimeSpan> listLag)
 {
     public NodeReport Report()
     {
@@ -36,6 +36,8 @@ internal sealed class NodeState(
             Rejected = counts(NodeActivity.Rejected),
             Warnings = certificates.Warnings.Concat(rejections.Warnings).ToList() is { Count: > 0 } warnings ? warnings : null,
             RecordsLostSince = losses.Since,
+            LossFoundAgo = losses.FoundAgo?.TotalSeconds,
+            HeartbeatsCommittedFor = tracker.CommittedFor.TotalSeconds,
         };
     }
 }

@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Clustering;
 
 namespace Webhook.Tests.Clustering;
@@ -11,6 +12,8 @@ public sealed class EvictionRulesTests
         [nameof(Any_one_node_takes_over_from_dead_nodes)] = KillAllButSome,
         [nameof(Outages_slow_databases_short_pauses_and_partitions_evict_nobody)] = InjectHarmlessFault,
         [nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node)] = InjectAnyFaults,
+        [nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits)] = StallDuringEviction,
+        [nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost)] = LoseDatabase,
     };
 
     [Fact]
@@ -24,14 +27,48 @@ public sealed class EvictionRulesTests
     public void Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node() =>
         Assert.Null(FindViolation(nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node)));
 
+    [Fact]
+    public void Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits() =>
+        Assert.Null(FindViolation(nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits)));
+
+    [Fact]
+    public void Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost() =>
+        Assert.Null(FindViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost)));
+
+    [Fact]
+    public void Time_without_own_heartbeats_does_not_count_against_a_member()
+    {
+        var clock = new FakeTimeProvider();
+        var tracker = new PeerTracker(clock);
+        tracker.Add(new MemberId("peer", 1), isOlder: false);
+        foreach (var seconds in new[] { 0, 1, 1, 60, 1 })
+        {
+            clock.Advance(TimeSpan.FromSeconds(seconds));
+            tracker.Observe([]);
+        }
+
+        Assert.Single(tracker.FindMarks(silence => silence.HeartbeatUnchangedFor == TimeSpan.FromSeconds(3)));
+        Assert.Equal(TimeSpan.FromSeconds(1), tracker.CommittedFor);
+    }
+
+    [Fact]
+    public void Loss_that_an_older_peer_reports_counts_as_recent()
+    {
+        var older = new NodeReport(0, [], [], [], [], [], 0, 0, 0, []) { RecordsLostSince = DateTimeOffset.UnixEpoch };
+        Assert.True(Outage.From(TimeSpan.FromMinutes(1), refusesOlderTimeline: false, [older]).HasPeerFoundLoss);
+    }
+
     [Theory]
     [InlineData(nameof(Silence.HeartbeatUnchangedFor))]
-    [InlineData(nameof(Silence.OwnHeartbeatsCommittedFor))]
     [InlineData(nameof(Silence.UnreachableFor))]
     [InlineData(nameof(Silence.HasOlderMember))]
     [InlineData(nameof(MarkCheck.IsSelfMarked))]
     [InlineData(nameof(MarkCheck.IsSelfDown))]
     [InlineData(nameof(MarkCheck.HasSuspectRenewed))]
+    [InlineData(nameof(Outage.FailingFor))]
+    [InlineData(nameof(Outage.PeerCommittedFor))]
+    [InlineData(nameof(Outage.RefusesOlderTimeline))]
+    [InlineData(nameof(Outage.HasPeerFoundLoss))]
     public void Simulation_fails_without_any_one_clause(string clause) =>
         Assert.Contains(Scenarios.Keys.Reverse(), scenario => FindViolation(scenario, clause) is not null);
 
@@ -39,9 +76,11 @@ public sealed class EvictionRulesTests
         .Select(seed =>
         {
             var random = new Random(seed);
-            var hasOlderNode = scenario != nameof(Any_one_node_takes_over_from_dead_nodes) && seed % 10 == 0;
+            var hasOlderNode = seed % 10 == 0
+                && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes) or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
             var cluster = new SimulatedCluster(
-                random, Math.Max(2, random.Next(6)), hasOlderNode, silence => Disable(silence, withoutClause), check => Disable(check, withoutClause));
+                random, Math.Max(2, random.Next(6)), hasOlderNode, silence => Disable(silence, withoutClause), check => Disable(check, withoutClause),
+                outage => Disable(outage, withoutClause));
             cluster.Run(Between(random, 2, 12));
             Scenarios[scenario](cluster, random);
             return cluster.Violation is { } violation ? $"Seed {seed}: {violation}" : null;
@@ -77,6 +116,52 @@ public sealed class EvictionRulesTests
         cluster.Require(cluster.Nodes.All(node => node.HasExited == victims.Contains(node)), "Evicted nodes exit, and no others");
     }
 
+    /// <summary>Only the last node survives, which the resolver would down.</summary>
+    private static void StallDuringEviction(SimulatedCluster cluster, Random random)
+    {
+        cluster.Nodes.SkipLast(1).ToList().ForEach(node => node.HasExited = true);
+        cluster.MarkDelay = Between(random, 0, 4) / cluster.Nodes.Count;
+        cluster.Run(Between(random, 0, 13));
+        cluster.StalledUntil = cluster.Now + Between(random, 4, 8);
+        cluster.Run(40);
+        cluster.Require(!cluster.Nodes[^1].HasExited && cluster.Nodes[^1].Gate.IsOpen, "The survivor keeps working");
+    }
+
+    private static void LoseDatabase(SimulatedCluster cluster, Random random)
+    {
+        var (node, peer) = (cluster.Nodes[0], cluster.Nodes[1]);
+        cluster.Run(Between(random, 0, 40));
+        // A loss that the node has already checked is no reason to stay.
+        peer.FoundLossAt = random.Next(2) == 0 ? 0 : null;
+        node.HasDatabase = false;
+        var fault = random.Next(5);
+        switch (fault)
+        {
+            case 0:
+                node.RefusesOlderTimeline = true;
+                break;
+            case 1:
+                peer.FoundLossAt = cluster.Now + 1;
+                break;
+            case 2:
+                // After a long outage for all, this node is the last to reconnect.
+                SetDatabase(cluster, false);
+                cluster.Run(Between(random, 30, 90));
+                cluster.Nodes.Skip(1).ToList().ForEach(other => other.HasDatabase = true);
+                cluster.Run(Between(random, 0, 25));
+                Heal(cluster);
+                break;
+            case 3:
+                cluster.Run(Between(random, 10, 25));
+                Heal(cluster);
+                break;
+        }
+
+        cluster.Run(40);
+        var mustLeave = fault == 4 && !peer.IsOlder;
+        cluster.Require(cluster.Nodes.All(n => n.HasExited == (mustLeave && n == node)), mustLeave ? "Only that node leaves" : "All nodes stay");
+    }
+
     private static void InjectHarmlessFault(SimulatedCluster cluster, Random random)
     {
         var node = cluster.Nodes[random.Next(cluster.Nodes.Count)];
@@ -107,7 +192,8 @@ public sealed class EvictionRulesTests
                 break;
         }
 
-        cluster.Run(Between(random, 5, 30));
+        // A node that is without the database for 30 s leaves.
+        cluster.Run(Between(random, 5, fault == 1 ? 25 : 40));
         Heal(cluster);
         cluster.Run(15);
         cluster.Require(!cluster.Nodes.Any(n => n.WasEvicted), "Nobody is evicted");
@@ -177,10 +263,18 @@ public sealed class EvictionRulesTests
     private static Silence Disable(Silence silence, string? clause) => clause switch
     {
         nameof(Silence.HeartbeatUnchangedFor) => silence with { HeartbeatUnchangedFor = TimeSpan.MaxValue },
-        nameof(Silence.OwnHeartbeatsCommittedFor) => silence with { OwnHeartbeatsCommittedFor = TimeSpan.MaxValue },
         nameof(Silence.UnreachableFor) => silence with { UnreachableFor = TimeSpan.MaxValue },
         nameof(Silence.HasOlderMember) => silence with { HasOlderMember = false },
         _ => silence,
+    };
+
+    private static Outage Disable(Outage outage, string? clause) => clause switch
+    {
+        nameof(Outage.FailingFor) => outage with { FailingFor = TimeSpan.MaxValue },
+        nameof(Outage.PeerCommittedFor) => outage with { PeerCommittedFor = TimeSpan.MaxValue },
+        nameof(Outage.RefusesOlderTimeline) => outage with { RefusesOlderTimeline = false },
+        nameof(Outage.HasPeerFoundLoss) => outage with { HasPeerFoundLoss = false },
+        _ => outage,
     };
 
     private static MarkCheck Disable(MarkCheck check, string? clause) => clause switch

@@ -59,7 +59,7 @@ public sealed class MarkTests : IDisposable
         var second = new MemberTable(Reopen(database, database.Engine.IsEmbedded ? "" : "Application Name=second"));
         await first.HeartbeatAsync(A.Address, "a");
         await second.HeartbeatAsync(B.Address, "b");
-        for (var uid = 0; uid < 3; uid++)
+        for (var uid = 0; uid < 20; uid++)
         {
             var (a, b) = (A with { Uid = uid }, B with { Uid = uid });
             var marked = await Task.WhenAll(

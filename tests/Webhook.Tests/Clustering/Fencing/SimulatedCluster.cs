@@ -20,15 +20,18 @@ internal sealed class SimulatedCluster : TimeProvider
     private readonly Random _random;
     private readonly Func<Silence, Silence> _observe;
     private readonly Func<MarkCheck, MarkCheck> _check;
+    private readonly Func<Outage, Outage> _judge;
 
     /// <param name="random">Chooses the timings.</param>
     /// <param name="size">The number of nodes.</param>
     /// <param name="hasOlderNode">Whether the last node runs 0.7.0.</param>
     /// <param name="observe">Changes what <see cref="EvictionRules.IsDead"/> gets, to disable a clause.</param>
     /// <param name="check">Changes what <see cref="EvictionRules.MayMark"/> gets, to disable a clause.</param>
-    public SimulatedCluster(Random random, int size, bool hasOlderNode, Func<Silence, Silence> observe, Func<MarkCheck, MarkCheck> check)
+    /// <param name="judge">Changes what <see cref="EvictionRules.MustDownItself"/> gets, to disable a clause.</param>
+    public SimulatedCluster(
+        Random random, int size, bool hasOlderNode, Func<Silence, Silence> observe, Func<MarkCheck, MarkCheck> check, Func<Outage, Outage> judge)
     {
-        (_random, _observe, _check) = (random, observe, check);
+        (_random, _observe, _check, _judge) = (random, observe, check, judge);
         Nodes = [.. Enumerable.Range(0, size).Select(i => new Node(new MemberId($"node-{i}", i), this)
         {
             IsOlder = hasOlderNode && i == size - 1,
@@ -53,6 +56,12 @@ internal sealed class SimulatedCluster : TimeProvider
     /// <summary>The longest time that a transaction takes.</summary>
     public double Latency { get; set; }
 
+    /// <summary>No transaction commits before this time.</summary>
+    public double StalledUntil { get; set; }
+
+    /// <summary>How much longer than a heartbeat a mark takes, as on a busy machine that runs that code for the first time.</summary>
+    public double MarkDelay { get; set; }
+
     public string? Violation { get; private set; }
 
     public override long TimestampFrequency => 1000;
@@ -75,6 +84,7 @@ internal sealed class SimulatedCluster : TimeProvider
                     Gossip(node);
                     Resolve(node);
                     UseDatabase(node);
+                    WatchHeartbeats(node);
                     Require(!node.WasEvicted || !(node.IsOlder || node.Gate.IsOpen), "An evicted node starts no write");
                 }
             }
@@ -136,7 +146,7 @@ internal sealed class SimulatedCluster : TimeProvider
     /// <summary>Each transaction takes effect at its end, so other nodes' transactions can commit between a decision and its mark.</summary>
     private void UseDatabase(Node node)
     {
-        if (Now < node.DueAt)
+        if (Now < node.DueAt || (Now < StalledUntil && node.Transaction is not null))
         {
             return;
         }
@@ -145,7 +155,7 @@ internal sealed class SimulatedCluster : TimeProvider
         {
             var beganAt = GetTimestamp();
             node.Transaction = node.Marks.TryDequeue(out var mark) ? () => Mark(node, mark) : () => Heartbeat(node, beganAt);
-            node.DueAt = Now + (Latency * _random.NextDouble());
+            node.DueAt = Now + (Latency * _random.NextDouble()) + (mark is null ? 0 : MarkDelay);
         }
         else if (node.HasDatabase)
         {
@@ -161,6 +171,27 @@ internal sealed class SimulatedCluster : TimeProvider
         {
             // Drivers retry with a backoff, so nodes notice the end of an outage at different times.
             node.DueAt = Now + (2 * _random.NextDouble());
+        }
+    }
+
+    private void WatchHeartbeats(Node node)
+    {
+        if (node.IsOlder || node.Gate.IsOpen || node.DownAt is not null)
+        {
+            return;
+        }
+
+        var reports = Nodes.Where(peer => peer != node && IsActive(peer) && peer.Side == node.Side && !node.Downed.Contains(peer))
+            .Select(peer => new NodeReport(0, [], [], [], [], [], 0, 0, 0, [])
+            {
+                HeartbeatsCommittedFor = peer.IsOlder ? null : peer.Tracker.CommittedFor.TotalSeconds,
+                LossFoundAgo = Now - peer.FoundLossAt,
+            });
+        var outage = Outage.From(GetElapsedTime(node.Tracker.ConfirmedAt ?? 0), node.RefusesOlderTimeline, [.. reports]);
+        if (EvictionRules.MustDownItself(_judge(outage)))
+        {
+            node.Gate.Close();
+            Nodes.Where(peer => peer.Side == node.Side).ToList().ForEach(peer => Down(peer, node));
         }
     }
 
@@ -211,6 +242,10 @@ internal sealed class SimulatedCluster : TimeProvider
         public int Side { get; set; }
 
         public bool HasDatabase { get; set; } = true;
+
+        public bool RefusesOlderTimeline { get; set; }
+
+        public double? FoundLossAt { get; set; }
 
         public bool HasExited { get; set; }
 

@@ -75,6 +75,28 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Last_heartbeats_of_removed_members_are_no_second_cluster()
+    {
+        await JoinAsync();
+        await UntilAsync(() => Cluster.SelfMember.Status == MemberStatus.Up, "the node has bootstrapped a cluster");
+        // The database's clock stands almost still, so these rows stay recent throughout.
+        await _table.HeartbeatAsync(B, B);
+        await _table.HeartbeatAsync(C, C);
+        await AdvanceAsync(SeedNodePolicy.MemberWindow * 0.9);
+        await _table.HeartbeatAsync(B, B);
+        await _table.HeartbeatAsync(C, C);
+        await AdvanceAsync(SeedNodePolicy.MemberWindow);
+
+        Assert.DoesNotContain(_lines, line => line.Contains("Split brain", StringComparison.Ordinal));
+
+        Task AdvanceAsync(TimeSpan time)
+        {
+            var until = _clock.GetUtcNow() + time;
+            return UntilAsync(() => _clock.GetUtcNow() >= until, "the time has passed");
+        }
+    }
+
+    [Fact]
     public async Task Member_that_was_replaced_by_another_process_shuts_down()
     {
         await JoinAsync();
@@ -137,7 +159,9 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     {
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
         var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, _database, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock, _logging.CreateLogger<ClusterJoinService>());
+        var tracker = new PeerTracker(_clock);
+        var watchdog = new HeartbeatWatchdog(() => Task.FromResult<IReadOnlyList<NodeReport>>([]), _database, tracker, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
+        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, tracker, watchdog, _database, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock, _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 

@@ -228,7 +228,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/filtered", JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/filtered/resume");
-        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/filtered/replay", """{"event_ids":["x-1"]}""");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/filtered/replay", """{"events":["x-1"]}""");
         await endpoint.CountAsync(2);
         Assert.Equal(BodyOf(released.EventOf("filtered", "x-1"), null), Assert.Single(endpoint.All, post => post.WebhookId == "x-1").Body);
 

@@ -146,11 +146,11 @@ public static class JournalRecords
             .OnlyIf<SubscriptionRecreated>(e => HasAudience(e.Settings)),
         // compat: 0.7
         RecordFormat.Of("sc6", JournalJson.Default.SubscriptionCreated)
-            .OnlyIf<SubscriptionCreated>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
+            .OnlyIf<SubscriptionCreated>(e => SettingsTable.UsesAddedIn(SettingsTable.V080, e.Settings)),
         RecordFormat.Of("ss6", JournalJson.Default.SettingsChanged)
-            .OnlyIf<SettingsChanged>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
+            .OnlyIf<SettingsChanged>(e => SettingsTable.UsesAddedIn(SettingsTable.V080, e.Settings)),
         RecordFormat.Of("sa4", JournalJson.Default.SubscriptionRecreated)
-            .OnlyIf<SubscriptionRecreated>(e => SettingsAddedIn080.AreUsedBy(e.Settings)),
+            .OnlyIf<SubscriptionRecreated>(e => SettingsTable.UsesAddedIn(SettingsTable.V080, e.Settings)),
         RecordFormat.Of("sx1", JournalJson.Default.SubscriptionCancelled),
         RecordFormat.Of("sp1", JournalJson.Default.SubscriptionPaused),
         RecordFormat.Of("sr1", JournalJson.Default.SubscriptionResumed),
@@ -201,7 +201,7 @@ public static class JournalRecords
         SnapshotAs("st7").OnlyIf<SubscriptionSnapshot>(snapshot => HasAudience(snapshot.State.Settings)),
         // compat: 0.7
         SnapshotAs("st8").OnlyIf<SubscriptionSnapshot>(snapshot =>
-            SettingsAddedIn080.AreUsedBy(snapshot.State.Settings) || snapshot.State.Filtered > 0));
+            SettingsTable.UsesAddedIn(SettingsTable.V080, snapshot.State.Settings) || snapshot.State.Filtered > 0));
 
     private static RecordFormat Accepted(string manifest) => RecordFormat.Of<EventAccepted, EventHeader>(
         manifest,
@@ -253,5 +253,5 @@ public static class JournalRecords
     // compat: 0.3
     /// <summary>Whether the settings include any that 0.3.0 would drop.</summary>
     private static bool HasSettingsAddedIn040(SubscriptionSettings? settings) =>
-        settings is { Headers: not null } or { Transformation: not null } or { ContactEmail: not null };
+        SettingsTable.UsesAddedIn(SettingsTable.V040, settings);
 }

@@ -82,7 +82,7 @@ public class FilterTests
     [InlineData("out", false, null)]
     [InlineData(" ", true, null)]
     public void A_filter_cannot_be_set_while_an_older_node_is_a_member(string filter, bool hasOlderMember, string? rejectedField) =>
-        Assert.Equal(rejectedField, SettingsAddedIn080.Check(SettingsChange.None with { Filter = filter }, () => hasOlderMember)?.Field);
+        Assert.Equal(rejectedField, SettingsTable.CheckMembers(SettingsChange.None with { Filter = filter }, _ => hasOlderMember)?.Field);
 
     private static AcceptEvent Event(string eventId) => new("a", eventId, "{}"u8.ToArray());
 

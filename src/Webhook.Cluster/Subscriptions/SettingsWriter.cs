@@ -12,8 +12,6 @@ public sealed class SettingsWriter(
     SubscriptionClient client, SecretVault secrets, EgressPolicy guard, DeliveryPolicy policy, TimeProvider clock,
     MemberVersions versions)
 {
-    private const int SecretBytes = 32;
-
     /// <summary>Returns what <see cref="StoreAsync"/> would reject in any state of the subscription, or null.</summary>
     public CommandRejected? Validate(string id, SettingsChange change) =>
         Prepare(id, change) is var prepared && prepared.IsRejected
@@ -98,7 +96,7 @@ public sealed class SettingsWriter(
                 ?? new CommandRejected(CommandError.Conflict, null, "The subscription is cancelled. Reactivate it first.");
         }
 
-        var secret = $"whsec_{Convert.ToBase64String(RandomNumberGenerator.GetBytes(SecretBytes))}";
+        var secret = WebhookSignature.GenerateSecret();
         var change = SettingsChange.None with { SigningSecret = new Secret(secret) };
         return (await StoreAsync(new PutSubscription(id, change, Discard: null), cancellation))
             .Map(stored => new SigningSecretCreated(secret, stored.View.PreviousSecretUntil));

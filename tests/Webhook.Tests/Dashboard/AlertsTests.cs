@@ -3,6 +3,7 @@ using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Overview;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Messages;
 
@@ -18,6 +19,16 @@ public sealed class AlertsTests
 
     [Fact]
     public void There_are_no_alerts_while_nodes_and_endpoints_are_healthy() => Assert.Empty(In(Overview()));
+
+    [Theory]
+    [InlineData("Joining", "member: The node is Joining.")]
+    [InlineData("Up", HealthGauges.Starting)]
+    public void A_starting_node_raises_one_informational_alert(string status, string fault)
+    {
+        var alert = Assert.Single(In(Overview(Normal, Healthy with { Faults = [fault] }, Member(Second) with { Status = status })));
+        Assert.Equal(Severity.Info, alert.Severity);
+        Assert.Contains("starting", alert.Text, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void An_unreachable_member_raises_one_alert_that_is_listed_first()

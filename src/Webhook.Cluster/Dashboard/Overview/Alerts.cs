@@ -78,8 +78,14 @@ internal static class Alerts
         {
             yield return new Alert(
                 Severity.Error,
-                $"{name} is unreachable. Its subscriptions restart on other nodes once it has been removed.",
+                $"{name} is unreachable. If it is dead, other nodes take over its subscriptions automatically.",
                 "cluster");
+            yield break;
+        }
+
+        if (member.Status is "Joining" or "WeaklyUp" || report?.Faults is [HealthGauges.Starting])
+        {
+            yield return new Alert(Severity.Info, $"{name} is starting.", "cluster");
             yield break;
         }
 

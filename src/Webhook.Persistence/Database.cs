@@ -58,8 +58,7 @@ public sealed class Database
         {
             _timelines = main?._timelines ?? new TimelineGuard(() => Log);
             Options = Options.UseInterceptor(_timelines);
-            _postgreSql = new PostgreSqlStatements(
-                OpenPostgreSqlAsync, _timeout, PostgreSqlConnections.CreateSlots(connectionString), OnFailure);
+            _postgreSql = new PostgreSqlStatements(this, PostgreSqlConnections.CreateSlots(connectionString));
         }
 
         if (engine.ListHosts(connectionString) is { } hosts)
@@ -270,14 +269,13 @@ public sealed class Database
     /// </summary>
     /// <exception cref="DbException">The database returned an error or is unavailable.</exception>
     public Task ExecuteAsync(string statement, DataParameter[] values, CancellationToken cancellationToken = default) =>
-        RetryAsync(
+        RetryWriteAsync(
             async remaining =>
             {
                 await using var connection = await OpenAsync(cancellationToken);
                 connection.CommandTimeout = (int)Math.Ceiling(remaining.TotalSeconds);
                 return await connection.ExecuteAsync(statement, cancellationToken, values);
             },
-            _timeout,
             cancellationToken);
 
     /// <summary>
@@ -297,7 +295,8 @@ public sealed class Database
             ? await ReadAsync(connection => connection.ExecuteAsync<string?>(query, cancellationToken), cancellationToken)
             : null;
 
-    private Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken) => InTransactionAsync(
+    /// <summary>Runs <paramref name="work"/> once, and commits it.</summary>
+    internal Task<bool> TransactAsync(Func<DataConnection, Task> work, CancellationToken cancellationToken) => InTransactionAsync(
         Engine.Isolation,
         async connection =>
         {
@@ -307,7 +306,13 @@ public sealed class Database
         },
         cancellationToken);
 
-    private async Task<T> RetryAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan timeout, CancellationToken cancellationToken)
+    /// <summary>Like <see cref="RetryAsync"/>, but retries on a new primary without waiting for the former one.</summary>
+    internal Task<T> RetryWriteAsync<T>(Func<TimeSpan, Task<T>> write, CancellationToken cancellationToken) => RetryAsync(
+        remaining => _selector?.AbandonIfReplacedAsync(() => write(remaining), cancellationToken) ?? write(remaining),
+        _timeout, cancellationToken);
+
+    /// <inheritdoc cref="DatabaseRetry.RunAsync"/>
+    internal async Task<T> RetryAsync<T>(Func<TimeSpan, Task<T>> work, TimeSpan timeout, CancellationToken cancellationToken)
     {
         using var recheck = _selector?.RecheckWhileWaiting();
         var result = await DatabaseRetry.RunAsync(work, timeout, OnFailure, cancellationToken);

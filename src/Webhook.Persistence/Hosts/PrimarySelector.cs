@@ -69,6 +69,25 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     /// <summary>Calls <see cref="Recheck"/> periodically until disposed, because a silent host is slow to fail.</summary>
     public IDisposable RecheckWhileWaiting() => new Timer(_ => Recheck(), null, ShortTimeout, ShortTimeout);
 
+    /// <summary>
+    /// Runs one try of an idempotent write, and stops waiting for it once another host is the primary. As after a broken
+    /// connection, the try may still commit, so it must share no state with the next try.
+    /// </summary>
+    /// <exception cref="TimeoutException">The primary was replaced.</exception>
+    public async Task<T> AbandonIfReplacedAsync<T>(Func<Task<T>> write, CancellationToken cancellationToken)
+    {
+        await GetAsync(cancellationToken);
+        var replaced = Replaced;
+        try
+        {
+            return await write().WaitAsync(replaced);
+        }
+        catch (OperationCanceledException) when (replaced.IsCancellationRequested)
+        {
+            throw new TimeoutException("The primary was replaced before it responded.");
+        }
+    }
+
     private static bool HasPassed(Task<Check> check) => check is { IsCompleted: true, Result.Failure: null };
 
     /// <summary>A server's own error says most. That a standby is read-only says more than that the primary is down.</summary>

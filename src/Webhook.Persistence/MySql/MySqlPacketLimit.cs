@@ -35,7 +35,7 @@ internal static class MySqlPacketLimit
         var bytes = statement.Length + values.Sum(static parameter => SizeOf(parameter.Value));
         var write = bytes < MinCheckedBytes && precondition is null
             ? database.ExecuteAsync(statement, values, cancellationToken)
-            : database.WriteAsync(CheckAndExecuteAsync, cancellationToken);
+            : database.RetryWriteAsync(_ => database.TransactAsync(CheckAndExecuteAsync, cancellationToken), cancellationToken);
         // The driver's timeout covers only reads. Sending to a silent server blocks for minutes once the socket's buffer is full.
         return bytes < MinSendBufferBytes ? write : write.WaitAsync(database.Timeout + SendGracePeriod, CancellationToken.None);
 

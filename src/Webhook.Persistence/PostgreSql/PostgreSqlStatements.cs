@@ -7,12 +7,9 @@ namespace Webhook.Persistence.PostgreSql;
 /// Runs hot-path statements on PostgreSQL, with one round trip and one transaction per call. Statements are prepared unless a
 /// pooler is detected. They are retried on transient errors, so they must be idempotent.
 /// </summary>
-/// <param name="open">Opens a pooled connection.</param>
-/// <param name="timeout">The total time for a call, including retries.</param>
+/// <param name="database">Opens pooled connections, and retries.</param>
 /// <param name="slots">One slot per connection in the pool.</param>
-/// <param name="onFailure">Called for each try that fails.</param>
-public sealed class PostgreSqlStatements(
-    Func<CancellationToken, Task<NpgsqlConnection>> open, TimeSpan timeout, ConnectionSlots slots, Action<Exception> onFailure)
+public sealed class PostgreSqlStatements(Database database, ConnectionSlots slots)
 {
     /// <summary>
     /// Precedes every write. It also disables sequential scans for the transaction: while a table is small, the planner would
@@ -30,15 +27,17 @@ public sealed class PostgreSqlStatements(
     /// <exception cref="NpgsqlException">The server did not respond.</exception>
     /// <exception cref="UnconfirmedCommitException">The synchronous standby did not respond.</exception>
     public Task<int> ExecuteAsync(Func<NpgsqlBatchCommand[]> statements, CancellationToken cancellationToken = default) =>
-        RunAsync(
-            () => [new NpgsqlBatchCommand(WriteSettings), .. statements()],
-            async batch =>
-            {
-                using var commit = new DurableCommit(batch.Connection);
-                var rows = await batch.ExecuteNonQueryAsync(cancellationToken);
-                commit.ThrowIfUnconfirmed();
-                return rows;
-            },
+        database.RetryWriteAsync(
+            remaining => TryAsync(
+                [new NpgsqlBatchCommand(WriteSettings), .. statements()],
+                async batch =>
+                {
+                    using var commit = new DurableCommit(batch.Connection);
+                    var rows = await batch.ExecuteNonQueryAsync(cancellationToken);
+                    commit.ThrowIfUnconfirmed();
+                    return rows;
+                },
+                remaining, cancellationToken),
             cancellationToken);
 
     /// <summary>
@@ -51,21 +50,17 @@ public sealed class PostgreSqlStatements(
         Func<NpgsqlDataReader, Task<T>> read,
         CancellationToken cancellationToken = default
     ) =>
-        RunAsync(
-            statements,
-            async batch =>
-            {
-                await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
-                return await read(reader);
-            },
+        database.RetryAsync(
+            remaining => TryAsync(
+                statements(),
+                async batch =>
+                {
+                    await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+                    return await read(reader);
+                },
+                remaining, cancellationToken),
+            database.Timeout,
             cancellationToken);
-
-    private Task<T> RunAsync<T>(
-        Func<NpgsqlBatchCommand[]> statements,
-        Func<NpgsqlBatch, Task<T>> run,
-        CancellationToken cancellationToken
-    ) => DatabaseRetry.RunAsync(
-        remaining => TryAsync(statements(), run, remaining, cancellationToken), timeout, onFailure, cancellationToken);
 
     private async Task<T> TryAsync<T>(
         NpgsqlBatchCommand[] statements, Func<NpgsqlBatch, Task<T>> run, TimeSpan timeLeft, CancellationToken cancellationToken)
@@ -115,7 +110,7 @@ public sealed class PostgreSqlStatements(
                 await slots.WaitAsync(linked.Token);
                 try
                 {
-                    return await open(linked.Token);
+                    return await database.OpenPostgreSqlAsync(linked.Token);
                 }
                 catch (PostgresException e) when (e.SqlState == PostgresErrorCodes.TooManyConnections && slots.TryClose())
                 {

@@ -33,17 +33,18 @@ public sealed class SilentHostTests
         var replaced = database.PrimaryReplaced;
 
         servers.SilencePrimary();
-        _ = database.ReadAsync(connection => connection.ExecuteAsync<int>("SELECT 1"));
+        var waiting = database.RetryWriteAsync(_ => database.TransactAsync(connection => connection.ExecuteAsync("INSERT INTO numbers VALUES (2)"), default), default);
         var refusal = await Assert.ThrowsAnyAsync<DbException>(() => Open(links.BothHosts, "Application Name=early", connectTimeout: 5).OpenAsync());
         Assert.Contains("primary", DatabaseFault.Describe(refusal), StringComparison.Ordinal);
         await servers.PromoteAsync();
 
-        await Eventually.TrueAsync(() => replaced.IsCancellationRequested, "the waiting statement has led to a search");
+        await waiting.WaitAsync(Patience);
+        Assert.True(replaced.IsCancellationRequested);
         await InsertAsync(database, 3).WaitAsync(Patience);
         await InsertAsync(Open(links.BothHosts, "Application Name=restarted"), 4).WaitAsync(Patience);
         await using var verifier = new ReadOnlyDatabase(provider, links.BothHosts.ConnectionString + (provider == DatabaseProvider.MySql ? "" : ";Timeout=5"));
         await verifier.OpenAsync(default);
-        Assert.Equal([1, 3, 4], await verifier.QueryAsync("SELECT n FROM numbers ORDER BY n", [], row => row.GetInt32(0), default).ToListAsync());
+        Assert.Equal([1, 2, 3, 4], await verifier.QueryAsync("SELECT n FROM numbers ORDER BY n", [], row => row.GetInt32(0), default).ToListAsync());
     }
 
     [Theory]

@@ -21,8 +21,6 @@ internal static class TlsSettingsRules
     /// <summary>A certificate that was just issued may start slightly in the future.</summary>
     private static readonly TimeSpan ToleratedSkew = TimeSpan.FromHours(1);
 
-    private static readonly TimeSpan ExpiryWarningPeriod = TimeSpan.FromDays(30);
-
     /// <summary>The OIDs of clientAuth and anyExtendedKeyUsage.</summary>
     private static readonly string[] ClientUsages = ["1.3.6.1.5.5.7.3.2", "2.5.29.37.0"];
 
@@ -101,7 +99,7 @@ internal static class TlsSettingsRules
             yield return $"The trusted CA {authority.Subject} {Expiry(authority)}. Replace it, or remove it if it is unused.";
         }
 
-        bool IsExpiring(CertificateView certificate) => certificate.ExpiresAt <= now + ExpiryWarningPeriod;
+        bool IsExpiring(CertificateView certificate) => certificate.ExpiresAt <= now + StatusRules.CertificateWarningPeriod;
 
         string Expiry(CertificateView certificate) =>
             $"{(certificate.ExpiresAt <= now ? "expired" : "expires")} on {FormatDate(certificate.ExpiresAt)}";

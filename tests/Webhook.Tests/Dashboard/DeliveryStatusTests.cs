@@ -122,7 +122,8 @@ public sealed class DeliveryStatusTests
     [InlineData(501, null, Remedy.ChangeUrl, "501.*POST")]
     [InlineData(302, "It redirects.", Remedy.ChangeUrl, @"^It redirects\.$")]
     [InlineData(null, "TLS handshake failed: the endpoint requires a client certificate.", Remedy.ChangeCertificate, "certificate")]
-    [InlineData(null, "TLS certificate is issued by a private CA that is not set as the trusted CA.", Remedy.ChangeCertificate, "CA")]
+    [InlineData(null, "TLS certificate is issued by a private CA that is not set as the trusted CA.", Remedy.ChangeTrustedCa, "CA")]
+    [InlineData(null, "Connection closed before a response arrived.", Remedy.ChangeCertificate, "may require a client certificate")]
     [InlineData(null, "The connection was refused.", Remedy.RetryNow, @"refused\.$")]
     public void A_failure_comes_with_advice_and_a_recommended_action(int? status, string? error, Remedy remedy, string why)
     {

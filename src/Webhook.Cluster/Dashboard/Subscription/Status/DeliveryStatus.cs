@@ -17,6 +17,7 @@ public enum Remedy
     SendTest,
     ChangeFilter,
     ChangeCertificate,
+    ChangeTrustedCa,
 }
 
 /// <summary>An entry on the status card: one of the subscription's problems with its advice, or its state otherwise.</summary>
@@ -149,7 +150,9 @@ public sealed record DeliveryStatus(
             _ => entry with
             {
                 Explanation = "Deliveries that need an expired certificate fail. Replace it, or remove it if it is unused.",
-                Remedy = Remedy.ChangeCertificate,
+                Remedy = view.ClientCertificate?.ExpiresAt <= now + StatusRules.CertificateWarningPeriod
+                    ? Remedy.ChangeCertificate
+                    : Remedy.ChangeTrustedCa,
             },
         };
     }
@@ -249,18 +252,36 @@ public sealed record DeliveryStatus(
             };
         }
 
-        var (advice, remedy) = AdviceFor(attempt.Status, attempt.ErrorKind, view);
+        var (advice, remedy) = CertificateAdvice(view, problem) ?? AdviceFor(attempt.Status, attempt.ErrorKind, view);
         var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? $"Response: “{body}”" : "";
         return entry with
         {
             Explanation = string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)),
-            Remedy = LacksCertificate(view, problem) ? Remedy.ChangeCertificate : remedy,
+            Remedy = remedy,
             ErrorKind = attempt.ErrorKind,
         };
     }
 
     /// <summary>Goes by the error's words, because these errors share their kinds with other errors.</summary>
-    private static bool LacksCertificate(SubscriptionView view, string error) =>
-        (view.ClientCertificate is null && error.Contains("client certificate", StringComparison.Ordinal))
-        || (view.TrustedCa is null && error.Contains("trusted CA", StringComparison.Ordinal));
+    private static (string Advice, Remedy Remedy)? CertificateAdvice(SubscriptionView view, string error)
+    {
+        var mentionsCertificate = Mentions("client certificate");
+        if (Mentions("Connection closed"))
+        {
+            // With TLS 1.3, some servers demand a certificate this way. An endpoint that used to work has more likely crashed.
+            return view is { ClientCertificate: null, Delivered: 0 }
+                && view.CallbackUrl.StartsWith("https:", StringComparison.OrdinalIgnoreCase)
+                ? (mentionsCertificate ? "" : "The endpoint may require a client certificate.", Remedy.ChangeCertificate)
+                : null;
+        }
+
+        if (mentionsCertificate && (view.ClientCertificate is null || Mentions("Replace it")))
+        {
+            return ("", Remedy.ChangeCertificate);
+        }
+
+        return Mentions("trusted CA") && view.TrustedCa is null ? ("", Remedy.ChangeTrustedCa) : null;
+
+        bool Mentions(string words) => error.Contains(words, StringComparison.Ordinal);
+    }
 }

@@ -38,8 +38,8 @@ internal sealed partial class HeartbeatWatchdog(
     {
         var joinedAt = clock.GetTimestamp();
         var hadStopped = false;
-        while (!stopping.IsCancellationRequested && cluster is
-               { IsTerminated: false, SelfMember.Status: not (MemberStatus.Down or MemberStatus.Removed) })
+        while (!stopping.IsCancellationRequested
+            && cluster is { IsTerminated: false, SelfMember.Status: not (MemberStatus.Down or MemberStatus.Removed) })
         {
             var confirmedAt = tracker.ConfirmedAt ?? joinedAt;
             var hasStopped = !database.WriteGate.IsOpen && clock.GetElapsedTime(confirmedAt) >= WriteGate.Lease;

@@ -8,8 +8,11 @@ namespace Webhook.Delivery.Transformations;
 /// </summary>
 internal static partial class ExpressionAdvice
 {
-    /// <summary>Quoted text, names and JSON, in which no mistake is searched for.</summary>
-    private const string Quoted = """(?<quoted>'(?>\\.|[^'\\])*'|"(?>\\.|[^"\\])*"|`(?>\\.|[^`\\])*`)""";
+    /// <summary>
+    /// Quoted text, names and JSON, in which no mistake is searched for. An unclosed quote extends to the end; otherwise the rest
+    /// would be scanned again from each quote in it.
+    /// </summary>
+    private const string Quoted = """(?<quoted>'(?>(?:\\.|[^'\\])*)'?|"(?>(?:\\.|[^"\\])*)"?|`(?>(?:\\.|[^`\\])*)`?)""";
 
     private const string Name = @"(?>\w+(?:[ /-](?!(?i:and|or|in|is|not|like|contains)\b)\w+)*)";
 
@@ -64,7 +67,7 @@ internal static partial class ExpressionAdvice
             @"(?<![\w.])(?!(?<=\[[\d:\s-]*)[\d:\s-]*\])(?<number>\d+(?:\.\d+)?)(?: ?%(?!\s*[\w`]))?",
             number => $"`{number.Groups["number"]}`", "Put numbers in backticks."),
         new(@"(?<![\w""])(?>\w*[^\x00-\x7f]\w*)", QuoteName, NameAdvice),
-        new("""['"`](?!(?<=')(?>\\.|[^'\\])*'|(?<=")[^"]*"|(?<=`)[^`]*`)""", null,
+        new("""'(?!(?>(?:\\.|[^'\\])*)')|"(?![^"]*")|`(?![^`]*`)""", null,
             @"A closing quote is missing. Inside text, write an apostrophe as \'."),
     ];
 

@@ -183,6 +183,10 @@ public class ExpressionAdviceTests
     }
 
     [Fact]
+    public void The_longest_unclosed_text_gets_advice() => Assert.Contains(
+        "closing quote", ExpressionAdvice.For("'" + string.Concat(Enumerable.Repeat(@"\'", 2_000)) + "\\", isFilter: true), StringComparison.Ordinal);
+
+    [Fact]
     public void Advice_names_only_the_mistake_that_was_made() => Assert.DoesNotContain(
         "backticks", ExpressionAdvice.For("lesson.id = '1' && score > `0.5`", isFilter: true), StringComparison.Ordinal);
 

@@ -9,6 +9,7 @@ using Webhook.Cluster.Ingestion;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Retention;
 using Webhook.Cluster.Telemetry;
 using Webhook.Delivery;
@@ -48,6 +49,8 @@ internal static class ActorSetup
                     ExitAnnouncement.AwaitDuringShutdown(system);
                     var state = services.GetRequiredService<NodeState>();
                     system.ActorOf(Props.Create(() => new NodeReporter(state.Report)), NodeReporter.Name);
+                    var rejections = services.GetRequiredService<RejectionWriter>();
+                    system.ActorOf(Props.Create(() => new RejectionFlushActor(rejections)), RejectionFlush.ActorName);
                     var persistence = Akka.Persistence.Persistence.Instance.Apply(system);
                     _ = ExitRules.RequireAsync(
                         system, region, gateway, persistence.JournalFor(null), persistence.SnapshotStoreFor(null));

@@ -4,6 +4,7 @@ using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Ingestion;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -28,6 +29,7 @@ public static class SerializationSetup
                     typeof(ISubscriptionReply),
                     typeof(IPeerGatewayMessage),
                     typeof(INodeReportMessage),
+                    typeof(IRejectionFlushMessage),
                     typeof(HandOff),
                     typeof(StopPassivated),
                 ],
@@ -55,5 +57,6 @@ public static class ClusterRecords
 {
     public static readonly RecordTable Table = new([
         .. SubscriptionMessages.Formats, .. PeerGatewayMessages.Formats, .. NodeReportMessages.Formats,
+        .. RejectionFlush.Formats,
     ]);
 }

@@ -28,9 +28,9 @@ internal sealed class ClusterOperations(
         var operation = isDryRun ? Operation.EraseLearner.AsDryRun() : Operation.EraseLearner;
         // A cancelled request would leave the audit log unsure of the result, so a real erasure has only its time limit.
         var stop = isDryRun ? cancellation : CancellationToken.None;
-        return runner.RunAsync<Erasure>(
+        return runner.RunAsync(
             caller, operation, OperationTarget.None,
-            async () => await erasure.RunAsync(learner, after, isDryRun, erased => AuditAsync(caller, erased), stop),
+            () => erasure.RunAsync(learner, after, isDryRun, erased => AuditAsync(caller, erased), stop),
             done => operation with
             {
                 Detail = $"events: {done.Events.Count}, subscriptions: {done.Events.DistinctBy(e => e.Subscription).Count()}",

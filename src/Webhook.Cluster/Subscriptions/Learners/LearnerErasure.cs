@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.Serialization;
 using System.Text.Json.Serialization;
+using Akka.Actor;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Rejections;
@@ -18,7 +19,7 @@ namespace Webhook.Cluster.Subscriptions.Learners;
 /// next call resumes searching or waiting.
 /// </remarks>
 internal sealed class LearnerErasure(
-    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, RejectionWriter writer,
+    JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
     SubscriptionClient client, TimeSpan? timeLimit = null)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
@@ -38,10 +39,17 @@ internal sealed class LearnerErasure(
     /// <param name="audit">Receives each subscription's erased queued and parked events, even if the call then fails.</param>
     /// <param name="cancellation">Stops the call.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<Erasure> RunAsync(
+    public async Task<Result<Erasure>> RunAsync(
         LearnerKey learner, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit, CancellationToken cancellation)
     {
         var startedAt = Stopwatch.GetTimestamp();
+        if (after is null && await RejectionFlush.RunAsync(system, cancellation) is [var node, ..])
+        {
+            return new CommandRejected(
+                CommandError.Unavailable, null,
+                $"Nothing was erased, because {node.Host}:{node.Port} did not store its latest rejections. Retry shortly.");
+        }
+
         var events = after is null ? await EraseRejectionsAsync(learner, isDryRun, cancellation) : [];
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var position = after ?? new ScanPosition("", 0);
@@ -90,7 +98,6 @@ internal sealed class LearnerErasure(
 
     private async Task<List<ErasedEvent>> EraseRejectionsAsync(LearnerKey learner, bool isDryRun, CancellationToken cancellation)
     {
-        await writer.FlushAsync(cancellation);
         var found = await rejections.FindAsync(learner, cancellation);
         if (!isDryRun)
         {

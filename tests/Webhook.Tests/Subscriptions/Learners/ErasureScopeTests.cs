@@ -140,7 +140,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         ScanPosition? after = null;
         do
         {
-            var page = await erasure.RunAsync(new LearnerKey(null, learner), after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None);
+            var page = (await erasure.RunAsync(new LearnerKey(null, learner), after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None)).Value!;
             erased.AddRange(page.Events);
             after = page.Next is null ? null : ScanPosition.Parse(page.Next);
         }

@@ -169,7 +169,9 @@ internal sealed class LearnerErasure(
         if (!found.IsCut)
         {
             // An event may have been delivered or dropped after its records were read.
+            var readBeforeAsking = found.LastRead;
             await SearchJournalAsync(found, startedAt, cancellation);
+            found.CheckedUntil = found.IsCut ? 0 : readBeforeAsking;
         }
 
         held.ForEach(found.Trails.AddHeld);
@@ -310,9 +312,7 @@ internal sealed class LearnerErasure(
         /// <summary>What to report.</summary>
         public IEnumerable<ErasedEvent> Events =>
             Trails.Matches
-                .Select(match => new ErasedEvent(
-                    subscriptionId, match.Trail.EventId, match.Held?.State ?? match.Trail.Outcome ?? EventFilter.Delivered,
-                    match.At)
+                .Select(match => new ErasedEvent(subscriptionId, match.Trail.EventId, match.GetState(CheckedUntil), match.At)
                 {
                     Probable = match.IsProbable,
                 })
@@ -323,6 +323,9 @@ internal sealed class LearnerErasure(
         public List<long> HeldNumbers => [.. Trails.Matches.Select(match => match.Held?.Number).OfType<long>()];
 
         public long LastRead { get; set; } = after;
+
+        /// <summary>See <see cref="LearnerMatch.GetState"/>.</summary>
+        public long CheckedUntil { get; set; }
 
         /// <summary>Whether time ran out after the record <see cref="LastRead"/>.</summary>
         public bool IsCut { get; set; }
@@ -349,9 +352,7 @@ public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<st
 /// <summary>An erased event.</summary>
 /// <param name="Subscription">The subscription id.</param>
 /// <param name="EventId">The event id.</param>
-/// <param name="State">
-/// The state before erasure: <c>undelivered</c>, <c>parked</c>, <c>delivered</c>, <c>dropped</c> or <c>rejected</c>.
-/// </param>
+/// <param name="State">The state before erasure, as a search for the learner reports it.</param>
 /// <param name="At">When the event was accepted or rejected (UTC). For a dropped event, the time of its drop or attempt.</param>
 public sealed record ErasedEvent(string Subscription, string EventId, string State, DateTimeOffset At)
 {

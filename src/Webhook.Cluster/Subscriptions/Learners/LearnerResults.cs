@@ -22,20 +22,18 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
             var attempt = trail.Attempts is [.., var latest] ? latest : null;
             var path = $"{SubscriptionPath}?event={Uri.EscapeDataString(trail.EventId)}"
                 + (trail.Number > 0 ? $"&number={trail.Number}" : "");
-            var (state, reason, page) = (match.Held, trail.Outcome) switch
+            var pastPath = trail.PayloadRecord >= start ? path : SubscriptionPath;
+            var hasPayload = trail.PayloadRecord > 0;
+            var status = attempt is { Problem: null } ? attempt.Status : null;
+            var state = match.GetState(checkedUntil);
+            var (reason, page) = state switch
             {
-                ({ } held, _) when subscription is not null => (held.State, EventReasons.Held(held, attempt, subscription), path),
-                (_, EventStates.Dropped) => (EventStates.Dropped, EventReasons.Dropped, AuditPath),
-                (_, EventFilter.Delivered) => (
-                    EventFilter.Delivered,
-                    EventReasons.Delivered(attempt is { Problem: null } ? attempt.Status : null, trail.PayloadRecord > 0),
-                    trail.PayloadRecord >= start ? path : SubscriptionPath),
-                (_, EventFilter.Filtered) => (
-                    EventFilter.Filtered, EventReasons.Filtered(hasPayload: trail.PayloadRecord > 0),
-                    trail.PayloadRecord >= start ? path : SubscriptionPath),
-                _ when checkedUntil > 0 && trail.PayloadRecord <= checkedUntil =>
-                    (EventStates.Removed, EventReasons.Removed, AuditPath),
-                _ => (EventStates.Unknown, EventReasons.Unknown, path),
+                _ when match.Held is { } held && subscription != null => (EventReasons.Held(held, attempt, subscription), path),
+                EventStates.Dropped => (EventReasons.Dropped, AuditPath),
+                EventFilter.Delivered => (EventReasons.Delivered(status, hasPayload), pastPath),
+                EventFilter.Filtered => (EventReasons.Filtered(hasPayload), pastPath),
+                EventStates.Removed => (EventReasons.Removed, AuditPath),
+                _ => (EventReasons.Unknown, path),
             };
             return new LearnerEvent(subscriptionId, trail.EventId, state, reason, match.At, page)
             {

@@ -151,6 +151,14 @@ internal sealed class LearnerMatch(EventTrail trail)
 
     public DateTimeOffset At => Held?.AcceptedAt ?? trail.At;
 
+    /// <summary>The state that both a search and an erasure report.</summary>
+    /// <param name="checkedUntil">Events up to this record were checked against held events and all later records.</param>
+    public string GetState(long checkedUntil)
+    {
+        var isChecked = checkedUntil > 0 && trail.PayloadRecord <= checkedUntil;
+        return Held?.State ?? trail.Outcome ?? (isChecked ? EventStates.Removed : EventStates.Unknown);
+    }
+
     /// <summary>Adds an entry that matches the learner.</summary>
     public void Add(HistoryEntry entry)
     {

@@ -154,6 +154,21 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
     }
 
     [Fact]
+    public async Task An_erasure_lists_an_expired_undelivered_event_in_the_same_state_as_a_search()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Enabled=false");
+        await node.CreateAsync("acme", "https://example.com/hook");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/events", Payload("fay"), "event-1");
+        await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/acme");
+        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+
+        var found = Assert.Single(Events(await node.OkAsync(HttpMethod.Post, "/v1/learners/search", """{"id":"fay"}""")));
+        var erased = Assert.Single(Events(await node.OkAsync(HttpMethod.Post, "/v1/erasures", """{"id":"fay"}""")));
+
+        Assert.Equal(("removed", "removed"), (found.GetProperty("state").GetString(), erased.GetProperty("state").GetString()));
+    }
+
+    [Fact]
     public async Task A_corrupt_record_is_reported_and_all_other_records_are_erased()
     {
         await QueueAsync("corrupt-1", "dropped", "dropped");

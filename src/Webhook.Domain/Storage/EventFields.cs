@@ -16,7 +16,7 @@ public sealed record LessonSummary(string Id, string Title)
     public LessonSummary ForList() => new(Truncation.Shorten(Id, MaxDisplayLength), Truncation.Shorten(Title, MaxDisplayLength));
 }
 
-/// <summary>The fields of a payload that event lists show and search.</summary>
+/// <summary>The fields of a payload that event lists show and search, and that identify its learner.</summary>
 internal sealed record EventFields(Learner? Learner, string UserId, string ExtUid, LessonSummary? Lesson)
 {
     public static readonly EventFields None = new(null, "", "", null);

@@ -23,6 +23,7 @@ public sealed record Learner(string Name, string Email)
     internal int MaxBytes => 40 + (CharacterBytes * (Name.Length + Email.Length));
 
     /// <summary>Hashes a payload's <c>user.id</c>. Returns null if the field is missing.</summary>
+    /// <remarks>Runs while events are delivered, so it avoids the allocations of <see cref="EventFields"/>.</remarks>
     public static ulong? HashId(ReadOnlyMemory<byte> payload)
     {
         try
@@ -34,43 +35,6 @@ public sealed record Learner(string Name, string Email)
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            return null;
-        }
-    }
-
-    /// <summary>
-    /// Reads the learner's fields from a payload. Missing fields are empty; null means that there is no learner.
-    /// </summary>
-    internal static (string Name, string Email, string Id)? ReadFields(ReadOnlyMemory<byte> payload)
-    {
-        try
-        {
-            var reader = new Utf8JsonReader(payload.Span);
-            if (!reader.Read() || !Find(ref reader, "user"u8) || reader.TokenType != JsonTokenType.StartObject)
-            {
-                return null;
-            }
-
-            var (name, email, id) = ("", "", "");
-            while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-            {
-                var (isName, isEmail, isId) =
-                    (reader.ValueTextEquals("name"u8), reader.ValueTextEquals("email"u8), reader.ValueTextEquals("id"u8));
-                reader.Read();
-                if (reader.TokenType == JsonTokenType.String && (isName || isEmail || isId))
-                {
-                    var text = reader.GetString()!;
-                    (name, email, id) = (isName ? text : name, isEmail ? text : email, isId ? text : id);
-                }
-
-                reader.Skip();
-            }
-
-            return (name, email, id);
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            // A malformed payload must not break the event list.
             return null;
         }
     }

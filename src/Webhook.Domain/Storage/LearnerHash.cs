@@ -19,7 +19,9 @@ public readonly record struct LearnerHash(uint Email, uint Id)
 
     /// <summary>Hashes the learner in a payload. Returns the default value if there is no learner.</summary>
     public static LearnerHash FromPayload(ReadOnlyMemory<byte> payload) =>
-        Learner.ReadFields(payload) is var (_, email, id) ? From(new LearnerKey(email, id)) : default;
+        EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id }
+            ? From(new LearnerKey(learner.Email, id))
+            : default;
 
     /// <summary>Whether the email hashes or the id hashes match.</summary>
     public bool Matches(LearnerHash other) => (Email != 0 && Email == other.Email) || (Id != 0 && Id == other.Id);

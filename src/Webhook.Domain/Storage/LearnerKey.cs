@@ -18,8 +18,8 @@ public sealed record LearnerKey(string? Email, string? Id)
 
     /// <summary>Whether a payload is about this learner.</summary>
     public bool IsIn(ReadOnlyMemory<byte> payload) =>
-        Learner.ReadFields(payload) is var (_, email, id)
-        && (IsSame(email, Email, StringComparison.OrdinalIgnoreCase) || IsSame(id, Id, StringComparison.Ordinal));
+        EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id }
+        && (IsSame(learner.Email, Email, StringComparison.OrdinalIgnoreCase) || IsSame(id, Id, StringComparison.Ordinal));
 
     /// <summary>
     /// Whether a text, such as a response body, contains the learner's complete email address and not just a longer address that

@@ -3,7 +3,7 @@ using Webhook.Messages;
 namespace Webhook.Domain;
 
 /// <summary>Identifies a learner by email address or id.</summary>
-/// <param name="Email">The email address, compared case-insensitively.</param>
+/// <param name="Email">The email address, compared in any case and spelling.</param>
 /// <param name="Id">The id, compared case-sensitively.</param>
 public sealed record LearnerKey(string? Email, string? Id)
 {
@@ -16,10 +16,13 @@ public sealed record LearnerKey(string? Email, string? Id)
     /// <inheritdoc cref="PastedText.FindAddresses"/>
     public static IReadOnlyList<string> FindAddresses(string text) => PastedText.FindAddresses(text);
 
+    /// <summary>This learner with each spelling of the address, since a stored hash matches only the sender's spelling.</summary>
+    public IEnumerable<LearnerKey> ListSpellings() =>
+        Email is null ? [this] : AddressSpelling.ListAll(Email).Select(email => this with { Email = email });
+
     /// <summary>Whether a payload is about this learner.</summary>
     public bool IsIn(ReadOnlyMemory<byte> payload) =>
-        EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id }
-        && (IsSame(learner.Email, Email, StringComparison.OrdinalIgnoreCase) || IsSame(id, Id, StringComparison.Ordinal));
+        EventFields.FromPayload(payload) is { Learner: { } learner, UserId: var id } && Matches(new(learner.Email, id));
 
     /// <summary>
     /// Whether a text, such as a response body, contains the learner's complete email address and not just a longer address that
@@ -32,9 +35,11 @@ public sealed record LearnerKey(string? Email, string? Id)
             return false;
         }
 
-        for (var at = 0; (at = text.IndexOf(Email, at, StringComparison.OrdinalIgnoreCase)) >= 0; at++)
+        var email = AddressSpelling.Normalize(Email);
+        text = AddressSpelling.Normalize(text);
+        for (var at = 0; (at = text.IndexOf(email, at, StringComparison.OrdinalIgnoreCase)) >= 0; at++)
         {
-            var end = at + Email.Length;
+            var end = at + email.Length;
             if ((at == 0 || !IsInAddress(text[at - 1]))
                 && (
                     end == text.Length
@@ -53,7 +58,7 @@ public sealed record LearnerKey(string? Email, string? Id)
     /// <summary>Keeps personal data out of logs.</summary>
     public override string ToString() => nameof(LearnerKey);
 
-    /// <summary>Trims the stored value, because payloads keep any stray whitespace that the sender included.</summary>
-    private static bool IsSame(string found, string? wanted, StringComparison comparison) =>
-        !string.IsNullOrEmpty(wanted) && InvisibleCharacters.Trim(found).Equals(wanted, comparison);
+    private bool Matches(LearnerKey stored) =>
+        (!string.IsNullOrEmpty(Email) && AddressSpelling.AreSame(Email, stored.Email!))
+        || (!string.IsNullOrEmpty(Id) && Id == stored.Id);
 }

@@ -1,4 +1,5 @@
 using System.Text;
+using Webhook.Messages;
 
 namespace Webhook.Domain;
 
@@ -17,7 +18,7 @@ internal static class SearchText
     /// </summary>
     public static IEnumerable<string> Split(string text)
     {
-        var plain = Accents.Remove(text).Replace("mailto:", " ", StringComparison.OrdinalIgnoreCase);
+        var plain = Accents.Remove(PastedText.ExpandLinks(text));
         var spaced = string.Concat(
             plain.Select(c => IsSeparator(c) && c != '#' && !Joiners.Contains(c, StringComparison.Ordinal) ? ' ' : c));
         foreach (var token in spaced.Split(' ', StringSplitOptions.RemoveEmptyEntries))

@@ -29,7 +29,7 @@ public sealed class LearnerFilter
     /// <summary>Whether the payload's <c>user</c> is this learner. The payload may be invalid or truncated.</summary>
     public bool Matches(ReadOnlyMemory<byte> payload) =>
         RejectedLearner.Read(payload) is { } found
-        && (_email?.Equals(Trim(found.Email), StringComparison.OrdinalIgnoreCase) == true
+        && ((_email is not null && AddressSpelling.AreSame(_email, Trim(found.Email) ?? ""))
             || _id?.Equals(Trim(found.Id), StringComparison.Ordinal) == true);
 
     private static string? Trim(string? text) => PastedText.Trim(text ?? "") is { Length: > 0 } trimmed ? trimmed : null;

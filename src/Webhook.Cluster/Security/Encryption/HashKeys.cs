@@ -77,7 +77,7 @@ public sealed class HashKeys(Database database, SecretVault vault)
     }
 }
 
-/// <summary>Hashes so that two values match exactly if <see cref="LearnerKey"/> considers them the same.</summary>
+/// <summary>Ignores the case of an address. For its spellings, see <see cref="LearnerKey.ListSpellings"/>.</summary>
 internal sealed record HashKey(string Id, byte[] Bytes)
 {
     public const int IdLength = 16;

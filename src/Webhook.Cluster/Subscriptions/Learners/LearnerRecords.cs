@@ -22,7 +22,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
     private static readonly string[] WithText = [.. JournalRecords.WithPersonalData.Except(Summaries)];
     private static readonly byte[] LateCopy = Encoding.ASCII.GetBytes(RecordFilter.LatePayload);
 
-    private readonly LearnerHash _hash = LearnerHash.From(learner);
+    private readonly LearnerHash[] _hashes = [.. learner.ListSpellings().Select(LearnerHash.From)];
 
     /// <summary>Selects the records whose payloads can outlive the summary of their event.</summary>
     public static Expression<Func<JournalRecord, bool>> PayloadCopies =>
@@ -43,18 +43,22 @@ internal sealed class LearnerRecords(LearnerKey learner)
     public Expression<Func<JournalRecord, bool>> Candidates(bool afterHashMatch)
     {
         var (text, otherText, hasTwoTexts, matchesAll) = GetTexts();
-        var hash = ToBytes(_hash.Email != 0 ? _hash.Email : _hash.Id);
-        var (otherHash, hasTwoHashes) = (ToBytes(_hash.Id), _hash is { Email: not 0, Id: not 0 });
-        return r => r.Manifest == JournalRecords.EventDropped
+        Expression<Func<JournalRecord, bool>> others = r => r.Manifest == JournalRecords.EventDropped
             || (afterHashMatch && (Replays.Contains(r.Manifest) || Summaries.Contains(r.Manifest)))
-            || (Summaries.Contains(r.Manifest)
-                && (JournalReader.PositionOf(r.Message, hash) > 0
-                    || (hasTwoHashes && JournalReader.PositionOf(r.Message, otherHash) > 0)))
             || (WithText.Contains(r.Manifest)
                 && (matchesAll
                     || PositionInLowerCase(r.Message, text) > 0
                     || (hasTwoTexts && PositionInLowerCase(r.Message, otherText) > 0)))
             || (EventHistory.Outcomes.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, LateCopy) > 0);
+        var condition = others.Body;
+        foreach (var hash in _hashes.SelectMany(h => new[] { h.Email, h.Id }).Where(h => h != 0).Distinct().Select(ToBytes))
+        {
+            Expression<Func<JournalRecord, bool>> hasHash =
+                r => Summaries.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, hash) > 0;
+            condition = Expression.OrElse(condition, Expression.Invoke(hasHash, others.Parameters));
+        }
+
+        return others.Update(condition, others.Parameters);
     }
 
     /// <summary>Selects the snapshots that may have one of the learner's payloads.</summary>
@@ -68,7 +72,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
 
     /// <summary>Summaries and drops have no payload. They match by a 32-bit hash, which another learner can share.</summary>
     public bool Matches(HistoryEntry entry) =>
-        entry.Payload.IsEmpty ? entry.Event.Learner.Matches(_hash) : learner.IsIn(entry.Payload);
+        entry.Payload.IsEmpty ? _hashes.Any(entry.Event.Learner.Matches) : learner.IsIn(entry.Payload);
 
     public bool IsMentionedIn(AttemptRecord attempt) =>
         learner.IsMentioned(attempt.Excerpt) || learner.IsMentioned(attempt.Error);

@@ -194,7 +194,8 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
 
     private static Expression<Func<RejectionRecord, bool>> IsOneOf(IReadOnlyCollection<LearnerKey> learners, List<HashKey> keys)
     {
-        var emails = keys.SelectMany(key => learners.Select(key.HashEmail)).OfType<string>().ToList();
+        var spellings = learners.SelectMany(learner => learner.ListSpellings()).ToList();
+        var emails = keys.SelectMany(key => spellings.Select(key.HashEmail)).OfType<string>().ToList();
         var ids = keys.SelectMany(key => learners.Select(key.HashId)).OfType<string>().ToList();
         return r => emails.Contains(r.EmailHash!) || ids.Contains(r.IdHash!);
     }

@@ -3,6 +3,7 @@ using System.Text;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Subscriptions.Retention;
 
@@ -25,8 +26,9 @@ internal sealed class RecordFilter(SearchValues<string> texts)
 
     /// <summary>Returns one or two lower-case ASCII texts. Each of the learner's payloads contains one, in any case.</summary>
     public static IEnumerable<string> TextsOf(LearnerKey learner) =>
-        new[] { learner.Email, learner.Id }.OfType<string>().Select(text => LongestUnescapedPart(text).ToLowerInvariant())
-            .Distinct(StringComparer.Ordinal);
+        // The unescaped parts of the normal spelling occur in every other spelling.
+        new[] { learner.Email is null ? null : AddressSpelling.Normalize(learner.Email), learner.Id }.OfType<string>()
+            .Select(text => LongestUnescapedPart(text).ToLowerInvariant()).Distinct(StringComparer.Ordinal);
 
     /// <summary>Whether the record needs a closer look. Summaries and drops always do, because they hold hashes.</summary>
     public bool MayMatch(JournalRow row)

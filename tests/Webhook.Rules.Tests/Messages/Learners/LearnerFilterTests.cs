@@ -12,6 +12,17 @@ public sealed class LearnerFilterTests
     [InlineData("mailto:ann@example.com", "ann@example.com", true)]
     [InlineData("ann@example.com;", "ann@example.com", true)]
     [InlineData("ÄNN@example.com", "änn@example.com", true)]
+    [InlineData("‘O’Brien@example.com’", "o'brien@example.com", true)]
+    [InlineData("o'brien@example.com", "o’brien@example.com", true)]
+    [InlineData("MAILTO:ann%2Blms%40example.com?subject=Hi&cc=bob@example.com", "ann+lms@example.com", true)]
+    [InlineData("ann+lms@example.com <mailto:ann%2blms@example.com>", "ann+lms@example.com", true)]
+    [InlineData("ann%2Blms@example.com", "ann+lms@example.com", true)]
+    [InlineData("A\u0308NN@example.com", "änn@example.com", true)]
+    [InlineData("nguyễn@example.com", "nguye\u0302\u0303n@example.com", true)]
+    [InlineData("сергеи\u0306@example.com", "СЕРГЕЙ@example.com", true)]
+    [InlineData("a\u0308nn@example.com", "ann@example.com", false)]
+    [InlineData("o’brien@example.com", "obrien@example.com", false)]
+    [InlineData("mailto:ann%2Blms@example.com", "ann@example.com", false)]
     [InlineData("ann@example.com", "änn@example.com", false)]
     [InlineData("ann@example.com", "joann@example.com", false)]
     [InlineData("ann@example.com", "", false)]
@@ -20,6 +31,8 @@ public sealed class LearnerFilterTests
         var payload = PayloadOf(new User("1", "ann@example.com", stored));
         var search = new LearnerKey(Assert.Single(LearnerKey.FindAddresses(pasted)), null);
         Assert.Equal((isMatch, isMatch), (search.IsIn(payload), new LearnerFilter(pasted, null).Matches(payload)));
+        Assert.Equal(isMatch, search.ListSpellings().Select(LearnerHash.From).Any(LearnerHash.FromPayload(payload).Matches));
+        Assert.Equal(isMatch, search.IsMentioned($"Unknown user {stored}."));
     }
 
     [Theory]

@@ -12,6 +12,10 @@ internal static class ReplayRules
     /// </summary>
     public const string Cause = "replay";
 
+    /// <summary>A subscription holds only one event with each id.</summary>
+    public static readonly CommandRejected IdInUse = new(
+        CommandError.Conflict, "events", "Another event with the same id is queued or parked. Retry once it is delivered.");
+
     public static Decision Parked(SubscriptionState state, ReplayParkedEvents command, DateTimeOffset now)
     {
         if ((ActionRules.IfMissing(state) ?? ActionRules.IfCancelled(state)) is { } rejected)
@@ -48,6 +52,11 @@ internal static class ReplayRules
             return Decision.Rejected(
                 CommandError.Conflict, null,
                 "A learner's data was erased or the subscription was recreated during the replay. Retry the request.");
+        }
+
+        if (command.Number > 0 && state.Held.Find(command.EventId) is { Number: > 0 } other && other.Number != command.Number)
+        {
+            return new Decision(ResumeIfNeeded(state, now), new CommandReply.Direct(IdInUse));
         }
 
         if (state.Held.IsParked(command.EventId))

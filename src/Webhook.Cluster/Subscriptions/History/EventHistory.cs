@@ -68,7 +68,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     public async IAsyncEnumerable<EventAccepted> ReplayableAsync(
         string subscriptionId, GenerationStart start, ReplayRange range, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        IReadOnlyDictionary<string, long>? replayed = null;
+        ReplayRecords? replayed = null;
         await foreach (var (record, e) in OutcomesAsync(
             subscriptionId, start.Sequence, range.Since, range.Until, (_, a) => !range.OnlyFiltered && range.Includes(a.EndedAt),
             filtered => range.Includes(filtered.At), cancellation))
@@ -76,7 +76,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             if (e.IsFiltered)
             {
                 replayed ??= await _replays.SinceAsync(subscriptionId, record, start, cancellation);
-                if (replayed.GetValueOrDefault(e.EventId) > record)
+                if (replayed.Find(e.EventId, e.Number) > record)
                 {
                     continue;
                 }
@@ -87,12 +87,12 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>
-    /// Returns the ids of the delivered and filtered events in a time range that retention has summarized.
+    /// Returns the delivered and filtered events in a time range that retention has summarized.
     /// Erased events are omitted.
     /// <paramref name="start"/> is the generation's first record. Only records older than <paramref name="writtenBefore"/>
     /// can have been summarized.
     /// </summary>
-    public async IAsyncEnumerable<string> SummarizedBetweenAsync(
+    public async IAsyncEnumerable<EventSummary> SummarizedBetweenAsync(
         string subscriptionId, long start, ReplayRange range, DateTimeOffset writtenBefore,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
@@ -112,7 +112,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                         ? range.Includes(e.AcceptedAt)
                         : !range.OnlyFiltered && range.Includes(e.DeliveredAt)))
                 {
-                    yield return e.EventId;
+                    yield return e;
                 }
             }
         }
@@ -268,7 +268,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             if (matches.Count > 0)
             {
                 var replayed = await _replays.SinceAsync(subscriptionId, page[^1].SequenceNumber, start, cancellation);
-                foreach (var record in matches.Where(e => replayed.GetValueOrDefault(e.EventId) < e.Place).GroupBy(e => e.Place))
+                foreach (var record in matches.Where(e => replayed.Find(e.EventId, e.Number) < e.Place).GroupBy(e => e.Place))
                 {
                     events.AddRange(record);
                     if (events.Count >= limit)

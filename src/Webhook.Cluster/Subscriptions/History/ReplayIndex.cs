@@ -25,11 +25,8 @@ internal sealed class ReplayIndex(JournalReader journal)
     /// <summary>One cached range of records per subscription, least recently used first.</summary>
     private readonly List<CachedRange> _cache = [];
 
-    /// <summary>
-    /// Maps each replayed event id to its latest replay record. Covers at least all records starting at
-    /// <paramref name="from"/>.
-    /// </summary>
-    public async Task<IReadOnlyDictionary<string, long>> SinceAsync(
+    /// <summary>Returns the replays in at least all records starting at <paramref name="from"/>.</summary>
+    public async Task<ReplayRecords> SinceAsync(
         string subscriptionId, long from, GenerationStart generation, CancellationToken cancellation)
     {
         var (_, latest) = await journal.GetBoundsAsync(subscriptionId, from, cancellation);
@@ -90,8 +87,7 @@ internal sealed class ReplayIndex(JournalReader journal)
         {
             if (ReadParts(row) is [DeliveredEventReplayed replayed])
             {
-                range.Replayed.AddOrUpdate(replayed.EventId, row.SequenceNumber, (_, known) =>
-                    Math.Max(known, row.SequenceNumber));
+                range.Replayed.Add(replayed.EventId, replayed.Number, row.SequenceNumber);
             }
         }
     }
@@ -103,10 +99,29 @@ internal sealed class ReplayIndex(JournalReader journal)
 
         public long CreatedAt { get; } = Stopwatch.GetTimestamp();
 
-        public ConcurrentDictionary<string, long> Replayed { get; } = new(StringComparer.Ordinal);
+        public ReplayRecords Replayed { get; } = new();
 
         public long First { get; set; }
 
         public long Last { get; set; }
     }
+}
+
+/// <summary>The record of each event's latest replay. Thread-safe.</summary>
+/// <remarks>Events of 0.4.0 or older have the sequence number 0, and are known only by their id.</remarks>
+internal sealed class ReplayRecords
+{
+    private const long AnyNumber = -1;
+
+    private readonly ConcurrentDictionary<(string EventId, long Number), long> _records = new();
+
+    public void Add(string eventId, long number, long record)
+    {
+        _records.AddOrUpdate((eventId, number), record, (_, known) => Math.Max(known, record));
+        _records.AddOrUpdate((eventId, AnyNumber), record, (_, known) => Math.Max(known, record));
+    }
+
+    /// <summary>Returns 0 if the event was not replayed.</summary>
+    public long Find(string eventId, long number) => Math.Max(
+        _records.GetValueOrDefault((eventId, number == 0 ? AnyNumber : number)), _records.GetValueOrDefault((eventId, 0)));
 }

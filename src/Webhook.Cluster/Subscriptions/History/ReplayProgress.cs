@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Subscriptions.History;
 /// <summary>What a time range replay has queued and left out so far.</summary>
 internal sealed class ReplayProgress
 {
-    private readonly ConcurrentDictionary<string, bool> _expired = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<(string EventId, long Number), bool> _expired = new();
 
     public int Queued { get; set; }
 
@@ -38,15 +38,15 @@ internal sealed class ReplayProgress
         };
     }
 
-    public void AddExpired(string eventId)
+    public void AddExpired(string eventId, long number)
     {
         if (_expired.Count < Replayer.MaxCount)
         {
-            _expired[eventId] = true;
+            _expired[(eventId, number)] = true;
         }
     }
 
-    public void RemoveExpired(string eventId) => _expired.TryRemove(eventId, out _);
+    public void RemoveExpired(string eventId, long number) => _expired.TryRemove((eventId, number), out _);
 
     /// <param name="more">Explains why the count is not final; null if it is.</param>
     public Replayed ToReply(string? more = null)

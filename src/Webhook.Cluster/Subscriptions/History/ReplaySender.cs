@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Webhook.Cluster.Clustering;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -20,6 +21,14 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
     /// <summary>Retries per event, one second apart, while the subscription is moving or the database is unavailable.</summary>
     private const int MaxRetries = 60;
 
+    /// <summary>How many skipped events an error names.</summary>
+    private const int MaxNamed = 20;
+
+    /// <summary>How long a caller waits in total for events with the same id to be delivered.</summary>
+    private static readonly TimeSpan MaxIdWait = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan IdPollInterval = TimeSpan.FromMilliseconds(250);
+
     /// <summary>Requeues delivered events in order.</summary>
     /// <param name="id">The subscription id.</param>
     /// <param name="events">The events to replay.</param>
@@ -27,10 +36,10 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
     /// <param name="isBackground">
     /// Whether to wait out shard moves, database outages and a large backlog, since no caller is waiting.
     /// </param>
-    /// <param name="queued">Called with the id of each queued event.</param>
-    /// <returns>The rejection that stopped the replay, or null if all events were queued.</returns>
+    /// <param name="queued">Called for each queued event.</param>
+    /// <returns>The rejection that stopped the replay or that names skipped events; null if all were queued.</returns>
     public async Task<CommandRejected?> QueueAsync(
-        string id, IAsyncEnumerable<EventAccepted> events, long? readAt, bool isBackground, Action<string> queued)
+        string id, IAsyncEnumerable<EventAccepted> events, long? readAt, bool isBackground, Action<ReplayDeliveredEvent> queued)
     {
         var inFlight = new Queue<(ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply)>();
         TimeSpan? timeout = isBackground ? BackgroundTimeout : null;
@@ -38,9 +47,12 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
         var maxInFlight = Math.Clamp(policy.EventLimit / 8, 1, MaxInFlight);
         var checkInterval = Math.Clamp(policy.EventLimit / 8, 1, 500);
         var count = 0;
+        var skipped = new List<long>();
+        var idWait = new Stopwatch();
         await foreach (var delivered in events)
         {
-            if (isBackground && ++count % checkInterval == 0)
+            count++;
+            if (isBackground && count % checkInterval == 0)
             {
                 await WaitForCapacityAsync(id);
             }
@@ -66,7 +78,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
             }
         }
 
-        return null;
+        return skipped.Count == 0 ? null : DescribeSkipped(skipped, count);
 
         async Task<CommandRejected?> AwaitReplyAsync((ReplayDeliveredEvent Command, Task<Result<Replayed>> Reply) request)
         {
@@ -82,14 +94,52 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
                 reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
             }
 
+            while (reply.Rejection == ReplayRules.IdInUse
+                && (isBackground || idWait.Elapsed < MaxIdWait)
+                && await IsIdBeingFreedAsync(request.Command))
+            {
+                idWait.Start();
+                await Task.Delay(IdPollInterval, CancellationToken.None);
+                reply = await client.AskAsync(request.Command, CancellationToken.None, timeout);
+                idWait.Stop();
+            }
+
+            if (reply.Rejection == ReplayRules.IdInUse)
+            {
+                skipped.Add(request.Command.Number);
+                return null;
+            }
+
             if (reply.Rejection is { } rejected)
             {
                 return rejected;
             }
 
-            queued(request.Command.EventId);
+            queued(request.Command);
             return null;
         }
+    }
+
+    private static CommandRejected DescribeSkipped(List<long> skipped, int total) => ReplayRules.IdInUse with
+    {
+        Detail = $"Queued {total - skipped.Count} of {total} events. Each of the others has the same id as a queued or parked "
+            + "event, so replay it once that event is delivered: "
+            + string.Join(", ", skipped.Take(MaxNamed).Select(number => $"#{number}"))
+            + (skipped.Count > MaxNamed ? " and more." : "."),
+    };
+
+    /// <summary>Whether the other event with this id has left the subscription, or is on its way to the endpoint.</summary>
+    private async Task<bool> IsIdBeingFreedAsync(ReplayDeliveredEvent command)
+    {
+        // In this order, a delivery between the two queries cannot look like an event that is stuck.
+        var subscription = await client.AskAsync(new GetSubscription(command.SubscriptionId), CancellationToken.None);
+        var other = await client.AskAsync(new GetEvent(command.SubscriptionId, command.EventId), CancellationToken.None);
+        return !shutdown.Begun.IsCancellationRequested && other.Value switch
+        {
+            { Held: null } => true,
+            { Held: { State: EventFilter.Undelivered, NextDueAt: null } } => subscription.Value?.Phase == Phase.Delivering,
+            _ => false,
+        };
     }
 
     /// <summary>Waits while the queue is more than half full and still being delivered, to leave room for new events.</summary>

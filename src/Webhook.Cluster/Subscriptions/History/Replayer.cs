@@ -43,13 +43,14 @@ public sealed class Replayer(
             return start.Rejection;
         }
 
-        var (held, past) = (new List<string>(), new List<string>());
+        var held = new List<EventView>();
+        var past = new List<string>();
         foreach (var reference in references.Distinct(StringComparer.Ordinal))
         {
             switch (await EventResolver.FindHeldAsync(client, id, reference, cancellation))
             {
                 case { Value: { } view }:
-                    held.Add(view.EventId);
+                    held.Add(view);
                     break;
                 case { Rejection: { } rejection and not { Reason: CommandError.NotFound, Field: "event" } }:
                     return rejection;
@@ -67,20 +68,25 @@ public sealed class Replayer(
         }
 
         // Events that are already queued count as replayed.
-        var queued = held.ToHashSet(StringComparer.Ordinal);
-        if (await client.AskAsync(new ReplayParkedEvents(id, held), cancellation) is { IsRejected: true } reply)
+        var queued = held.Select(e => (e.EventId, e.Number)).ToHashSet();
+        var replayParked = new ReplayParkedEvents(id, held.ConvertAll(e => e.EventId));
+        if (await client.AskAsync(replayParked, cancellation) is { IsRejected: true } reply)
         {
             return reply;
         }
 
         var payloads = lookup.ReadPayloadsAsync(
-            [.. located.Values.OrderBy(e => e.Number).ThenBy(e => e.Record).DistinctBy(e => e.EventId)], cancellation);
-        if (await _sender.QueueAsync(id, payloads, start.Value.Latest, isBackground: false, e => queued.Add(e)) is { } rejected)
+            [.. located.Values.OrderBy(e => e.Number).ThenBy(e => e.Record).DistinctBy(e => (e.EventId, e.Number))],
+            cancellation);
+        var rejected = await _sender.QueueAsync(
+            id, payloads, start.Value.Latest, isBackground: false, e => queued.Add((e.EventId, e.Number)));
+        if (rejected is not null)
         {
             return rejected;
         }
 
-        var notFound = past.FindAll(reference => !located.TryGetValue(reference, out var e) || !queued.Contains(e.EventId));
+        var notFound = past.FindAll(reference =>
+            !located.TryGetValue(reference, out var e) || !queued.Contains((e.EventId, e.Number)));
         return new Replayed(queued.Count, notFound) { Detail = notFound.Count == 0 ? null : EventHistory.NotFoundDetail };
     }
 
@@ -181,10 +187,9 @@ public sealed class Replayer(
         string id, long start, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
     {
         var expiredBefore = clock.GetUtcNow() - policy.Retention;
-        await foreach (var eventId in
-            history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation).Take(MaxCount))
+        await foreach (var e in history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation).Take(MaxCount))
         {
-            progress.AddExpired(eventId);
+            progress.AddExpired(e.EventId, e.Number);
         }
 
         if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start, range.Since, cancellation))
@@ -218,15 +223,16 @@ public sealed class Replayer(
             return parked.Rejection;
         }
 
-        foreach (var eventId in parked.Value.Events.Where(e => selection.Range.Includes(e.AcceptedAt)).Select(e => e.EventId))
+        foreach (var held in parked.Value.Events.Where(e => selection.Range.Includes(e.AcceptedAt)))
         {
+            var eventId = held.EventId;
             var found = selection.Filter is null ? null : await client.AskAsync(new GetEvent(id, eventId), cancellation);
             if (found?.Rejection is { } rejection)
             {
                 return rejection;
             }
 
-            selection.Seen.Add(eventId);
+            selection.TryAdd(eventId, held.Number);
             if (found?.Value is { } e && selection.LeavesOut(eventId, e.Payload))
             {
                 progress.Filtered++;
@@ -267,12 +273,12 @@ public sealed class Replayer(
         {
             if (e.Payload.IsEmpty)
             {
-                progress.AddExpired(e.EventId);
+                progress.AddExpired(e.EventId, e.Number);
             }
-            else if (selection.Seen.Add(e.EventId))
+            else if (selection.TryAdd(e.EventId, e.Number))
             {
                 // An earlier replay has kept this event's payload, although its first delivery has expired.
-                progress.RemoveExpired(e.EventId);
+                progress.RemoveExpired(e.EventId, e.Number);
                 if (selection.LeavesOut(e.EventId, e.Payload))
                 {
                     progress.Filtered++;
@@ -318,11 +324,16 @@ public sealed class Replayer(
 
     private sealed record Selection(string Id, ReplayRange Range, string? Filter)
     {
+        private readonly HashSet<(string EventId, long Number)> _seen = [];
+
         /// <summary>The parked events to replay.</summary>
         public List<string> Parked { get; } = [];
 
-        /// <summary>The events that have been selected or left out.</summary>
-        public HashSet<string> Seen { get; } = new(StringComparer.Ordinal);
+        // compat: 0.4
+        /// <summary>
+        /// Returns false if the event has been selected or left out before. An old event gets its number when it is replayed.
+        /// </summary>
+        public bool TryAdd(string eventId, long number) => !_seen.Contains((eventId, 0)) && _seen.Add((eventId, number));
 
         public bool LeavesOut(string eventId, ReadOnlyMemory<byte> payload) =>
             Filter is not null && PayloadFilter.Evaluate(Filter, payload, eventId, Id).LeavesOut;

@@ -1,6 +1,11 @@
+using System.Net;
+using System.Text;
 using System.Text.Json;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
+using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Subscriptions.History;
 
@@ -93,6 +98,60 @@ public sealed class ReplayerTests
         await node.SendAsync("customer-1", "new");
         answers.Set();
         await node.AwaitAsync("customer-1", view => view.GetProperty("delivered").GetInt32() == (6 * limit) + 1, "all are delivered again, and the new one");
+    }
+
+    [Theory]
+    [InlineData("""{"since":"2000-01-01T00:00:00Z","only_filtered":true}""")]
+    [InlineData("""{"events":["#1","#2"]}""")]
+    public async Task Filtered_events_that_share_an_id_are_each_replayed(string request)
+    {
+        using var folder = new TempFolder();
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartWithReusedIdAsync(folder, endpoint);
+
+        var reply = await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/replay", request);
+
+        Assert.Equal(2, reply.GetProperty("queued").GetInt32());
+        await endpoint.CountAsync(2);
+        Assert.Equal(["1", "2"], endpoint.All.Select(post => post.Headers["webhook-sequence"]));
+    }
+
+    [Fact]
+    public async Task A_replay_names_the_event_whose_id_stays_in_use_and_a_later_replay_finds_it()
+    {
+        const string path = "/v1/subscriptions/customer-1";
+        const string request = """{"since":"2000-01-01T00:00:00Z","only_filtered":true}""";
+        using var folder = new TempFolder();
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartWithReusedIdAsync(folder, endpoint);
+        await node.OkAsync(HttpMethod.Post, $"{path}/pause");
+
+        var (status, problem) = await node.CallAsync(HttpMethod.Post, $"{path}/replay", request);
+
+        Assert.Equal(HttpStatusCode.Conflict, status);
+        Assert.Contains("#2", problem.GetProperty("detail").GetString(), StringComparison.Ordinal);
+        var filtered = (await node.GetAsync($"{path}/events?state=filtered")).GetProperty("events");
+        Assert.Equal(2, Assert.Single(filtered.EnumerateArray()).GetProperty("number").GetInt32());
+        await node.OkAsync(HttpMethod.Post, $"{path}/resume");
+        Assert.Equal(1, (await node.OkAsync(HttpMethod.Post, $"{path}/replay", request)).GetProperty("queued").GetInt32());
+        await endpoint.CountAsync(2);
+    }
+
+    /// <summary>Writes the journal directly, because an id can be reused only after a thousand other events and ten minutes.</summary>
+    private static async Task<ApiNode> StartWithReusedIdAsync(TempFolder folder, ScriptedEndpoint endpoint)
+    {
+        var database = folder.OpenDatabase();
+        await SchemaCreationService.CreateAsync(database, CancellationToken.None);
+        using var journal = new SimulatedJournal(database, "customer-1") { Now = DateTimeOffset.UtcNow.AddHours(-1) };
+        journal.Write(new SettingsChanged(new SubscriptionSettings(endpoint.Url, null, 1, null, null, null), journal.Now, true));
+        foreach (var number in new[] { 1, 2 })
+        {
+            journal.Now += TimeSpan.FromMinutes(20);
+            journal.Write(new EventAccepted("reused", journal.Now, Encoding.UTF8.GetBytes($$"""{"score":{{number}}}""")) { Number = number, IsFiltered = true });
+        }
+
+        await journal.FlushAsync();
+        return await ApiNode.StartAsync(folder);
     }
 
     private static Task<JsonElement> ReplayAsync(ApiNode node, DateTimeOffset since, bool isDryRun) =>

@@ -1,3 +1,4 @@
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
@@ -7,8 +8,13 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// Completes searches in one subscription with its rejected events. A generation, if given, hides the rejections of the others,
 /// which may have belonged to another customer.
 /// </summary>
-internal sealed class RejectionSearch(RejectionTable table, DeliveryPolicy policy, TimeProvider clock)
+internal sealed class RejectionSearch(RejectionTable table, EventSearch events, DeliveryPolicy policy, TimeProvider clock)
 {
+    /// <summary>Limits the further searches among accepted events. Only a text with many lessons' words needs more.</summary>
+    private const int MaxLearnerSearches = 4;
+
+    private const int LearnerPageSize = 100;
+
     /// <summary>Adds the matching rejections to the first page of a search.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<EventList> AddToAsync(
@@ -19,14 +25,10 @@ internal sealed class RejectionSearch(RejectionTable table, DeliveryPolicy polic
             return page;
         }
 
-        // Hashes match only whole addresses. A name or part of an address counts if the page shows whose it is.
-        var query = new SearchQuery(text);
-        var emails = page.Events.Select(e => e.Learner).OfType<Learner>()
-            .Where(learner => query.Matches("", 0, EventFields.None with { Learner = learner })).Select(learner => learner.Email)
-            .Union(LearnerKey.FindAddresses(text), StringComparer.OrdinalIgnoreCase);
-        LearnerKey[] learners = [new(null, text), .. emails.Select(email => new LearnerKey(email, null))];
-        var found = (await table.SearchAsync(id, generation, text, learners, cancellation)).Where(r => filter.Includes(r.At));
-        return found.ToList() is { Count: > 0 } rejected ? page with { Rejected = rejected } : page;
+        var found = await table.SearchAsync(id, generation, text, FindLearners(text, page), cancellation);
+        var all = found.Union(await FindByLearnerAndLessonAsync(id, generation, filter, cancellation));
+        var rejected = all.Where(r => filter.Includes(r.At)).OrderByDescending(r => r.At).ToList();
+        return rejected.Count > 0 ? page with { Rejected = rejected } : page;
     }
 
     /// <summary>If an event was not found because the cluster rejected it, returns an error that says so.</summary>
@@ -46,6 +48,46 @@ internal sealed class RejectionSearch(RejectionTable table, DeliveryPolicy polic
             { Reason: not CommandError.NotFound } => notFound with { Detail = $"{notFound.Detail} {fact}" },
             _ => notFound with { Detail = $"{fact} {OutlookFor(rejected)}", RejectedEvent = rejected },
         };
+    }
+
+    /// <summary>Hashes match only whole addresses. A name or part of an address counts if the page shows whose it is.</summary>
+    private static LearnerKey[] FindLearners(string text, EventList? page)
+    {
+        var query = new SearchQuery(text);
+        var emails = (page?.Events ?? []).Select(e => e.Learner).OfType<Learner>()
+            .Where(learner => query.Matches("", 0, EventFields.None with { Learner = learner })).Select(learner => learner.Email)
+            .Union(LearnerKey.FindAddresses(text), StringComparer.OrdinalIgnoreCase);
+        return [new(null, text), .. emails.Select(email => new LearnerKey(email, null))];
+    }
+
+    /// <summary>Finds the rejections whose lesson or event id has some of the words, and whose learner has the others.</summary>
+    private async Task<List<RejectedEvent>> FindByLearnerAndLessonAsync(
+        string id, int? generation, EventFilter filter, CancellationToken cancellation)
+    {
+        var words = filter.Search!.Split(default(char[]), StringSplitOptions.RemoveEmptyEntries)
+            .Select(word => (Text: word, Query: new SearchQuery(word))).ToList();
+        if (words.Count < 2)
+        {
+            return [];
+        }
+
+        var byOtherWords = (await table.LatestAsync(id, generation, int.MaxValue, cancellation)).GroupBy(OtherWordsOf)
+            .Where(group => group.Key.Length > 0 && group.Key.Split(' ').Length < words.Count).OrderBy(group => group.Key.Length);
+        var found = new List<RejectedEvent>();
+        foreach (var group in byOtherWords.Take(MaxLearnerSearches))
+        {
+            var page = await events.PageAsync(id, filter with { Search = group.Key }, null, LearnerPageSize, cancellation);
+            var learners = FindLearners(group.Key, page.Value);
+            found.AddRange(group.Intersect(await table.SearchAsync(id, generation, group.Key, learners, cancellation)));
+        }
+
+        return found;
+
+        string OtherWordsOf(RejectedEvent rejected)
+        {
+            var fields = EventFields.None with { Lesson = rejected.Lesson };
+            return string.Join(' ', words.Where(w => !w.Query.Matches(rejected.EventId ?? "", 0, fields)).Select(w => w.Text));
+        }
     }
 
     /// <summary>An accepted event with the same id would have been found, unless its payload has since been deleted.</summary>

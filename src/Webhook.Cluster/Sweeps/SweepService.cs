@@ -10,6 +10,12 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
 {
     protected TimeProvider Clock => clock;
 
+    /// <summary>The pause before the first run.</summary>
+    protected virtual TimeSpan FirstDelay => interval;
+
+    /// <summary>The pause after a failed run.</summary>
+    protected virtual TimeSpan DelayAfterFailure => interval;
+
     /// <summary>Does any work that is due, unless another node has claimed it.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public abstract Task RunOnceAsync(CancellationToken cancellationToken);
@@ -18,15 +24,18 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
 
     protected sealed override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        var pause = FirstDelay;
         while (!stoppingToken.IsCancellationRequested)
         {
             try
             {
-                await Task.Delay(interval, clock, stoppingToken);
+                await Task.Delay(pause, clock, stoppingToken);
                 await RunOnceAsync(stoppingToken);
+                pause = interval;
             }
             catch (Exception e)
             {
+                pause = DelayAfterFailure;
                 // Don't log or rethrow errors during shutdown, including shutdown after a failed startup.
                 if (!stoppingToken.IsCancellationRequested)
                 {

@@ -1,5 +1,6 @@
 using LinqToDB;
 using LinqToDB.Async;
+using Webhook.Cluster.Sweeps;
 using Webhook.Messages;
 using Webhook.Persistence;
 using static Webhook.Cluster.Subscriptions.Rejections.RejectionRecord;
@@ -12,7 +13,8 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// rollback. Its open warnings stay open, and those that its timer had ended stay ended.
 /// </summary>
 public sealed partial class RejectionReconciler(
-    Database database, RejectionTable table, TimeProvider clock, ILogger<RejectionReconciler> log) : BackgroundService
+    Database database, RejectionTable table, TimeProvider clock, ILogger<RejectionReconciler> log)
+    : SweepService(Interval, clock)
 {
     /// <summary>How many rejections 0.7.0 keeps for each reason. With that many, it may have deleted others.</summary>
     private const int FormerLimit = 100;
@@ -21,12 +23,16 @@ public sealed partial class RejectionReconciler(
     private static readonly TimeSpan FormerLifetime = TimeSpan.FromDays(3);
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
 
-    internal async Task RunOnceAsync(CancellationToken cancellationToken)
+    /// <summary>Until the first run, an upgraded database's open warnings are missing.</summary>
+    protected override TimeSpan FirstDelay => TimeSpan.Zero;
+
+    protected override TimeSpan DelayAfterFailure => TimeSpan.FromSeconds(10);
+
+    public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
         await table.Ledger.EnsureAsync(cancellationToken);
-        var since = (clock.GetUtcNow() - FormerLifetime).UtcTicks;
+        var since = (Clock.GetUtcNow() - FormerLifetime).UtcTicks;
         foreach (var id in await FindOutdatedAsync(since, cancellationToken))
         {
             await table.Ledger.ChangeAsync(
@@ -34,27 +40,8 @@ public sealed partial class RejectionReconciler(
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        while (!stoppingToken.IsCancellationRequested)
-        {
-            var delay = Interval;
-            try
-            {
-                await RunOnceAsync(stoppingToken);
-            }
-            catch (Exception e)
-            {
-                delay = RetryDelay;
-                if (!stoppingToken.IsCancellationRequested)
-                {
-                    LogFailure(DatabaseFault.Describe(e));
-                }
-            }
-
-            await Task.Delay(delay, clock, stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    [LoggerMessage(LogLevel.Debug, "Failed to count the rejections that an older version stored; will retry: {Fault}")]
+    protected override partial void LogFailure(string fault);
 
     /// <summary>The final rejections that 0.7.0 wrote and would still warn of, unless they were accepted.</summary>
     private static IQueryable<RejectionRecord> Uncounted(IQueryable<RejectionRecord> rows, long since) =>
@@ -98,7 +85,4 @@ public sealed partial class RejectionReconciler(
                 .Union(written).ToList();
         },
         cancellationToken);
-
-    [LoggerMessage(LogLevel.Debug, "Failed to count the rejections that an older version stored; will retry: {Fault}")]
-    private partial void LogFailure(string fault);
 }

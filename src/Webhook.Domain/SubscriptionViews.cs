@@ -38,7 +38,7 @@ public static class SubscriptionViews
                 FollowUps = durable.FollowUps.IsEmpty ? null : [.. durable.FollowUps],
                 FollowUpsFrom = durable.FollowUpsFrom,
             },
-            FindAcceptedEvents q => new AcceptedEvents([.. q.EventIds.Where(id => AcceptanceRules.IsKnown(durable, id))]),
+            FindAcceptedEvents q => AcceptedEvents.Find(durable, q.EventIds),
             GetAttempts => new AttemptList(durable.Attempts.Reverse().ToList()),
             _ => throw new ArgumentOutOfRangeException(nameof(query), query.GetType().Name, "Unknown query type."),
         };

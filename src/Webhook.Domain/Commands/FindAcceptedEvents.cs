@@ -4,4 +4,18 @@ namespace Webhook.Domain.Commands;
 public sealed record FindAcceptedEvents(string SubscriptionId, IReadOnlyList<string> EventIds)
     : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<AcceptedEvents>;
 
-public sealed record AcceptedEvents(IReadOnlyList<string> EventIds) : ISubscriptionReply;
+public sealed record AcceptedEvents(IReadOnlyList<string> EventIds) : ISubscriptionReply
+{
+    // compat: 0.8
+    /// <summary>When each of <see cref="EventIds"/> was last accepted; null if the reply comes from an older node.</summary>
+    public IReadOnlyList<DateTimeOffset>? AcceptedAt { get; init; }
+
+    internal static AcceptedEvents Find(SubscriptionState state, IEnumerable<string> eventIds)
+    {
+        var known = eventIds.Where(id => AcceptanceRules.IsKnown(state, id)).ToList();
+        return new AcceptedEvents(known)
+        {
+            AcceptedAt = known.ConvertAll(id => state.Deduplication.Find(id)?.AcceptedAt ?? state.Held.Find(id)!.AcceptedAt),
+        };
+    }
+}

@@ -55,9 +55,9 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
                     Rejection = r,
                 });
 
-    /// <summary>Summaries truncate times, and the node that rejected the event may have another clock.</summary>
+    /// <summary>An earlier acceptance of the same id does not count.</summary>
     private bool IsAcceptedSince(RejectedEvent rejected) =>
-        trails.Find(rejected.EventId ?? "")?.At >= rejected.At - TimeSpan.FromSeconds(1);
+        trails.Find(rejected.EventId ?? "") is { } accepted && (rejected.AcceptedLater || accepted.At >= rejected.At);
 
     /// <summary>After a conflict, the event's own URL shows the other event, while a search shows both.</summary>
     private string PathOf(RejectedEvent rejected) =>

@@ -76,22 +76,26 @@ public sealed partial class RejectionResolver(
     private async Task<bool> ResolveAsync(string id, CancellationToken cancellationToken)
     {
         var open = await database.ReadAsync(
-            connection => Open(connection).Where(r => r.Subscription == id).Select(r => r.EventId).ToListAsync(cancellationToken),
+            connection => Open(connection).Where(r => r.Subscription == id).Select(r => new { r.EventId, r.Reason, r.RejectedAt })
+                .ToListAsync(cancellationToken),
             cancellationToken);
+        // A full queue rejects only unknown ids, so any acceptance came later. An invalid event can reuse an accepted id.
+        var invalidAt = open.Where(r => r.Reason != nameof(RejectReason.OutboxFull)).ToLookup(r => r.EventId, r => r.RejectedAt);
         List<string> accepted = [];
-        foreach (var chunk in open.Chunk(MaxEvents))
+        foreach (var chunk in open.Select(r => r.EventId).Distinct().Chunk(MaxEvents))
         {
             if ((await client.AskAsync(new FindAcceptedEvents(id, chunk), cancellationToken)).Value is not { } reply)
             {
                 break;
             }
 
-            accepted.AddRange(reply.EventIds);
+            accepted.AddRange(
+                reply.EventIds.Where((eventId, i) => invalidAt[eventId].All(at => reply.AcceptedAt?[i].UtcTicks >= at)));
         }
 
         if (accepted.Count > 0)
         {
-            await table.MarkAcceptedAsync(id, accepted, cancellationToken);
+            await table.MarkAcceptedAsync(id, accepted, new(open.Max(r => r.RejectedAt), TimeSpan.Zero), cancellationToken);
         }
 
         return accepted.Count > 0;

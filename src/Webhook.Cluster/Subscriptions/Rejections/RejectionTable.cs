@@ -131,15 +131,18 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         }
     }
 
-    /// <summary>Resolves the rejections of events that the subscription has accepted since.</summary>
-    public Task MarkAcceptedAsync(string subscriptionId, IEnumerable<string> eventIds, CancellationToken cancellationToken) =>
+    /// <summary>Resolves the rejections up to <paramref name="until"/> of events that were accepted since.</summary>
+    public Task MarkAcceptedAsync(
+        string subscriptionId, IEnumerable<string> eventIds, DateTimeOffset until, CancellationToken cancellationToken) =>
         Ledger.ChangeAsync(
             subscriptionId,
             async (rows, _) =>
             {
+                var ticks = until.UtcTicks;
                 foreach (var chunk in eventIds.Chunk(1_000).Select(ids => ids.ToList()))
                 {
                     await rows.Where(r => RejectionLedger.ResendableReasons.Contains(r.Reason) && chunk.Contains(r.EventId))
+                        .Where(r => r.RejectedAt <= ticks)
                         .Set(r => r.AcceptedLater, 1).Set(r => r.Status, (int?)null).UpdateAsync(cancellationToken);
                 }
             },

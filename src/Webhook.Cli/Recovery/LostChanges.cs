@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Webhook.Cli.Transfer;
 using Webhook.Messages;
@@ -39,15 +40,14 @@ internal sealed class LostChanges
 
     /// <param name="saved">The saved log, newest first.</param>
     /// <param name="restored">The restored database's entries, at least from the time of the oldest saved entry.</param>
-    public LostChanges(IReadOnlyList<AuditChange> saved, IEnumerable<AuditChange> restored)
+    /// <param name="export">The export to import, if any.</param>
+    public LostChanges(IReadOnlyList<AuditChange> saved, IEnumerable<AuditChange> restored, ImportFile? export)
     {
         var known = restored.ToHashSet();
         All = [.. saved.Reverse().Where(change => !known.Contains(change)).OrderBy(change => change.At)];
         IsComplete = All.Count < saved.Count;
         _bySubscription = All.ToLookup(change => change.Subscription);
-        // Each page of an export has an entry, and all but the first name their cursor.
-        ExportedAt = All.LastOrDefault(change =>
-            change.Change == AuditChange.ExportSecrets && change.Detail?.Contains("after", StringComparison.Ordinal) != true)?.At;
+        ExportedAt = export is null ? DateTimeOffset.MinValue : FindExportTime(export);
     }
 
     /// <summary>Oldest first.</summary>
@@ -56,12 +56,41 @@ internal sealed class LostChanges
     /// <summary>Whether the saved log provably reaches back to the backup, because both have an entry in common.</summary>
     public bool IsComplete { get; }
 
-    /// <summary>When the latest export with secrets began; null if there was none since the backup.</summary>
-    public DateTimeOffset? ExportedAt { get; }
+    /// <summary>Changes after this time are not in the export.</summary>
+    public DateTimeOffset ExportedAt { get; }
 
     public IEnumerable<string> SubscriptionIds => _bySubscription.Select(group => group.Key).OfType<string>();
 
     /// <summary>A subscription's changes of the given kinds, oldest first.</summary>
     public List<AuditChange> Find(string id, params string[] kinds) =>
         [.. _bySubscription[id].Where(change => kinds.Contains(change.Change))];
+
+    /// <summary>
+    /// An export has no timestamp, so it is taken for the latest audited export that is large enough. A smaller one has failed,
+    /// and the operator has fallen back on an earlier file.
+    /// </summary>
+    private DateTimeOffset FindExportTime(ImportFile export)
+    {
+        var count = 0;
+        foreach (var page in All.Where(change => change.Change == AuditChange.ExportSecrets).Reverse())
+        {
+            // The detail is "subscriptions: 100" for the first page, and "subscriptions: 100, after ID" for the others.
+            var words = (page.Detail ?? "").Split([' ', ','], StringSplitOptions.RemoveEmptyEntries);
+            count += int.TryParse(words.ElementAtOrDefault(1), CultureInfo.InvariantCulture, out var size) ? size : 0;
+            if (words.Length > 2)
+            {
+                continue;
+            }
+
+            if (count >= export.Rows.Count)
+            {
+                return page.At;
+            }
+
+            count = 0;
+        }
+
+        // Only exports with secrets are audited. One that has no entry may be older than the backup.
+        return RecoveryInput.HasSecrets(export) ? DateTimeOffset.MinValue : DateTimeOffset.MaxValue;
+    }
 }

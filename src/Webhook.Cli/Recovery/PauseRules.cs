@@ -101,7 +101,7 @@ internal sealed class PauseRules(string id, RestoredSubscription? restored, Json
             .Distinct().ToList();
         if (changes.Count > 0)
         {
-            return $"These changes are in no export, so repeat them: {string.Join("; ", changes)}.";
+            return $"These changes may be missing, so check them: {string.Join("; ", changes)}.";
         }
 
         return hasExport && row is null && !lost.IsComplete ? "It is missing from the export, so check its settings." : null;

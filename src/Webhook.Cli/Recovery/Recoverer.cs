@@ -60,11 +60,12 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
     {
         if (input.AuditLog is not { Count: > 0 } saved)
         {
-            return new LostChanges([], []);
+            return new LostChanges([], [], input.Export);
         }
 
         var since = QueryString.Create("since", $"{saved.Min(change => change.At):O}");
-        return new LostChanges(saved, AuditChange.FromPage(await AuditCommands.ReadAllAsync(api, throttle, since)));
+        var restored = AuditChange.FromPage(await AuditCommands.ReadAllAsync(api, throttle, since));
+        return new LostChanges(saved, restored, input.Export);
     }
 
     private async Task<Dictionary<string, RestoredSubscription>> ReadSubscriptionsAsync()

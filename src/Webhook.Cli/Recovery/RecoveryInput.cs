@@ -26,6 +26,8 @@ internal sealed record RecoveryInput(
             learners is null ? null : ParseLearners(ReadText(learners)));
     }
 
+    public static bool HasSecrets(ImportFile export) => export.Rows.Any(row => row.Fields[ImportSecrets.Field] is not null);
+
     internal static List<AuditChange> ParseAuditLog(string json)
     {
         try

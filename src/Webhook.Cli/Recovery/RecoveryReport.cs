@@ -6,7 +6,7 @@ namespace Webhook.Cli.Recovery;
 /// <summary>What a recovery did, and what is left for the operator.</summary>
 internal sealed class RecoveryReport(RecoveryInput input)
 {
-    public LostChanges Lost { get; set; } = new([], []);
+    public LostChanges Lost { get; set; } = new([], [], null);
 
     public IReadOnlyList<ImportPlan> Plans { get; set; } = [];
 
@@ -82,7 +82,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
         var cancelled = done.Count(plan => plan.Steps.Contains(ImportStep.Cancel));
         var created = done.Count(plan =>
             plan.Steps is [ImportStep.Create or ImportStep.Reactivate, ..] && !plan.Steps.Contains(ImportStep.Cancel));
-        var hasSecrets = input.Export.Rows.Any(row => row.Fields[ImportSecrets.Field] is not null);
+        var hasSecrets = RecoveryInput.HasSecrets(input.Export);
         return $"Imported {Count(done.Count, "subscription")}: {created} created, {cancelled} cancelled."
             + (hasSecrets || Lost.IsComplete ? "" : " The export has no secrets, so enter any that changed since the backup.");
     }

@@ -30,10 +30,10 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
             var started = DateTimeOffset.UtcNow;
             await database.Primary.BackUpAsync(backup);
             var finished = DateTimeOffset.UtcNow;
-            await Task.WhenAll(
-                Task.Delay(BackupAge, cancellation),
-                SaveAsync(export, ["subscription", "export", "--with-secrets"], cancellation),
-                SaveAsync(auditLog, ["audit", "list", "--all"], cancellation));
+            var aged = Task.Delay(BackupAge, cancellation);
+            await SaveAsync(export, ["subscription", "export", "--with-secrets"], cancellation);
+            await SaveAsync(auditLog, ["audit", "list", "--all"], cancellation);
+            await aged;
             await Task.WhenAll(fleet.Nodes.Select(KillAsync));
             Gap = (started, DateTimeOffset.UtcNow);
             LostRecords = await JournalAuditor.CountWrittenSinceAsync(database.ConnectionString, finished, cancellation);

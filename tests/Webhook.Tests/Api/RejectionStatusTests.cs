@@ -46,6 +46,22 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Fact]
+    public async Task A_resolved_rejection_whose_event_is_resent_later_counts_as_accepted()
+    {
+        const string id = "resolved-then-resent";
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 200);
+        await Node.CreateAsync(id, endpoint.Url);
+        await RejectAsync(id, "late");
+        await Node.AwaitAsync(id, v => CountOf(v) == 1, "it is counted");
+        await RunAsync("resolve", id, "--all");
+        await Node.SendAsync(id, "late");
+        await Eventually.TrueAsync(
+            async () => (await Node.GetAsync($"/v1/subscriptions/{id}/rejections")).GetProperty("rejections")[0]
+                .TryGetProperty("accepted_later", out var accepted) && accepted.GetBoolean(),
+            "the rejection says that the event was accepted");
+    }
+
+    [Fact]
     public async Task An_operator_resolves_rejections_by_id_or_all_at_once_and_is_audited()
     {
         const string id = "unresolved-3";

@@ -68,7 +68,9 @@ public sealed partial class RejectionResolver(
     private Task<List<string>> FindAffectedAsync(List<string> ids, CancellationToken cancellationToken) => database.ReadAsync(
         connection => connection.GetTable<RejectionCounts.CountRecord>()
             .Where(r => ids.Contains(r.Subscription) && r.Tracked == 1 && r.Events > 0).Select(r => r.Subscription)
-            .Union(Open(connection).Where(r => ids.Contains(r.Subscription) && r.Reason == nameof(RejectReason.OutboxFull))
+            .Union(Open(connection)
+                .Where(r => ids.Contains(r.Subscription)
+                    && (r.Reason == nameof(RejectReason.OutboxFull) || r.Status == RejectionRecord.Resolved))
                 .Select(r => r.Subscription))
             .ToListAsync(cancellationToken),
         cancellationToken);
@@ -107,6 +109,9 @@ public sealed partial class RejectionResolver(
         var since = (Clock.GetUtcNow() - RetryPeriod).UtcTicks;
         return connection.GetTable<RejectionRecord>().Where(r =>
             r.EventId != "" && r.Reason != nameof(RejectReason.Conflict)
-            && (r.Status == RejectionRecord.Unresolved || (r.Retryable == 1 && r.AcceptedLater == null && r.RejectedAt > since)));
+            && (r.Status == RejectionRecord.Unresolved
+                // A resolved rejection is shown as not delivered, which a late resend must correct.
+                || ((r.Retryable == 1 || r.Status == RejectionRecord.Resolved)
+                    && r.AcceptedLater == null && r.RejectedAt > since)));
     }
 }

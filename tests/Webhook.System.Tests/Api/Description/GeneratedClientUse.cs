@@ -50,7 +50,7 @@ public static class GeneratedClientUse
         Assert.Equal(0, (await client.ResolveRejectionsAsync(Id, new ResolveBody { All = true })).Resolved);
         Assert.Equal(0, (await client.ResolveAllRejectionsAsync(new ResolveAllBody { All = true, Until = "2015-04-28T14:36:22Z" })).Resolved);
         // The list is eventually consistent.
-        await UntilAsync(async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false)).Subscriptions.Any(s => s.Id == Id), timeout);
+        await UntilAsync(async () => (await client.ListSubscriptionsAsync(Phase.Paused, null, 10, rejected: false, problem: null)).Subscriptions.Any(s => s.Id == Id), timeout);
         Assert.Equal(Phase.Idle, (await client.ResumeSubscriptionAsync(Id)).Phase);
         await UntilAsync(async () => (await client.ListChangesAsync(Id, null, null, null, 10)).Changes.Any(c => c.Change == "pause" && c.By == "ops"), timeout);
         Assert.Contains("/link#", (await client.CreateLinkAsync(Id, new LinkBody { Valid_for = "1h" })).Link);

@@ -36,7 +36,7 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     private long _searchedAt;
     private string? _lastHost;
 
-    /// <summary>Null until a host is found, and while that host is unavailable.</summary>
+    /// <summary>Null until a host is found, and while only a former primary is available.</summary>
     private volatile Primary? _primary;
 
     private volatile CancellationTokenSource _replaced = new();
@@ -125,8 +125,10 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
             }
         }
 
-        // A server that is read-only or out of connections still serves reads, or the connections that are open.
-        if (checks[0] is not { IsCompleted: true, Result: { HasResponded: true, Failure: not OlderTimelineException } })
+        // The current host stays in use, because its open connections may still work. But if only a former primary responds,
+        // statements must fail with that explanation.
+        if (checks.Any(check => check is { IsCompleted: true, Result.Failure: OlderTimelineException })
+            && checks[0] is not { IsCompleted: true, Result: { HasResponded: true, Failure: not OlderTimelineException } })
         {
             _primary = null;
         }

@@ -131,6 +131,23 @@ public sealed class SilentHostTests
         await InsertAsync(database.Reserved, 2).WaitAsync(Patience);
     }
 
+    [Theory]
+    [InlineData(DatabaseProvider.PostgreSql)]
+    [InlineData(DatabaseProvider.MySql)]
+    public async Task Open_connections_stay_in_use_if_no_host_accepts_new_ones(string provider)
+    {
+        using var links = new DatabaseLinks(await CreateAsync(provider));
+        var database = Open(links.BothHosts, connectTimeout: 10);
+        await InsertAsync(database, 1);
+
+        links.First.TargetPort = null;
+
+        // Each failure starts a search, which finds no host. The sleep outlasts that search.
+        await Assert.ThrowsAnyAsync<DbException>(() => database.ReadAsync(connection => connection.ExecuteAsync("SELECT no_such_column")));
+        await database.ReadAsync(connection => connection.ExecuteAsync($"SELECT {(provider == DatabaseProvider.MySql ? "sleep" : "pg_sleep")}(4)"));
+        await InsertAsync(database.Reserved, 2);
+    }
+
     [Fact]
     public async Task MySql_gives_up_on_a_server_that_goes_silent_while_a_transaction_begins()
     {

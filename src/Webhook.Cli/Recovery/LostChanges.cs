@@ -36,6 +36,9 @@ internal sealed record AuditChange(
 /// <remarks>The backup's time is not needed, and could not be found once an interrupted recovery has written records.</remarks>
 internal sealed class LostChanges
 {
+    /// <summary>How far the clocks of the CLI and the nodes may differ.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     private readonly ILookup<string?, AuditChange> _bySubscription;
 
     /// <param name="saved">The saved log, newest first.</param>
@@ -48,7 +51,14 @@ internal sealed class LostChanges
         IsComplete = All.Count < saved.Count;
         _bySubscription = All.ToLookup(change => change.Subscription);
         ExportedAt = export is null ? DateTimeOffset.MinValue : FindExportTime(export);
+        IsExportOlderThanBackup = saved.Any(change =>
+            known.Contains(change) && change.At - export?.ExportedAt > ClockTolerance
+            && change.Change is AuditChange.Create or AuditChange.ChangeSettings or AuditChange.RotateSecret
+                or AuditChange.Cancel or AuditChange.Remove or AuditChange.Pause);
     }
+
+    /// <summary>Whether the import would undo a change that the backup has.</summary>
+    public bool IsExportOlderThanBackup { get; }
 
     /// <summary>Oldest first.</summary>
     public IReadOnlyList<AuditChange> All { get; }
@@ -56,7 +66,7 @@ internal sealed class LostChanges
     /// <summary>Whether the saved log provably reaches back to the backup, because both have an entry in common.</summary>
     public bool IsComplete { get; }
 
-    /// <summary>Changes after this time are not in the export.</summary>
+    /// <summary>Changes after this time are not in the export. The maximum value if nothing tells the time.</summary>
     public DateTimeOffset ExportedAt { get; }
 
     public IEnumerable<string> SubscriptionIds => _bySubscription.Select(group => group.Key).OfType<string>();
@@ -66,8 +76,8 @@ internal sealed class LostChanges
         [.. _bySubscription[id].Where(change => kinds.Contains(change.Change))];
 
     /// <summary>
-    /// An export has no timestamp, so it is taken for the latest audited export that is large enough. A smaller one has failed,
-    /// and the operator has fallen back on an earlier file.
+    /// An export cannot be later than the latest audited export that is large enough, whatever the CLI's clock said. A smaller
+    /// one has failed, and the operator has fallen back on an earlier file.
     /// </summary>
     private DateTimeOffset FindExportTime(ImportFile export)
     {
@@ -84,13 +94,13 @@ internal sealed class LostChanges
 
             if (count >= export.Rows.Count)
             {
-                return page.At;
+                return export.ExportedAt < page.At ? export.ExportedAt.Value : page.At;
             }
 
             count = 0;
         }
 
         // Only exports with secrets are audited. One that has no entry may be older than the backup.
-        return RecoveryInput.HasSecrets(export) ? DateTimeOffset.MinValue : DateTimeOffset.MaxValue;
+        return export.ExportedAt ?? (RecoveryInput.HasSecrets(export) ? DateTimeOffset.MinValue : DateTimeOffset.MaxValue);
     }
 }

@@ -20,6 +20,8 @@ internal sealed record RestoredSubscription(string Id, string CallbackUrl, bool 
 /// <param name="lost">The changes since the backup.</param>
 internal sealed class PauseRules(string id, RestoredSubscription? restored, JsonNode? row, LostChanges lost)
 {
+    public const string NewOwner = "may have a new owner";
+
     private static readonly string[] SecretFields =
         ["authorization", "secret", "headers", "oauth", "client_certificate", "client_key", ImportSecrets.Field];
 
@@ -38,7 +40,7 @@ internal sealed class PauseRules(string id, RestoredSubscription? restored, Json
     /// <summary>Why the id may now belong to another customer; null if it cannot.</summary>
     public string? FindNewOwner()
     {
-        const string Doubt = "The id may have a new owner";
+        const string Doubt = $"The id {NewOwner}";
         var history = lost.Find(id, Create, Cancel, Remove);
         var sinceCancellation = restored?.Cancelled == true ? history : history.SkipWhile(change => change.Change == Create);
         if (sinceCancellation.LastOrDefault(change => change.Change == Create) is { } created)
@@ -66,8 +68,8 @@ internal sealed class PauseRules(string id, RestoredSubscription? restored, Json
         if (reasons.Count == 0 && restored?.Paused == true && IsExported("paused", JsonValueKind.False) && !wasResumed)
         {
             reasons.Add(
-                "It is paused in the database, but not in the export. An earlier run may have paused it because the id may have "
-                    + "a new owner.");
+                "It is paused in the database, but not in the export. An earlier run may have paused it because the id "
+                    + $"{NewOwner}.");
         }
 
         return reasons;
@@ -93,7 +95,7 @@ internal sealed class PauseRules(string id, RestoredSubscription? restored, Json
 
     private string? FindUnexportedChanges(bool hasExport)
     {
-        var since = row is null ? DateTimeOffset.MinValue : lost.ExportedAt;
+        var since = row is null || IsUndatedExportOutdated() ? DateTimeOffset.MinValue : lost.ExportedAt;
         var changes = lost.Find(id, Create, ChangeSettings, RotateSecret, Cancel, Remove, Pause, Resume)
             // Retry now is audited as a resume too, and changes nothing unless the subscription is paused.
             .Where(change => change.At > since && (change.Change != Resume || IsPaused))
@@ -105,6 +107,15 @@ internal sealed class PauseRules(string id, RestoredSubscription? restored, Json
         }
 
         return hasExport && row is null && !lost.IsComplete ? "It is missing from the export, so check its settings." : null;
+    }
+
+    /// <summary>An undated export counts as current, unless it lacks an audited cancellation or new URL.</summary>
+    private bool IsUndatedExportOutdated()
+    {
+        var lacksCancellation = IsExported("cancelled", JsonValueKind.False) && !ShouldBeActive;
+        var lacksUrl = $"{row?["callback_url"]}" == restored?.CallbackUrl
+            && lost.Find(id, ChangeSettings).Exists(change => change.Detail?.Split(", ").Contains("callback_url") == true);
+        return lost.ExportedAt == DateTimeOffset.MaxValue && (lacksCancellation || lacksUrl);
     }
 
     /// <summary>The import finds the secrets that a subscription lacks, but not those that were replaced.</summary>

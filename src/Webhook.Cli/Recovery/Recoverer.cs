@@ -18,6 +18,11 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
     public async Task<RecoveryReport> RunAsync()
     {
         var lost = await FindLostChangesAsync();
+        if (lost.IsExportOlderThanBackup)
+        {
+            throw new RecoveryException("The export is older than the backup, and would undo changes. Omit --import.");
+        }
+
         _report.Lost = lost;
         var restored = await ReadSubscriptionsAsync();
         var rows = (input.Export?.Rows ?? []).ToLookup(row => $"{row.Fields["id"]}");

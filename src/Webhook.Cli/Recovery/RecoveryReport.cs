@@ -30,7 +30,10 @@ internal sealed class RecoveryReport(RecoveryInput input)
     public bool HasSucceeded => Plans.All(plan => plan.Error is null);
 
     /// <summary>Whether the operator has something to do before the nodes start.</summary>
-    public bool HasOpenSteps => Discarded.Count > 0 || Missing.Count > 0 || HasLearners || HasLostErasures;
+    public bool HasOpenSteps => Discarded.Count > 0 || Missing.Count > 0 || HasLearners || HasLostErasures || NewOwners.Any();
+
+    private IEnumerable<string> NewOwners =>
+        Paused.Where(id => Reasons[id].Exists(reason => reason.Contains(PauseRules.NewOwner, StringComparison.Ordinal)));
 
     private bool HasLearners => input.Learners is { Count: > 0 };
 
@@ -61,6 +64,9 @@ internal sealed class RecoveryReport(RecoveryInput input)
             "These subscriptions were created since the backup, and could not be imported. Create them with --keep-running, or "
                 + "their events will be rejected:",
             Missing);
+        PrintList(
+            "Before you start the nodes, check who owns these ids. See \"If an id has a new owner\" in docs/restore.md:",
+            NewOwners);
         // Valid ids contain no quotes.
         PrintList(
             "Before you start the nodes, run this in each sender's database, or the senders will resend discarded events:",
@@ -84,7 +90,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
             plan.Steps is [ImportStep.Create or ImportStep.Reactivate, ..] && !plan.Steps.Contains(ImportStep.Cancel));
         var hasSecrets = RecoveryInput.HasSecrets(input.Export);
         return $"Imported {Count(done.Count, "subscription")}: {created} created, {cancelled} cancelled."
-            + (hasSecrets || Lost.IsComplete ? "" : " The export has no secrets, so enter any that changed since the backup.");
+            + (hasSecrets || Lost.IsComplete ? "" : " The export has no secrets, so enter any that changed since the backup.")
+            + (Lost.ExportedAt == DateTimeOffset.MaxValue ? " The export has no time, so it is assumed to be current." : "");
     }
 
     private string DescribeAuditLog()

@@ -43,6 +43,7 @@ internal static class ExportCommand
         }
 
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
+        var startedAt = DateTimeOffset.UtcNow;
         var subscriptions = new List<JsonElement>();
         var missing = new List<string>();
         for (string? after = ""; after is not null;)
@@ -60,7 +61,9 @@ internal static class ExportCommand
             {
                 // One subscription per line, so that errors name a line and people can remove one.
                 var lines = subscriptions.Select(subscription => $"\n{ToAscii(WithRemovals(subscription))}");
-                await output.WriteAsync($"{{\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
+                // A recovery needs the time. Other exports omit it, so that they can be compared.
+                var time = withSecrets ? $"\"{ImportFile.TimeField}\":\"{startedAt:O}\"," : "";
+                await output.WriteAsync($"{{{time}\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
             }
             else
             {

@@ -17,7 +17,12 @@ internal sealed record ImportError(int Line, string Text);
 /// <summary>The contents of an import file: CSV as spreadsheets save it, or the JSON of an export.</summary>
 internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<ImportError> Errors)
 {
+    public const string TimeField = "exported_at";
+
     private const int WindowsCodePage = 1252;
+
+    /// <summary>When the export began, by the CLI's clock. Only an export with secrets has this, from 0.9.0 on.</summary>
+    public DateTimeOffset? ExportedAt { get; private init; }
 
     /// <summary>Whether the file is not Unicode, and its code page makes a difference to a value.</summary>
     public bool IsEncodingGuessed { get; private init; }
@@ -75,9 +80,16 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
         try
         {
             var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
+            DateTimeOffset? exportedAt = null;
+            var isTime = false;
             while (reader.Read() && reader.TokenType != JsonTokenType.StartArray)
             {
-                // Skip to the list.
+                if (isTime && reader.TokenType == JsonTokenType.String && reader.TryGetDateTimeOffset(out var time))
+                {
+                    exportedAt = time;
+                }
+
+                isTime = reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals(TimeField);
             }
 
             if (reader.TokenType != JsonTokenType.StartArray)
@@ -119,7 +131,7 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
                 // Fail if the file is cut off.
             }
 
-            return new ImportFile(rows, []) { IgnoredColumns = [.. ignored] };
+            return new ImportFile(rows, []) { IgnoredColumns = [.. ignored], ExportedAt = exportedAt };
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {

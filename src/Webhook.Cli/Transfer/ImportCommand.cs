@@ -136,6 +136,6 @@ internal static class ImportCommand
     {
         public static Outcome From(ImportPlan plan) => new(
             plan.Id, plan.Line, plan.Steps.ConvertAll(step => JsonNamingPolicy.SnakeCaseLower.ConvertName($"{step}")),
-            [.. plan.ChangedFields], plan.MissingSecrets, plan.Warning, plan.Error, plan.Skipped);
+            [.. plan.ChangedFields], plan.MissingSecrets, plan.Warning, plan.Error ?? plan.Omission, plan.Skipped);
     }
 }

@@ -64,7 +64,8 @@ internal sealed class ImportPlan
 
         if (!IsActive && Skipped.Contains("callback_url"))
         {
-            AddWarning($"Without a URL, the subscription is not {(isCancelled ? "reactivated" : "created")}.");
+            Omission = $"Without a URL, the subscription is not {(isCancelled ? "reactivated" : "created")}.";
+            AddWarning(Omission);
             return;
         }
 
@@ -96,6 +97,9 @@ internal sealed class ImportPlan
     public int Line { get; }
 
     public string Id { get; }
+
+    /// <summary>Why the subscription is left out. Unlike <see cref="Error"/>, this does not stop the other rows.</summary>
+    public string? Omission { get; }
 
     public List<ImportStep> Steps { get; } = [];
 

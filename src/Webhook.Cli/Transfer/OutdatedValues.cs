@@ -30,7 +30,10 @@ internal static class OutdatedValues
             return WithWarning(secret);
         }
 
-        if (!MayHaveBeenValid(fields, field))
+        // An expression with a syntax error was never valid.
+        var hasSyntaxError = field is "filter" or "transformation"
+            && problem.Detail.StartsWith("Character ", StringComparison.Ordinal);
+        if (hasSyntaxError || !MayHaveBeenValid(fields, field))
         {
             return null;
         }

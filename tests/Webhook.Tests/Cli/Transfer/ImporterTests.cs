@@ -209,7 +209,7 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         var plans = await ImportAsync($"id,callback_url,paused,secret_set\nold-url,{Url}#new,false,false\nold-url-new,{Url}#new,false,false");
         Assert.Equal([ImportStep.Pause], plans[0].Steps);
         Assert.Empty(plans[1].Steps);
-        Assert.Contains("not created", plans[1].Warning, StringComparison.Ordinal);
+        Assert.Contains("not created", plans[1].Omission, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -217,6 +217,8 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
     [InlineData("max_in_flight", "many")]
     [InlineData("contact_email", "Ann")]
     [InlineData("trusted_ca", "ca.pem")]
+    [InlineData("filter", "lesson.id = '1'")]
+    [InlineData("transformation", "{id: user.id")]
     [InlineData("secret", "hunter2")]
     public async Task A_mistake_in_an_edited_export_still_stops_the_import(string column, string cell)
     {

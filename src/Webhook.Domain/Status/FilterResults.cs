@@ -40,7 +40,8 @@ public sealed record FilterResults
             results = results with { FailingSince = e.HasFilterError ? e.At : null };
         }
 
-        if (results.HasPassed)
+        // An event that is delivered because of an error does not show that the filter can pass one.
+        if (results.HasPassed || e.HasFilterError)
         {
             return results;
         }

@@ -35,7 +35,9 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
                         r.Undelivered + r.Parked >= nearlyFullAt && r.FailingSince == null
                         && (r.Parked == 0 || r.LastDeliveredAt > deliveredAfter)),
                     Overdue = g.Count(r => r.DueAt < dueBefore),
-                    FailingPastRetries = g.Count(r => r.FailingSince < failingBefore && r.Undelivered > 0),
+                    FailingPastRetries = g.Count(r =>
+                        r.FailingSince < failingBefore && r.Undelivered > 0
+                        && (r.Phase != nameof(Phase.Idle) || r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0)),
                     Behind = g.Count(r =>
                         r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter)
                         && r.OldestQueuedAt < queuedBefore),

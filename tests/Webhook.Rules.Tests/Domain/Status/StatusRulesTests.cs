@@ -114,6 +114,15 @@ public sealed class StatusRulesTests
     }
 
     [Fact]
+    public void A_filter_error_does_not_count_as_a_passed_event()
+    {
+        var subscription = WithFilter("out");
+        subscription.Accept("error-1");
+        LeaveOut(subscription, 1, 10);
+        Assert.Equal(ProblemKind.FilterPassesNothing, Assert.Single(ProblemsOf(subscription)).Kind);
+    }
+
+    [Fact]
     public void A_filter_error_is_a_problem_until_the_filter_works_for_an_event()
     {
         var subscription = WithFilter("out");

@@ -87,6 +87,9 @@ public sealed record DeliveryStatus(
             : "";
         return view switch
         {
+            { Delivered: > 0, FailingSince: not null } => new(
+                "info", "Nothing has been delivered since the last failure", "Send a test to check your endpoint.", null,
+                Remedy.SendTest),
             { Delivered: > 0 } => new("good", "Deliveries are working", filtered, null, Remedy.None),
             { Undelivered: > 0 } => new("info", "Delivering the first events", "", null, Remedy.None),
             { Filtered: > 0 } => new("info", "No events have been delivered yet", filtered, null, Remedy.None),

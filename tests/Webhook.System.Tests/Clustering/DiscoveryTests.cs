@@ -70,7 +70,7 @@ public sealed class DiscoveryTests(SharedPostgres postgres) : IClassFixture<Shar
         await using var node = await ApiNode.StartAsync("--Webhook:Cluster:StableAfter=14s");
         var resolver = node.System.Settings.Config.GetConfig("akka.cluster.split-brain-resolver");
         Assert.Equal(
-            ("keep-majority", 19, 47.5),
+            ("keep-majority", 27, 67.5),
             (resolver.GetString("active-strategy"), resolver.GetTimeSpan("stable-after").TotalSeconds, resolver.GetTimeSpan("down-all-when-unstable").TotalSeconds));
     }
 

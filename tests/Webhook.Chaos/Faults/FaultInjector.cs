@@ -19,6 +19,9 @@ internal sealed class FaultInjector(
         await using var databaseFault = await DatabaseFault.PrepareAsync(database, fleet, steps.SingleOrDefault(s => FaultKinds.Database.Contains(s.Kind)));
         var restore = fault.Kind.IsRestore() ? new RestoreFault(database, fleet, outboxes, fault.Kind == FaultKind.EmptyDatabaseAndRestore) : null;
         var untouchedIds = await untouched.CreateAsync(fault.Kind, cancellation);
+
+        // A node may have exited since the last fault healed. Until it has rejoined, it could neither survive nor report this fault.
+        await fleet.HealedAsync(cancellation);
         var placement = await fleet.PlacementAsync([.. busy, .. untouchedIds], cancellation);
         var targets = ChooseTargets(steps, placement);
         var affected = placement.Where(p => !fault.Kind.HitsOnlyNodes() || fault.Kind == FaultKind.KillAll || targets.Exists(t => t.Node.ContactPoint == p.Value)).Select(p => p.Key).ToHashSet();

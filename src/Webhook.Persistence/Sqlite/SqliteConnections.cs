@@ -19,12 +19,13 @@ internal sealed class SqliteConnections : ConnectionInterceptor
 
     // secure_delete: overwrite deleted content, which may be personal data.
     // synchronous=FULL: fsync the WAL on every commit, so that accepted events survive a power failure.
+    // fullfsync: on macOS, fsync alone leaves the data in the drive's cache. Other systems ignore this.
     // busy_timeout: let SQLite poll for the write lock every few milliseconds; the driver would sleep for 150 ms.
     // wal_autocheckpoint: checkpoint at 72 MiB. Large checkpoints are cheaper, because each actor has its own index pages.
     // journal_size_limit: truncate the WAL to 72 MiB after a long read has made it grow.
     private const string Settings =
-        "PRAGMA secure_delete=ON; PRAGMA synchronous=FULL; PRAGMA busy_timeout=5000; PRAGMA wal_autocheckpoint=18432; PRAGMA "
-            + "journal_size_limit=75497472";
+        "PRAGMA secure_delete=ON; PRAGMA synchronous=FULL; PRAGMA fullfsync=ON; PRAGMA busy_timeout=5000; "
+            + "PRAGMA wal_autocheckpoint=18432; PRAGMA journal_size_limit=75497472";
 
     /// <summary>
     /// Whether the file was deleted or replaced. Never reset, because a replacement file lacks the state that this node has in

@@ -98,6 +98,7 @@ public sealed class ProductionWiringTests(SharedNode shared) : IDisposable, ICla
     {
         using var database = _folder.OpenDatabase().Connect();
         Assert.Equal(2, await database.ExecuteAsync<int>("PRAGMA synchronous"));
+        Assert.Equal(1, await database.ExecuteAsync<int>("PRAGMA fullfsync"));
         Assert.Equal(5000, await database.ExecuteAsync<int>("PRAGMA busy_timeout"));
         Assert.Equal("wal", await database.ExecuteAsync<string>("PRAGMA journal_mode"));
         Assert.Equal(18432, await database.ExecuteAsync<int>("PRAGMA wal_autocheckpoint"));

@@ -19,8 +19,8 @@ internal sealed class TlsCredentials : IDisposable
         _chain = CertificateList.FromPem(settings.ClientCertificate ?? "");
         if (key is not null)
         {
-            var leaf = LoadWithKey(settings.ClientCertificate!, key);
-            // Offline, so that the URLs in the certificate cause no downloads.
+            var leaf = PemKeys.ForHandshakes(X509Certificate2.CreateFromPem(settings.ClientCertificate, key.Value));
+            // Offline, so that the URLs in the certificate cause no downloads. On Windows, this adds the issuers to the CA store.
             Client = SslStreamCertificateContext.Create(leaf, [.. _chain.Skip(1)], offline: true);
             _chain.Add(leaf);
         }
@@ -50,20 +50,5 @@ internal sealed class TlsCredentials : IDisposable
     {
         _chain.Dispose();
         _trusted.Dispose();
-    }
-
-    private static X509Certificate2 LoadWithKey(string certificate, Secret key)
-    {
-        var loaded = X509Certificate2.CreateFromPem(certificate, key.Value);
-        if (!OperatingSystem.IsWindows())
-        {
-            return loaded;
-        }
-
-        // Schannel cannot use a key that exists only in memory.
-        using (loaded)
-        {
-            return X509CertificateLoader.LoadPkcs12(loaded.Export(X509ContentType.Pkcs12), password: null);
-        }
     }
 }

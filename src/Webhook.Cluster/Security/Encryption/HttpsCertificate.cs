@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Webhook.Delivery;
 
 namespace Webhook.Cluster.Security.Encryption;
 
@@ -85,7 +86,7 @@ internal sealed partial class HttpsCertificate
         var own = string.IsNullOrEmpty(password)
             ? X509Certificate2.CreateFromPem(certificate, key)
             : X509Certificate2.CreateFromEncryptedPem(certificate, key, password);
-        return SslStreamCertificateContext.Create(own, chain, offline: true);
+        return SslStreamCertificateContext.Create(PemKeys.ForHandshakes(own), chain, offline: true);
     }
 
     [LoggerMessage(LogLevel.Information, "Loaded the HTTPS certificate, which expires on {End:yyyy-MM-dd}")]

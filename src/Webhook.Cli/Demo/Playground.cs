@@ -103,22 +103,20 @@ internal sealed class Playground(DemoStage stage)
         Console.WriteLine();
         Console.WriteLine("Try these commands in another terminal:");
         Console.WriteLine();
-        List<string> commands =
-        [
-            DefineCommand(nodes[0].Url),
-            "webhook subscription list",
-            $"webhook subscription show {Down}",
-            $"webhook subscription attempts {Flaky} --follow",
-            $"webhook subscription resume {Paused}",
-        ];
+        Console.WriteLine($"  {DefineCommand(nodes[0].Url)}");
+        Console.WriteLine("  webhook subscription list");
+        Console.WriteLine($"  webhook subscription show {Down}");
+        Console.WriteLine($"  webhook subscription attempts {Flaky} --follow");
+        Console.WriteLine($"  webhook subscription resume {Paused}");
         if (nodes is [_, _, var third])
         {
-            var kill = OperatingSystem.IsWindows() ? "Stop-Process" : "kill -9";
-            commands.Add($"{kill} {third.ProcessId}    # crash {third.Name}, and watch the Cluster page");
-            commands.Add($"webhook cluster leave -a {third.Address}    # or stop it gracefully");
+            Console.WriteLine();
+            Console.WriteLine($"Crash {third.Name} or stop it gracefully, and watch the Cluster page:");
+            Console.WriteLine();
+            Console.WriteLine($"  {(OperatingSystem.IsWindows() ? "Stop-Process" : "kill -9")} {third.ProcessId}");
+            Console.WriteLine($"  webhook cluster leave -a {third.Address}");
         }
 
-        commands.ForEach(command => Console.WriteLine($"  {command}"));
         Console.WriteLine();
         Console.WriteLine("Press Ctrl+C to stop the demo and delete its data.");
     }

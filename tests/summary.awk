@@ -36,7 +36,7 @@ END {
     left_out++
     if (!seen[program]++) programs = programs (programs == "" ? "" : ", ") program
   }
-  if (left_out > 0) print left_out " system tests were left out because of missing programs: " programs
+  if (left_out > 0) print left_out " tests were left out because these are missing: " programs
   skipped -= left_out
   if (skipped > 0) print skipped " tests were skipped, which counts as a failure"
   if (status != 0 && failed == 0) {

@@ -7,8 +7,8 @@ using Xunit.Sdk;
 namespace Webhook.Tests;
 
 /// <summary>
-/// Stops the servers that tests share. Unless <c>CI=true</c>, it also leaves out system tests whose programs are missing,
-/// and tests that need Linux on another system.
+/// Stops the servers that tests share. It also leaves out tests that need Linux on another system and, unless <c>CI=true</c>,
+/// system tests whose programs are missing.
 /// </summary>
 public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diagnostics)
 {
@@ -70,8 +70,15 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
 
         public bool OnMessage(IMessageSinkMessage message)
         {
+            if (message is ITestFailed unsupported
+                && unsupported.Messages.FirstOrDefault(m => m?.StartsWith(Linux.Needed, StringComparison.Ordinal) == true) is { } reason)
+            {
+                _missing.Enqueue("Linux");
+                return next.OnMessage(new TestSkipped(unsupported.Test, reason));
+            }
+
             if (message is ITestFailed failed
-                && (IsSystemProject || failed.ExceptionTypes.Contains(typeof(PlatformNotSupportedException).FullName))
+                && IsSystemProject
                 && Environment.GetEnvironmentVariable("CI") != "true"
                 && failed.Messages.Select(m => Missing().Match(m ?? "")).FirstOrDefault(m => m.Success) is { } match)
             {
@@ -84,6 +91,7 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
             {
                 // An error here must not keep the run from ending.
                 ((IAsyncResult)Task.WhenAll(Shared.Select(end => end()))).AsyncWaitHandle.WaitOne(TimeSpan.FromMinutes(1));
+                TempFolder.DeleteRemaining();
                 // For ./test, which names them.
                 if (Environment.GetEnvironmentVariable("MISSING_PROGRAMS") is { } file)
                 {

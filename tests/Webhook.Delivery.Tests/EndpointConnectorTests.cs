@@ -88,7 +88,7 @@ public sealed class EndpointConnectorTests : IDisposable
 
     private Socket Listen(IPAddress address, int backlog = 10)
     {
-        Linux.Require("several loopback addresses");
+        Linux.RequireLoopbackRange();
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         _sockets.Add(socket);
         socket.Bind(new IPEndPoint(address, _port));

@@ -90,7 +90,7 @@ public sealed class ReusedConnectionTests
     [Fact]
     public async Task Connection_is_reused_while_the_host_resolves_to_its_address()
     {
-        Linux.Require("several loopback addresses");
+        Linux.RequireLoopbackRange();
         await using var endpoint = new RawEndpoint(Ok);
         var clock = new FakeTimeProvider();
         var (here, elsewhere) = (IPAddress.Loopback, IPAddress.Parse("127.0.0.2"));

@@ -8,7 +8,7 @@ public sealed class RemotingOptionTests
     [Fact]
     public async Task A_node_listens_on_HostName_and_is_known_by_PublicHostName()
     {
-        Linux.Require("several loopback addresses");
+        Linux.RequireLoopbackRange();
         await using var node = await ApiNode.StartAsync("--Webhook:Remoting:HostName=127.0.0.2", "--Webhook:Remoting:PublicHostName=localhost");
         var cluster = await node.GetAsync("/v1/cluster");
         var self = Address.Parse(cluster.GetProperty("self").GetString()!);

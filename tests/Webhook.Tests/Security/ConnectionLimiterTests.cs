@@ -14,7 +14,7 @@ public sealed class ConnectionLimiterTests
     [Fact]
     public async Task Client_that_exhausts_its_connection_limit_does_not_block_health_checks()
     {
-        Linux.Require("several loopback addresses");
+        Linux.RequireLoopbackRange();
         await using var node = await ApiNode.StartAsync();
         var port = node.Http.BaseAddress!.Port;
         var sockets = new List<Socket>();

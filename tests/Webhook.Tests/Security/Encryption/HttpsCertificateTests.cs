@@ -21,6 +21,7 @@ public sealed class HttpsCertificateTests : IDisposable
     [Fact]
     public void Certificate_is_reloaded_when_its_symbolic_link_is_replaced()
     {
+        Linux.RequireOnWindows("symbolic links without administrator rights");
         using var authority = ShortKeys.Open(_folder.Path, "trial");
         var link = Path.Combine(_folder.Path, "link");
         File.CreateSymbolicLink(link, authority.Issue("first"));

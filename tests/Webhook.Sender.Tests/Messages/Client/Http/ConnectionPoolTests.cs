@@ -14,6 +14,7 @@ public sealed class ConnectionPoolTests
     [Fact]
     public async Task Address_that_drops_connection_attempts_is_skipped()
     {
+        Linux.Require("a full backlog that drops connection attempts");
         await using var node = await StartAsync(_ => Task.CompletedTask);
         // A full backlog drops further attempts.
         using var silent = new TcpListener(Other, node.Port);
@@ -27,6 +28,7 @@ public sealed class ConnectionPoolTests
     [Fact]
     public async Task Address_that_accepts_connections_but_does_not_respond_is_tried_last()
     {
+        Linux.RequireLoopbackRange();
         await using var node = await StartAsync(_ => Task.CompletedTask);
         using var frozen = new TcpListener(Other, node.Port);
         frozen.Start();

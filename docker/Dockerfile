@@ -17,7 +17,7 @@ COPY src/Webhook.Cluster/Webhook.Cluster.csproj src/Webhook.Cluster/
 RUN dotnet restore src/Webhook.Cluster --arch ${TARGETARCH} -p:PetabridgeCmd=${PetabridgeCmd}
 COPY .editorconfig ./
 COPY hocon/ hocon/
-COPY docs/receiving.md docs/receiver-reference.md docs/missing-events.md docs/filters.md docs/transformations.md docs/
+COPY docs/receiving.md docs/receiver-reference.md docs/filters.md docs/certificates.md docs/
 COPY docs/lesson.json docs/lesson.schema.json docs/
 COPY docs/samples/receivers/ docs/samples/receivers/
 COPY src/ src/

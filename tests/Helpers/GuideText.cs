@@ -6,7 +6,7 @@ namespace Webhook.Tests;
 internal static class GuideText
 {
     /// <summary>The pages that nodes serve to customers.</summary>
-    public static IReadOnlyList<string> Pages { get; } = ["receiving.md", "receiver-reference.md", "missing-events.md", "filters.md", "transformations.md"];
+    public static IReadOnlyList<string> Pages { get; } = ["receiving.md", "receiver-reference.md", "filters.md", "certificates.md"];
 
     public static string All => string.Join('\n', Pages.Select(page => Repository.Read("docs", page)));
 

@@ -1,4 +1,3 @@
-# Signs the sample payload and POSTs it to a local receiver.
 secret=whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw
 id=event-1
 now=$(date +%s)

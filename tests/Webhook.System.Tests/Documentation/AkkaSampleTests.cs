@@ -38,7 +38,8 @@ public sealed class AkkaSampleTests(SharedNode shared) : IClassFixture<SharedNod
     [Fact]
     public void The_snippets_are_excerpts_of_the_samples()
     {
-        var snippets = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "akka.md")).CodeIn("csharp");
+        var section = Repository.Read("docs", "sender.md").Split("\n## Send from Akka.NET\n")[1];
+        var snippets = GuideText.CodeIn(section, "csharp");
         Assert.NotEmpty(snippets);
         Assert.All(snippets, snippet => Assert.Contains(snippet, Sample("PipeTo") + Sample("ActorSelection"), StringComparison.Ordinal));
     }

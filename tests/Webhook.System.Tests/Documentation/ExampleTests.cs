@@ -98,7 +98,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         await Eventually.TrueAsync(() => run.IsCompleted || (field.GetValue(null) as WebApplication)?.Urls.Any(url => !url.EndsWith(":0", StringComparison.Ordinal)) == true, "the service listens");
         Assert.False(run.IsCompleted, $"{run.Exception}");
         await using var app = (WebApplication)field.GetValue(null)!;
-        var curl = GetPage("outbox.md").CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
+        var curl = GetPage("sender.md").CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://localhost:5000", app.Urls.Single(), StringComparison.Ordinal).Replace("customer-1", "service-1", StringComparison.Ordinal);
         Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", curl));
         await endpoint.CountAsync(1);
@@ -130,8 +130,8 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             var lesson = new LessonCompleted("customer-1", "attempt-4711", new User("1", "", ""), new Lesson("1", "T"), DateTimeOffset.UtcNow);
 
             """;
-        var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs"));
-        var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("outbox.md").CodeIn("csharp")).Concat(GetPage("resending.md").CodeIn("csharp"));
+        var samples = Unindent(Sample("outbox/Program.cs") + Sample("SendEvent.cs") + Sample("akka/PipeTo.cs") + Sample("akka/ActorSelection.cs"));
+        var snippets = GetPage("sender.md").CodeIn("csharp").Concat(GetPage("personal-data.md").CodeIn("csharp")).Concat(GetPage("recovery.md").CodeIn("csharp"));
         var standalone = Assert.Single(snippets, snippet => !samples.Contains(Unindent(snippet), StringComparison.Ordinal));
         var program = Compiler.Compile(Usings, setup + standalone).EntryPoint!;
         await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
@@ -150,7 +150,10 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
 
     [Fact]
     public void The_SQL_for_resending_is_an_excerpt_of_its_script() =>
-        Assert.Contains(GetPage("resending.md").CodeIn("sql")[0], Sample("outbox/resend-postgresql.sql"), StringComparison.Ordinal);
+        Assert.Contains(
+            GetPage("recovery.md").CodeIn("sql").Single(block => block.Contains("INSERT INTO lesson_outbox", StringComparison.Ordinal)),
+            Sample("outbox/resend-postgresql.sql"),
+            StringComparison.Ordinal);
 
     [Fact]
     public async Task The_batch_example_is_accepted_with_the_receipts_that_the_page_shows()
@@ -162,7 +165,8 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             .Replace("http://127.0.0.1:8080/", shared.Node.Http.BaseAddress!.ToString(), StringComparison.Ordinal)
             .Replace("customer-1", "batch-1", StringComparison.Ordinal);
         var response = await ToolRun.OfAsync("bash", "-c", curl);
-        var shown = page.CodeIn("json")[0].Replace("customer-1", "batch-1", StringComparison.Ordinal);
+        var shown = page.CodeIn("json").Single(block => block.Contains("\"receipts\"", StringComparison.Ordinal))
+            .Replace("customer-1", "batch-1", StringComparison.Ordinal);
         Assert.Equal(JsonNode.Parse(shown)!.ToJsonString(), JsonNode.Parse(response)!.ToJsonString());
         await endpoint.CountAsync(2);
     }

@@ -16,22 +16,29 @@ internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string 
     private const string OperatorHeading = "\n## For operators";
 
     /// <summary>The ids that headings had in earlier releases, by their current id. Old links still use them.</summary>
-    private static readonly Dictionary<string, string> FormerIds = new(StringComparer.Ordinal)
+    private static readonly Dictionary<string, string[]> FormerIds = new(StringComparer.Ordinal)
     {
-        ["try-it-locally"] = "send-it-a-sample",
-        ["payload"] = "what-you-receive",
-        ["verify-the-signature"] = "other-languages",
-        ["responses-and-retries"] = "what-your-answer-does",
-        ["while-your-endpoint-is-down"] = "if-your-server-is-down",
-        ["check-for-missing-events"] = "check-that-nothing-is-missing",
-        ["recover-missed-events"] = "get-what-you-missed",
-        ["nothing-has-ever-arrived"] = "if-nothing-ever-arrived",
-        ["transform-the-payload"] = "get-the-data-in-another-form",
+        ["try-it-locally"] = ["send-it-a-sample"],
+        ["payload"] = ["what-you-receive"],
+        ["verify-the-signature"] = ["other-languages"],
+        ["responses-and-retries"] = ["what-your-answer-does"],
+        ["while-your-endpoint-is-down"] = ["if-your-server-is-down"],
+        ["duplicates"] = ["duplicates-and-order"],
+        ["check-for-missing-events"] = ["check-that-nothing-is-missing", "missing-events", "special-cases"],
+        ["recover-missed-events"] =
+        [
+            "get-what-you-missed", "fill-a-gap", "delivery-is-failing-suspended-or-paused", "events-are-parked",
+            "you-lost-events-after-receiving-them", "one-learners-result-is-missing", "your-filter-left-out-too-much",
+        ],
+        ["nothing-has-ever-arrived"] = ["if-nothing-ever-arrived"],
+        ["filter-events"] = ["set-a-filter", "what-a-filter-affects"],
+        ["transform-the-payload"] = ["get-the-data-in-another-form", "write-an-expression"],
+        ["use-mutual-tls"] = ["use-mutual-tls-or-a-private-ca"],
     };
 
     /// <summary>The files in <c>docs/</c>: the guide, then its reference pages. Headings must be unique across them.</summary>
     public static IReadOnlyList<string> Pages { get; } =
-        ["receiving.md", "receiver-reference.md", "missing-events.md", "filters.md", "transformations.md"];
+        ["receiving.md", "receiver-reference.md", "filters.md", "certificates.md"];
 
     /// <summary>Renders the pages, using <paramref name="phrases"/> to replace the default settings.</summary>
     public static ReceiverGuide Create(IReadOnlyDictionary<string, string> phrases)
@@ -57,7 +64,7 @@ internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string 
                     sections.Add((GetId(heading), GetTitle(heading), heading.Level == 2));
                 }
 
-                AddFormerId(heading);
+                AddFormerIds(heading);
                 if (isReference)
                 {
                     Demote(heading);
@@ -99,9 +106,9 @@ internal sealed partial record ReceiverGuide(string Html, IReadOnlyList<(string 
         _ => $".{DocsEndpoints.Path}/{link}",
     };
 
-    private static void AddFormerId(HeadingBlock heading)
+    private static void AddFormerIds(HeadingBlock heading)
     {
-        if (FormerIds.TryGetValue(GetId(heading), out var id))
+        foreach (var id in FormerIds.GetValueOrDefault(GetId(heading)) ?? [])
         {
             heading.Inline!.AppendChild(new HtmlInline($"<span id=\"{id}\"></span>"));
         }

@@ -22,7 +22,7 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         Assert.All(GuideText.CodeIn(guide, "json"), shown => Assert.Equal(sample, shown));
         Assert.Contains($"\nbody='{sent}'\n", Repository.Read("docs", "samples", "receivers", "post-sample.sh"), StringComparison.Ordinal);
         Assert.Contains("< docs/lesson.json", Repository.Read("README.md"), StringComparison.Ordinal);
-        Assert.Contains("(lesson.json)", Repository.Read("docs", "events.md"), StringComparison.Ordinal);
+        Assert.Contains("(lesson.json)", Repository.Read("docs", "sending-over-http.md"), StringComparison.Ordinal);
         Assert.Equal(sent, Canonical(sample));
 
         var schema = Repository.Read("docs", "lesson.schema.json");

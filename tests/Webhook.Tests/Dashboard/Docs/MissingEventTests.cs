@@ -7,7 +7,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
-/// <summary>Runs the SQL that <c>docs/missing-events.md</c> provides for detecting missing events.</summary>
+/// <summary>Runs the SQL that <c>docs/receiver-reference.md</c> provides for detecting missing events.</summary>
 [HasSystemTests]
 public sealed class MissingEventTests(SharedNode shared, SharedPostgres postgres, SharedMariaDb mariaDb)
     : IClassFixture<SharedNode>, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>

@@ -65,7 +65,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
                 + "their events will be rejected:",
             Missing);
         PrintList(
-            "Before you start the nodes, check who owns these ids. See \"If an id has a new owner\" in docs/restore.md:",
+            "Before you start the nodes, check who owns these ids. See \"If an id has a new owner\" in docs/recovery.md:",
             NewOwners);
         // Valid ids contain no quotes.
         PrintList(

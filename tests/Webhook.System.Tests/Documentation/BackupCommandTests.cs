@@ -18,7 +18,7 @@ public sealed class BackupCommandTests : IDisposable
         await using var server = await PostgresServer.StartNewAsync();
         var database = await _shell.PreparePostgresAsync(server);
         await FillAsync(database);
-        var (backUp, restore) = (Block("backup.md", "pg_dump"), Block("restore.md", "pg_restore"));
+        var (backUp, restore) = (Block("recovery.md", "pg_dump"), Block("recovery.md", "pg_restore"));
 
         await AdministerAsync(server, "guide", "CREATE EXTENSION pg_stat_statements");
         await _shell.RunAsync($"pg_dump --format=custom --file=\"$BACKUP\" guide\n{restore}");
@@ -44,13 +44,13 @@ public sealed class BackupCommandTests : IDisposable
         await File.WriteAllTextAsync(Path.Combine(_shell.Folder, ".my.cnf"), $"[client]\nhost={login.Server}\nport={login.Port}\npassword={login.Password}\n");
         await FillAsync(database);
         var (client, dump) = MySqlServer.IsMariaDb ? ("mariadb", "mariadb-dump") : ("mysql", "mysqldump");
-        var restore = Block("restore.md", "tail").Replace("mysql ", $"{client} ", StringComparison.Ordinal);
+        var restore = Block("recovery.md", "tail").Replace("mysql ", $"{client} ", StringComparison.Ordinal);
         // The manual's user has no global privileges, which mysqldump needs with its default options.
         await _shell.RunAsync(
             $"{client} --user=webhook --execute='CREATE USER admin; GRANT ALL ON *.* TO admin WITH GRANT OPTION'\n"
                 + $"{client} --user=admin --skip-password --execute='REVOKE ALL PRIVILEGES, GRANT OPTION FROM webhook; GRANT ALL ON webhook.* TO webhook'");
 
-        await _shell.RunAsync(Block("backup.md", dump));
+        await _shell.RunAsync(Block("recovery.md", dump));
         await _shell.RunAsync(restore);
         Assert.NotEqual(0, (await _shell.TryAsync($"truncate --size=2000 \"$BACKUP\"\n{restore}")).Code);
 
@@ -58,20 +58,20 @@ public sealed class BackupCommandTests : IDisposable
     }
 
     [Theory]
-    [InlineData("mkdir", "test -s", "rm \"$BACKUP/webhook.db\"")]
+    [InlineData("mkdir \"$BACKUP", "test -s", "rm \"$BACKUP/webhook.db\"")]
     [InlineData("docker stop", "docker run --rm --interactive", "truncate --size=20000 \"$BACKUP\"")]
     [InlineData("docker stop", "docker run --rm --interactive", "tar --create --file \"$BACKUP\" --files-from /dev/null")]
     public async Task Single_node_commands_destroy_neither_the_backup_nor_the_database_when_they_fail(string backUp, string restore, string damage)
     {
         var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
         await FillAsync(database);
-        await _shell.RunAsync(Block("backup.md", backUp));
+        await _shell.RunAsync(Block("recovery.md", backUp));
 
         await _shell.RunAsync("rm --recursive volume/*");
-        Assert.NotEqual(0, (await _shell.TryAsync(Block("backup.md", backUp))).Code);
-        await _shell.RunAsync(Block("restore.md", restore));
+        Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", backUp))).Code);
+        await _shell.RunAsync(Block("recovery.md", restore));
         await _shell.RunAsync(damage);
-        Assert.NotEqual(0, (await _shell.TryAsync(Block("restore.md", restore))).Code);
+        Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", restore))).Code);
 
         await AssertSoundAsync(database);
     }

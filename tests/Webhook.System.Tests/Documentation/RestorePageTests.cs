@@ -12,7 +12,7 @@ using static Webhook.Tests.Documentation.OperatorShell;
 
 namespace Webhook.Tests.Documentation;
 
-/// <summary>Follows <c>docs/restore.md</c> step by step, while lessons are being completed.</summary>
+/// <summary>Follows "Restore" in <c>docs/recovery.md</c> step by step, while lessons are being completed.</summary>
 public sealed class RestorePageTests : IDisposable
 {
     private const string Key = "operator-key-of-the-restore-test";
@@ -88,11 +88,11 @@ public sealed class RestorePageTests : IDisposable
             await service.Database.UntilHandedOverAsync();
         }
 
-        await _shell.RunAsync($"{Block("restore.md", "mkdir")}\necho ann@example.com >> learners.txt");
+        await _shell.RunAsync($"{Block("recovery.md", "mkdir -p")}\necho ann@example.com >> learners.txt");
         await StopAsync(node);
         var before = endpoint.All.Count;
         await _shell.RunAsync(restore);
-        var recover = Block("restore.md", "cd /etc/webhook").Replace("cd /etc/webhook", "", StringComparison.Ordinal);
+        var recover = Block("recovery.md", "cd /etc/webhook").Replace("cd /etc/webhook", "", StringComparison.Ordinal);
         if (isVolumeLost)
         {
             Assert.Contains("no subscriptions", (await _shell.TryAsync(recover)).Error, StringComparison.Ordinal);
@@ -161,20 +161,22 @@ public sealed class RestorePageTests : IDisposable
     {
         if (postgres is not null)
         {
-            return (await _shell.PreparePostgresAsync(postgres), Block("backup.md", "pg_dump"), Block("restore.md", "pg_restore"));
+            return (await _shell.PreparePostgresAsync(postgres), Block("recovery.md", "pg_dump"), Block("recovery.md", "pg_restore"));
         }
 
         if (mySql is null)
         {
-            return (NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db")), Block("backup.md", "mkdir"), Block("restore.md", "test -s"));
+            return (
+                NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db")), Block("recovery.md", "mkdir \"$BACKUP"),
+                Block("recovery.md", "test -s"));
         }
 
         var login = new MySqlConnectionStringBuilder((await mySql.NewDatabaseAsync()).ConnectionString) { Database = "webhook" };
         await File.WriteAllTextAsync(Path.Combine(_shell.Folder, ".my.cnf"), $"[client]\nhost={login.Server}\nport={login.Port}\npassword={login.Password}\n");
         var (client, dump) = MySqlServer.IsMariaDb ? ("mariadb", "mariadb-dump") : ("mysql", "mysqldump");
         return (
-            NodeDatabase.MySql(login.ConnectionString), Block("backup.md", dump),
-            Block("restore.md", "tail").Replace("mysql ", $"{client} ", StringComparison.Ordinal));
+            NodeDatabase.MySql(login.ConnectionString), Block("recovery.md", dump),
+            Block("recovery.md", "tail").Replace("mysql ", $"{client} ", StringComparison.Ordinal));
     }
 
     /// <summary>Kills a recovery as soon as it has verified the database, which leaves its heartbeat behind.</summary>

@@ -99,7 +99,7 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
     {
         var known = Previous.Lines("settings.txt").Select(line => WithoutIndex(line.Split('=')[0])).ToList();
         var documented = Regex.Matches(Repository.Read("docs", "settings.md"), @"(?m)^\| `(\w+(?::\w+)+)` \|").Select(row => row.Groups[1].Value).ToList();
-        var steps = Repository.Read("docs", "upgrade-steps.md").Split("\n## ").Single(section => section.StartsWith("Roll back", StringComparison.Ordinal));
+        var steps = Repository.Read("docs", "upgrading.md").Split("\n## ").Single(section => section.StartsWith("Roll back", StringComparison.Ordinal));
 
         Assert.NotEmpty(documented);
         Assert.All(

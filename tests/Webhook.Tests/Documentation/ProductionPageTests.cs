@@ -33,7 +33,7 @@ public sealed class ProductionPageTests
         var settings = JsonNode.Parse(SampleSettings())!;
         var section = settings["Webhook"]!.AsObject();
         Assert.All(new[] { "Remoting", "Cluster", "Secrets" }, name => Assert.True(section.Remove(name)));
-        section["Persistence"] = JsonNode.Parse(CodeBlock("single-node.md", "json", "Persistence"))!["Persistence"]!.DeepClone();
+        section["Persistence"] = JsonNode.Parse(CodeBlock("production.md", "json", "Data Source"))!["Persistence"]!.DeepClone();
 
         AssertValid(settings.ToJsonString());
         Assert.StartsWith(

@@ -11,6 +11,12 @@ if (args is [DemoNode.Command, .. var settings])
     return await Node.RunAsync(settings, argumentsOnly: true);
 }
 
+if (Console.IsInputRedirected)
+{
+    // Read piped secrets as UTF-8, or by their byte order mark. Windows would use the console's code page.
+    Console.SetIn(new StreamReader(Console.OpenStandardInput()));
+}
+
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
     : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create);

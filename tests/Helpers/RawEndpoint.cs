@@ -52,7 +52,9 @@ internal sealed class RawEndpoint : IAsyncDisposable
         {
             while (true)
             {
-                var client = await _listener.AcceptTcpClientAsync(_stop.Token);
+                // Blocking, because under Wine an interrupted asynchronous accept can crash the process.
+                var client = await Task.Factory.StartNew(
+                    _listener.AcceptTcpClient, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
                 Interlocked.Increment(ref _connections);
                 serving.Add(ServeAsync(client));
             }

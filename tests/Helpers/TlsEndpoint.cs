@@ -20,9 +20,11 @@ internal sealed class TlsEndpoint : IAsyncDisposable
 
     private TlsEndpoint(X509Certificate2 certificate, X509Certificate2Collection intermediates, CipherSuitesPolicy? suites)
     {
-        _certificate = certificate;
+        // Windows cannot use a key that exists only in memory.
+        _certificate = X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), password: null);
+        certificate.Dispose();
         // Offline: this process must not fetch what the certificate names, either.
-        var sent = new SslServerAuthenticationOptions { ServerCertificateContext = SslStreamCertificateContext.Create(certificate, intermediates, offline: true), CipherSuitesPolicy = suites };
+        var sent = new SslServerAuthenticationOptions { ServerCertificateContext = SslStreamCertificateContext.Create(_certificate, intermediates, offline: true), CipherSuitesPolicy = suites };
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseKestrelHttpsConfiguration();

@@ -23,7 +23,7 @@ public sealed class ConsoleOutputTests
             ("/v1/cluster?regions=false", "cluster show"),
         })
         {
-            Assert.Equal($"{(await node.GetAsync(path)).GetRawText()}{Environment.NewLine}", await PrintAsync(node, $"{command} --output json"));
+            Assert.Equal($"{(await node.GetAsync(path)).GetRawText()}\n", await PrintAsync(node, $"{command} --output json"));
         }
 
         var listed = "";

@@ -18,7 +18,7 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
         var (code, output, error) = await CommandRunner.RunAsync("event", "list", "--subscription", "piped-1", "--state", "undelivered", "--limit", "2", "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(0, code);
-        var rows = output.Split(Environment.NewLine)[..^1].Select(line => line.Split('\t')).ToList();
+        var rows = output.Split('\n')[..^1].Select(line => line.Split('\t')).ToList();
         Assert.Equal(["event_id", "event-1", "event-2"], rows.Select(row => row[0]));
         Assert.All(rows, row => Assert.Equal(rows[0].Length, row.Length));
         Assert.All(rows.SelectMany(row => row), cell => Assert.Equal(cell.Trim(), cell));
@@ -32,7 +32,7 @@ public sealed class RedirectedOutputTests(SharedNode shared) : IClassFixture<Sha
         var (code, _, error) = await CommandRunner.RunWithInputAsync(payload, "event", "send", "-", "--subscription", "piped-2", "--url", $"{_node.Http.BaseAddress}");
 
         Assert.Equal(1, code);
-        var lines = error.TrimEnd().Split(Environment.NewLine);
+        var lines = error.TrimEnd().Split('\n');
         Assert.StartsWith("422 ", lines[0], StringComparison.Ordinal);
         Assert.Equal(
             ["Final Grade", "completed_at", "lesson.retake_score", "user.First Name", "user.id"],

@@ -5,7 +5,7 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests;
 
-/// <summary>Runs the CLI and other programs, and returns the exit code and the output.</summary>
+/// <summary>Runs the CLI and other programs, and returns the exit code and the output, with LF line ends on every system.</summary>
 internal static class CommandRunner
 {
     /// <summary>Runs a command, in this process unless it needs its own.</summary>
@@ -26,7 +26,7 @@ internal static class CommandRunner
 
         using var console = new CapturedConsole(input);
         var code = await CommandLine.RunAsync(arguments, Node.Create).WaitAsync(TimeSpan.FromMinutes(2));
-        return (code, console.Output, console.Error);
+        return (code, WithLf(console.Output), WithLf(console.Error));
     }
 
     /// <summary>Runs any program to its end, for at most two minutes.</summary>
@@ -41,6 +41,7 @@ internal static class CommandRunner
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            StandardInputEncoding = new UTF8Encoding(),
             WorkingDirectory = folder,
         };
         start.Environment["DOTNET_CLI_TELEMETRY_OPTOUT"] = "1";
@@ -64,8 +65,10 @@ internal static class CommandRunner
             Assert.Fail($"{program} {string.Join(' ', arguments)} did not end within two minutes.");
         }
 
-        return (process.ExitCode, await output, await error);
+        return (process.ExitCode, WithLf(await output), WithLf(await error));
     }
+
+    private static string WithLf(string text) => text.Replace(Environment.NewLine, "\n", StringComparison.Ordinal);
 
     /// <summary>
     /// Whether the command starts a node or a server, reads a node's settings, prints the program's name or version, or uses the

@@ -57,7 +57,7 @@ public sealed class DatabaseRepairTests
 
         // Each overflow page of those records starts with the number of the next one.
         var path = Assert.Single(Directory.GetFiles(node.Folder, "*.db"));
-        var bytes = await File.ReadAllBytesAsync(path);
+        var bytes = OpenFiles.Read(path);
         for (var page = 0; page < bytes.Length; page += pageSize)
         {
             if (!bytes.AsSpan(page + 4, pageSize - 4).ContainsAnyExcept((byte)'0'))
@@ -66,7 +66,7 @@ public sealed class DatabaseRepairTests
             }
         }
 
-        await File.WriteAllBytesAsync(path, bytes);
+        OpenFiles.Overwrite(path, bytes);
         Assert.Matches(@"(?s)Damaged: sharding.*Subscriptions +1\b.*Restore a backup", await node.RunAsync(1, "verify"));
     }
 

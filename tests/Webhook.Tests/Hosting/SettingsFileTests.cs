@@ -65,7 +65,7 @@ public sealed class SettingsFileTests : IDisposable
     [Fact]
     public async Task Settings_are_loaded_from_a_folder_with_one_file_per_setting()
     {
-        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Webhook__Delivery__Retries"), "7\n");
+        await File.WriteAllTextAsync(Path.Combine(_folder.Path, "Webhook__Delivery__Retries"), $"7{Environment.NewLine}");
         var builder = WebApplication.CreateBuilder([$"--Webhook:SettingsPath={_folder.Path}", "--Webhook:Delivery:Timeout=10s"]);
         SettingsFiles.AddFolder(builder.Configuration);
         Assert.Equal(("7", "10s"), (builder.Configuration["Webhook:Delivery:Retries"], builder.Configuration["Webhook:Delivery:Timeout"]));

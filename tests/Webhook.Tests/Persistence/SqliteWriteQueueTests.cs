@@ -101,6 +101,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     [InlineData("webhook.db-wal", false)]
     public async Task Writes_fail_once_the_file_or_its_WAL_is_deleted_or_replaced(string name, bool isReplaced)
     {
+        Linux.RequireOnWindows("deleting an open file");
         var writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMinutes(1));
         await writes.InsertAsync([Row(1)], _ => true);
         var path = Path.Combine(_folder.Path, name);

@@ -49,7 +49,7 @@ public sealed class SecretsAtRestTests
         await node.ExitedAsync();
 
         string[] files = [.. Directory.GetFiles(node.Folder, "*", SearchOption.AllDirectories), log];
-        var output = await File.ReadAllTextAsync(log);
+        var output = Encoding.UTF8.GetString(OpenFiles.Read(log));
         Assert.Contains("trce: ", output, StringComparison.Ordinal);
         Assert.Contains("stored unencrypted in", output, StringComparison.Ordinal);
         Assert.Contains(files, f => Path.GetFileName(f).StartsWith("key-", StringComparison.Ordinal));
@@ -57,7 +57,7 @@ public sealed class SecretsAtRestTests
         Assert.True(database.Exists(f => f.AsSpan().IndexOf(Encoding.UTF8.GetBytes(JournalRecords.SnapshotWithNumbers)) >= 0), "a snapshot was stored");
         Assert.True(database.Exists(f => f.AsSpan().IndexOf("event-after"u8) >= 0), "the files hold the events");
         Assert.All(files, file => Assert.All(new[] { Authorization, HeaderValue, FirstKey, SecondKey }.SelectMany(FormsOf), form =>
-            Assert.True(File.ReadAllBytes(file).AsSpan().IndexOf(form) < 0, $"{Path.GetFileName(file)} holds a secret")));
+            Assert.True(OpenFiles.Read(file).AsSpan().IndexOf(form) < 0, $"{Path.GetFileName(file)} holds a secret")));
     }
 
     [Fact]

@@ -15,6 +15,7 @@ public sealed partial class NodeLogTests
     [Fact]
     public async Task Startup_logs_the_dashboard_URL_and_neither_a_disconnecting_sender_nor_SIGHUP_logs_an_error()
     {
+        Linux.RequireOnWindows("SIGHUP");
         using var node = new NodeProcess(new NodeSetup
         {
             Environment = new Dictionary<string, string> { ["Logging__LogLevel__Akka"] = "Warning" },

@@ -126,7 +126,6 @@ public sealed class PayloadSpellingTests
     [InlineData("2015-04-28 14:36:24.000000000 +0000 UTC m=+0.012345")]
     [InlineData("2015-04-28T16:36:24+02:00[Europe/Berlin]")]
     [InlineData("2015-04-28T14:36:24.000000000Z[UTC]")]
-    [InlineData("2015-04-28 16:36:24 Europe/Berlin")]
     [InlineData("20150428T143624Z")]
     [InlineData("2015/04/28 14:36:24Z")]
     [InlineData("Tue, 28 Apr 2015 14:36:24 GMT")]
@@ -157,9 +156,26 @@ public sealed class PayloadSpellingTests
     [InlineData("1430231784000")]
     [InlineData("1.430231784E9")]
     [InlineData("""{"date":"2015-04-28 14:36:24.000000","timezone_type":3,"timezone":"UTC"}""")]
-    [InlineData("""{"date":"2015-04-28 16:36:24.000000","timezone_type":3,"timezone":"Europe/Berlin"}""")]
     [InlineData("""{"date":"2015-04-28 16:36:24.000000","timezone_type":1,"timezone":"+02:00"}""")]
     public void Unix_time_and_PHP_DateTime_objects_are_accepted(string json) => Assert.Equal(Canonical, Sent(With("\"2015-04-28T14:36:24Z\"", json)));
+
+    [Theory]
+    [InlineData("\"2015-04-28 16:36:24 Europe/Berlin\"", null)]
+    [InlineData("""{"date":"2015-04-28 16:36:24.000000","timezone_type":3,"timezone":"Europe/Berlin"}""", null)]
+    [InlineData("\"2015-10-25 02:30:00 Europe/Berlin\"", "twice")]
+    public void Time_zone_name_is_accepted_if_the_system_knows_it_and_the_time_is_unambiguous(string json, string? reason)
+    {
+        // Windows has other names for its time zones, and mapping them needs ICU.
+        reason = OperatingSystem.IsWindows() ? "unknown" : reason;
+        if (reason is null)
+        {
+            Assert.Equal(Canonical, Sent(With("\"2015-04-28T14:36:24Z\"", json)));
+            return;
+        }
+
+        var fault = LessonPayload.Parse(Encoding.UTF8.GetBytes(With("\"2015-04-28T14:36:24Z\"", json)), out _);
+        Assert.Contains(reason, fault?.Detail, StringComparison.Ordinal);
+    }
 
     [Theory]
     [InlineData("2015-04-28T14:36Z", "2015-04-28T14:36:00Z")]
@@ -179,7 +195,6 @@ public sealed class PayloadSpellingTests
     [InlineData("\"Tue Apr 28 14:36:24 2015\"", "time zone")]
     [InlineData("\"2015-04-28 14:36:24 CST\"", "time zone")]
     [InlineData("\"2015-04-28 14:36:24 ../../etc/passwd\"", "time zone")]
-    [InlineData("\"2015-10-25 02:30:00 Europe/Berlin\"", "twice")]
     [InlineData("\"01/02/2024 14:36:24 UTC\"", "the day or the month")]
     [InlineData("\"2015-04-28\"", "no time of day")]
     [InlineData("\"2015-02-30T14:36:24Z\"", "calendar")]

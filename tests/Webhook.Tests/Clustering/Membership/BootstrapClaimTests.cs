@@ -93,6 +93,7 @@ public sealed class BootstrapClaimTests
     [Fact]
     public void Own_row_and_the_row_of_the_previous_process_on_the_same_port_are_ignored()
     {
+        Linux.Require("/proc");
         var earlier = ProcessIdentity.ListeningOn("node-a", 4053).Text;
         Assert.True(ClaimOf(A, []).Observe([Seen(1, _process.Text), Seen(1, earlier)]));
     }

@@ -297,7 +297,15 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             }
         }
 
-        if (_server is null)
+        if (_server is null && OperatingSystem.IsWindows())
+        {
+            // The shared memory file has locked ranges, and holds no content.
+            foreach (var file in Directory.GetFiles(_folder.Path, "*.db*").Where(file => !file.EndsWith("-shm", StringComparison.Ordinal)))
+            {
+                text.AppendLine(Encoding.Latin1.GetString(OpenFiles.Read(file)));
+            }
+        }
+        else if (_server is null)
         {
             // Read in another process, because closing the file would release this process's locks on it.
             var copy = Directory.CreateDirectory(Path.Combine(_folder.Path, "copy")).FullName;

@@ -18,7 +18,7 @@ concurrency:
 jobs:
   quick:
     runs-on: ubuntu-24.04
-    timeout-minutes: 20
+    timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
         with:
@@ -46,6 +46,31 @@ jobs:
           sudo DEBIAN_FRONTEND=noninteractive apt-get purge --yes 'mysql-server*' 'mysql-client*'
           sudo rm -rf /var/lib/mysql
       - run: .ci/run --system
+
+  # These jobs are informative: a failure blocks neither a merge nor a release.
+  platforms:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    continue-on-error: true
+    timeout-minutes: 45
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          persist-credentials: false
+      - uses: actions/setup-dotnet@v6
+        with:
+          global-json-file: global.json
+      - run: dotnet test
+        timeout-minutes: 30
+      - run: dotnet run --project src/Webhook.Cluster -- demo
+        if: ${{ !cancelled() }}
+        timeout-minutes: 5
+      - run: dotnet run --project src/Webhook.Cluster -- demo --cluster
+        if: ${{ !cancelled() }}
+        timeout-minutes: 5
 
   # No test covers this optional build, so it is only compiled. A failure blocks neither a merge nor a release.
   petabridge-cmd:

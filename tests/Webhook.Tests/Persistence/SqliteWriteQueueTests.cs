@@ -6,6 +6,7 @@ using Webhook.Persistence.Sqlite;
 namespace Webhook.Tests.Persistence;
 
 /// <summary>The single SQLite writer.</summary>
+[Collection(nameof(WholeProcess))]
 public sealed class SqliteWriteQueueTests : IDisposable
 {
     private const string Tables = """
@@ -23,7 +24,7 @@ public sealed class SqliteWriteQueueTests : IDisposable
     {
         _database = Database.Open(DatabaseProvider.Sqlite, $"Data Source={File}");
         Execute(Tables);
-        // The pool's own connection would keep the file open.
+        // The pool's own connection would keep the file open. This closes other tests' pools too, so the class runs alone.
         SqliteConnection.ClearAllPools();
         _writes = new SqliteWriteQueue(_database, idle: TimeSpan.FromMilliseconds(50));
     }

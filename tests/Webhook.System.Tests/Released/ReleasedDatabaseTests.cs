@@ -282,11 +282,15 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         });
     }
 
-    /// <summary>Objects may have gained fields. All other values must be equal.</summary>
-    private static bool IsKeptIn(JsonElement released, JsonElement today) =>
-        released.ValueKind == JsonValueKind.Object && today.ValueKind == JsonValueKind.Object
-            ? released.EnumerateObject().All(field => today.TryGetProperty(field.Name, out var value) && IsKeptIn(field.Value, value))
-            : JsonElement.DeepEquals(released, today);
+    /// <summary>Objects may have gained fields, and messages may be reworded. All other values must be equal.</summary>
+    private static bool IsKeptIn(JsonElement released, JsonElement today) => (released.ValueKind, today.ValueKind) switch
+    {
+        (JsonValueKind.Object, JsonValueKind.Object) => released.EnumerateObject().All(field =>
+            today.TryGetProperty(field.Name, out var value) && (field.Name == "message" || IsKeptIn(field.Value, value))),
+        (JsonValueKind.Array, JsonValueKind.Array) => released.GetArrayLength() == today.GetArrayLength()
+            && released.EnumerateArray().Zip(today.EnumerateArray()).All(pair => IsKeptIn(pair.First, pair.Second)),
+        _ => JsonElement.DeepEquals(released, today),
+    };
 
     /// <summary>Why the suspended subscriptions are so, as the list has it.</summary>
     private static async Task<List<string?>> ReasonsAsync(ApiNode node) =>

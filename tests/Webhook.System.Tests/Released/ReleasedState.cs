@@ -14,7 +14,8 @@ namespace Webhook.Tests.Released;
 internal sealed record ReleasedState(string Version)
 {
     /// <summary>All that there are.</summary>
-    public static IReadOnlyList<string> Versions { get; } = [.. Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order()];
+    public static IReadOnlyList<string> Versions { get; } =
+        [.. Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).OrderBy(System.Version.Parse)];
 
     private static string Root => Repository.PathOf("tests", "Webhook.System.Tests", "Released");
 

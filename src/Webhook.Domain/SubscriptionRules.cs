@@ -31,7 +31,7 @@ public static class SubscriptionRules
             CancelSubscription => ActionRules.Cancel(state, now),
             PauseSubscription => ActionRules.Pause(state, now),
             ResumeSubscription c => ActionRules.Resume(state, c, now),
-            ReplayParkedEvents c => ReplayRules.Parked(state, c, now),
+            ReplayParkedEvents c => ReplayRules.Parked(policy, state, c, now),
             ReplayDeliveredEvent c => ReplayRules.Delivered(policy, state, c, now),
             DropEvent c => ReplayRules.Drop(state, c, now),
             EraseLearnerEvents c => ReplayRules.Erase(state, c, now),
@@ -140,6 +140,7 @@ public static class SubscriptionRules
             Held = next.Held.Enqueue(held),
             LastPosition = held.Position,
             LastNumber = Math.Max(next.LastNumber, e.Number),
+            FilterResults = FilterResults.AfterReplay(next, e.IsFilterPass),
         };
     }
 
@@ -147,6 +148,7 @@ public static class SubscriptionRules
     {
         Held = next.Held.Replay(e.EventId, NextPosition(next), next.Sequence, e.At),
         LastPosition = NextPosition(next),
+        FilterResults = FilterResults.AfterReplay(next, e.IsFilterPass),
     };
 
     private static long NextPosition(SubscriptionState next) => Math.Max(next.LastPosition + 1, next.Sequence);

@@ -15,6 +15,7 @@ public readonly record struct FilterResult(bool? Value, string? Error = null, in
     {
         { LeavesOut: true } => FilterOutcome.LeftOut,
         { Error: not null } => FilterOutcome.Failed,
+        { Value: null } => FilterOutcome.Undecided,
         _ => FilterOutcome.Passed,
     };
 }

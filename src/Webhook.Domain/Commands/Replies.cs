@@ -43,6 +43,9 @@ public sealed record Replayed(int Queued, IReadOnlyList<string> NotFound) : ISub
     /// <summary>Explains what was left out, or is still to come. Omitted if the replay is complete.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Detail { get; init; }
+
+    /// <summary>For a dry run, when the oldest filtered event that it counted was accepted. Never sent between nodes.</summary>
+    internal DateTimeOffset? OldestFilteredAt { get; init; }
 }
 
 /// <summary>The result of a test POST, and the <c>webhook-id</c> that was sent.</summary>

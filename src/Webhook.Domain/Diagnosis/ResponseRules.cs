@@ -48,6 +48,9 @@ public static partial class ResponseRules
 {
     private static readonly (Func<EndpointResponse, bool> Matches, ErrorKind Kind, string Advice)[] Failures =
     [
+        // n8n returns 404 instead of 405, and its webhooks accept only GET by default.
+        (a => a.Status == 404 && a.Contains("not registered for POST"), ErrorKind.EndpointSetup,
+            "This URL does not accept POST requests. Allow POST: in n8n, set the Webhook node's HTTP Method to POST."),
         // n8n has separate test and production URLs for each workflow.
         (a => a.Contains("In test mode, the webhook only works"), ErrorKind.WrongUrl,
             "This is a test URL, which accepts one request after a click in the editor. Activate the workflow and use its "

@@ -62,6 +62,9 @@ public sealed record EventAccepted(string EventId, DateTimeOffset At, ReadOnlyMe
     /// <summary>Whether the filter gave an error. Its text is not stored, because it can quote the payload.</summary>
     public bool HasFilterError { get; init; }
 
+    /// <summary>Whether the filter gave null.</summary>
+    public bool IsFilterUndecided { get; init; }
+
     /// <summary>The <c>traceparent</c> of the span that accepted the event; null if it was not traced.</summary>
     public string? TraceParent { get; init; }
 
@@ -146,6 +149,9 @@ public enum FailureConsequence
 /// </summary>
 public sealed record ParkedEventReplayed(string EventId, DateTimeOffset At, ReadOnlyMemory<byte> Payload) : SubscriptionEvent(At)
 {
+    /// <summary>Whether this is the first event for which the current filter gave true.</summary>
+    public bool IsFilterPass { get; init; }
+
     // compat: 0.3
     /// <summary>When the event was accepted. Null in records of version 0.3.0.</summary>
     public DateTimeOffset? AcceptedAt { get; init; }
@@ -160,6 +166,9 @@ public sealed record DeliveredEventReplayed(string EventId, DateTimeOffset At, R
 {
     /// <summary>The event's sequence number; 0 in records of older versions.</summary>
     public long Number { get; init; }
+
+    /// <summary>Whether this is the first event for which the current filter gave true.</summary>
+    public bool IsFilterPass { get; init; }
 
     // compat: 0.3
     /// <summary>When the event was first accepted. Null in records of version 0.3.0.</summary>

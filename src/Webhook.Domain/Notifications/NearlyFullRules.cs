@@ -6,6 +6,9 @@ namespace Webhook.Domain.Notifications;
 /// </summary>
 public static class NearlyFullRules
 {
+    /// <summary>The smallest size of its payloads at which a queue is nearly full.</summary>
+    public const long ByteThreshold = ((DeliveryPolicy.MaxBytes * NearlyFullPercent) + 99) / 100;
+
     private const int NearlyFullPercent = 80;
     private const int DrainedPercent = 50;
 
@@ -14,9 +17,7 @@ public static class NearlyFullRules
     /// </summary>
     public static int? ReachedBy(DeliveryPolicy policy, SubscriptionState state, int payloadBytes) =>
         state.Notifications.NearlyFullOf is null
-        && (
-            IsAtLeast(state.Held.Count + 1, policy.EventLimit)
-            || IsAtLeast(state.Held.Bytes + payloadBytes, DeliveryPolicy.MaxBytes))
+        && (state.Held.Count + 1 >= EventThreshold(policy.EventLimit) || state.Held.Bytes + payloadBytes >= ByteThreshold)
             ? policy.EventLimit
             : null;
 
@@ -28,7 +29,5 @@ public static class NearlyFullRules
         held.Count * 100L < (long)limit * DrainedPercent && held.Bytes * 100 < DeliveryPolicy.MaxBytes * DrainedPercent;
 
     /// <summary>The smallest number of events at which a queue with the given limit is nearly full.</summary>
-    public static int EventThreshold(int eventLimit) => ((eventLimit * NearlyFullPercent) + 99) / 100;
-
-    private static bool IsAtLeast(long held, long limit) => held * 100 >= limit * NearlyFullPercent;
+    public static int EventThreshold(int eventLimit) => (int)((((long)eventLimit * NearlyFullPercent) + 99) / 100);
 }

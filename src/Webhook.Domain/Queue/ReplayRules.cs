@@ -16,7 +16,7 @@ internal static class ReplayRules
     public static readonly CommandRejected IdInUse = new(
         CommandError.Conflict, "events", "Another event with the same id is queued or parked. Retry once it is delivered.");
 
-    public static Decision Parked(SubscriptionState state, ReplayParkedEvents command, DateTimeOffset now)
+    public static Decision Parked(DeliveryPolicy policy, SubscriptionState state, ReplayParkedEvents command, DateTimeOffset now)
     {
         if ((ActionRules.IfMissing(state) ?? ActionRules.IfCancelled(state)) is { } rejected)
         {
@@ -26,10 +26,14 @@ internal static class ReplayRules
         var ids = command.EventIds?.Distinct(StringComparer.Ordinal).ToList()
             ?? state.Held.Parked.Values.Select(e => e.EventId).ToList();
         var found = ids.Where(state.Held.IsParked).ToList();
+        var firstPass = found.Find(
+            id => IsFirstPass(policy, state, new(command.SubscriptionId, id, state.Held.Find(id)!.Payload)));
         var events = found.Select(id => state.Held.Find(id)!)
-            .Select(
-                SubscriptionEvent (held) =>
-                    new ParkedEventReplayed(held.EventId, now, held.Payload) { AcceptedAt = held.AcceptedAt })
+            .Select(SubscriptionEvent (held) => new ParkedEventReplayed(held.EventId, now, held.Payload)
+            {
+                AcceptedAt = held.AcceptedAt,
+                IsFilterPass = held.EventId == firstPass,
+            })
             .ToList();
         // compat: 0.3
         // Every replay runs this method first, so deferred events are made due here, once per replay instead of once per event. A
@@ -61,7 +65,7 @@ internal static class ReplayRules
 
         if (state.Held.IsParked(command.EventId))
         {
-            return Parked(state, new ReplayParkedEvents(command.SubscriptionId, [command.EventId]), now);
+            return Parked(policy, state, new ReplayParkedEvents(command.SubscriptionId, [command.EventId]), now);
         }
 
         if (state.Held.Find(command.EventId) is not null)
@@ -92,6 +96,7 @@ internal static class ReplayRules
                     {
                         AcceptedAt = command.AcceptedAt,
                         Number = number,
+                        IsFilterPass = IsFirstPass(policy, state, new(command.SubscriptionId, command.EventId, command.Payload)),
                         NearlyFullOf = NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                     },
                 ],
@@ -133,6 +138,11 @@ internal static class ReplayRules
     private static Decision Erase(SubscriptionState state, SubscriptionCommand command, EventsErased record) =>
         ActionRules.IfMissing(state)
         ?? new Decision([record], new CommandReply.Direct(new ExpiredDeleted(command.SubscriptionId)));
+
+    /// <summary>Evaluated here, because a replay by id ignores the filter, and the filter can change during a replay.</summary>
+    private static bool IsFirstPass(DeliveryPolicy policy, SubscriptionState state, AcceptEvent replayed) =>
+        state is { Settings.Filter: { } filter, FilterResults: null or { HasPassed: false } }
+        && policy.EvaluateFilter(filter, replayed) == FilterOutcome.Passed;
 
     /// <summary>A replay ends a suspension even if it finds no events or the queue is full.</summary>
     private static IReadOnlyList<SubscriptionEvent> ResumeIfNeeded(

@@ -3,12 +3,12 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
 
-/// <summary>What the current filter has done with the events that were accepted since it was set.</summary>
+/// <summary>What the current filter has done with the events that were accepted or replayed since it was set.</summary>
 public sealed record FilterResults
 {
     public static readonly FilterResults None = new();
 
-    /// <summary>Whether the filter has passed an event.</summary>
+    /// <summary>Whether the filter has given <c>true</c> for an event.</summary>
     public bool HasPassed { get; init; }
 
     /// <summary>How many events the filter has left out, as long as it has passed none; then 0.</summary>
@@ -40,16 +40,20 @@ public sealed record FilterResults
             results = results with { FailingSince = e.HasFilterError ? e.At : null };
         }
 
-        // An event that is delivered because of an error does not show that the filter can pass one.
-        if (results.HasPassed || e.HasFilterError)
+        // An event that is delivered because of an error or null does not show that the filter can pass one.
+        if (results.HasPassed || e.HasFilterError || e.IsFilterUndecided)
         {
             return results;
         }
 
         return e.IsFiltered
             ? results with { LeftOut = results.LeftOut + 1, LeftOutSince = results.LeftOutSince ?? e.At }
-            : results with { HasPassed = true, LeftOut = 0, LeftOutSince = null };
+            : results.WithPass();
     }
+
+    /// <summary>Counts a replayed event. Only a pass counts, because a replay leaves out no new event.</summary>
+    internal static FilterResults? AfterReplay(SubscriptionState state, bool isFilterPass) =>
+        isFilterPass ? (state.FilterResults ?? None).WithPass() : state.FilterResults;
 
     /// <summary>Starts counting again if <paramref name="settings"/> have another filter.</summary>
     internal static FilterResults? After(SubscriptionState state, SubscriptionSettings settings, DateTimeOffset at)
@@ -61,6 +65,8 @@ public sealed record FilterResults
 
         return state.Filtered == 0 ? null : new FilterResults { ChangedAt = at };
     }
+
+    private FilterResults WithPass() => this with { HasPassed = true, LeftOut = 0, LeftOutSince = null };
 }
 
 /// <summary>What a filter decides for one event.</summary>
@@ -71,4 +77,7 @@ public enum FilterOutcome
 
     /// <summary>The filter gave an error, so the event is delivered.</summary>
     Failed,
+
+    /// <summary>The filter gave null, so the event is delivered.</summary>
+    Undecided,
 }

@@ -19,6 +19,14 @@ public class PayloadFilterTests
     public void Only_false_leaves_an_event_out(string expression, bool leavesOut) =>
         Assert.Equal(leavesOut, PayloadFilter.Evaluate(expression, SampleLesson.Payload, "event-1").LeavesOut);
 
+    [Theory]
+    [InlineData("`true`", FilterOutcome.Passed)]
+    [InlineData("`false`", FilterOutcome.LeftOut)]
+    [InlineData("`null`", FilterOutcome.Undecided)]
+    [InlineData("`1`", FilterOutcome.Failed)]
+    public void Only_true_is_a_pass(string expression, FilterOutcome outcome) =>
+        Assert.Equal(outcome, PayloadFilter.Evaluate(expression, SampleLesson.Payload).Outcome);
+
     [Fact]
     public void The_guide_for_receivers_shows_conditions_that_work() => Assert.All(
         GuideText.Section("Write a condition").Code.SelectMany(block => block.Split('\n', StringSplitOptions.RemoveEmptyEntries)),

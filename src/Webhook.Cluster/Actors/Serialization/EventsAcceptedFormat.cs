@@ -34,6 +34,7 @@ internal static class EventsAcceptedFormat
                 Number = number,
                 IsFiltered = e.Filtered == true,
                 HasFilterError = e.FilterError == true,
+                IsFilterUndecided = e.FilterUndecided == true,
                 TraceParent = e.TraceParent,
                 NearlyFullOf = e.NearlyFullOf,
             };
@@ -66,7 +67,7 @@ internal static class EventsAcceptedFormat
             var e = accepted[i];
             headers[i] = new AcceptedHeader(
                 e.EventId, e.Payload.Length, e.TraceParent, e.NearlyFullOf, e.Number == NextNumber(number) ? null : e.Number,
-                e.IsFiltered ? true : null, e.HasFilterError ? true : null);
+                e.IsFiltered ? true : null, e.HasFilterError ? true : null, e.IsFilterUndecided ? true : null);
             number = e.Number;
         }
 

@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Actors.Serialization;
 /// <summary>The JSON header of a record with one event. The payload follows it.</summary>
 internal sealed record EventHeader(
     string EventId, DateTimeOffset At, string? TraceParent = null, int? NearlyFullOf = null, DateTimeOffset? AcceptedAt = null,
-    long? Number = null, bool? FilterError = null);
+    long? Number = null, bool? FilterError = null, bool? FilterUndecided = null, bool? FilterPass = null);
 
 /// <summary>The JSON header of a record with one event and the deliveries that preceded it.</summary>
 internal sealed record EventAfterDeliveriesHeader(
@@ -30,9 +30,10 @@ internal sealed record EventsSummarizedHeader(int Count, DateTimeOffset At, bool
 /// <param name="Number">The sequence number; null if it directly follows that of the previous event.</param>
 /// <param name="Filtered">True if a filter left the event out; otherwise null.</param>
 /// <param name="FilterError">True if the filter gave an error; otherwise null. Version 0.8.0 ignores it.</param>
+/// <param name="FilterUndecided">True if the filter gave null; otherwise null. Version 0.9.0 ignores it.</param>
 internal sealed record AcceptedHeader(
     string EventId, int Bytes, string? TraceParent = null, int? NearlyFullOf = null, long? Number = null, bool? Filtered = null,
-    bool? FilterError = null);
+    bool? FilterError = null, bool? FilterUndecided = null);
 
 /// <summary>Source-generated JSON for journal records, so that no type name is ever read from stored bytes.</summary>
 [JsonSourceGenerationOptions(

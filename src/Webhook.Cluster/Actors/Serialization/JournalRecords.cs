@@ -180,8 +180,12 @@ public static class JournalRecords
         RecordFormat.Of<ParkedEventReplayed, EventHeader>(
             ParkedEventReplayed,
             JournalJson.Default.EventHeader,
-            e => (new EventHeader(e.EventId, e.At, AcceptedAt: e.AcceptedAt), e.Payload),
-            (header, payload) => new ParkedEventReplayed(header.EventId, header.At, payload) { AcceptedAt = header.AcceptedAt }),
+            e => (new EventHeader(e.EventId, e.At, AcceptedAt: e.AcceptedAt, FilterPass: NullIfFalse(e.IsFilterPass)), e.Payload),
+            (header, payload) => new ParkedEventReplayed(header.EventId, header.At, payload)
+            {
+                AcceptedAt = header.AcceptedAt,
+                IsFilterPass = header.FilterPass == true,
+            }),
         Replayed(DeliveredEventReplayed),
         Replayed(NumberedEventReplayed).OnlyIf<DeliveredEventReplayed>(e => e.Number > 0),
         RecordFormat.Of(EventDropped, JournalJson.Default.EventDropped),
@@ -209,7 +213,7 @@ public static class JournalRecords
         e => (
             new EventHeader(
                 e.EventId, e.At, e.TraceParent, e.NearlyFullOf, Number: NullIfZero(e.Number),
-                FilterError: e.HasFilterError ? true : null),
+                FilterError: NullIfFalse(e.HasFilterError), FilterUndecided: NullIfFalse(e.IsFilterUndecided)),
             e.Payload),
         (header, payload) =>
             new EventAccepted(header.EventId, header.At, payload)
@@ -217,6 +221,7 @@ public static class JournalRecords
                 Number = header.Number ?? 0,
                 IsFiltered = manifest == EventFiltered,
                 HasFilterError = header.FilterError == true,
+                IsFilterUndecided = header.FilterUndecided == true,
                 TraceParent = header.TraceParent,
                 NearlyFullOf = header.NearlyFullOf,
             });
@@ -233,7 +238,8 @@ public static class JournalRecords
         e =>
             (
                 new EventHeader(
-                    e.EventId, e.At, NearlyFullOf: e.NearlyFullOf, AcceptedAt: e.AcceptedAt, Number: NullIfZero(e.Number)),
+                    e.EventId, e.At, NearlyFullOf: e.NearlyFullOf, AcceptedAt: e.AcceptedAt, Number: NullIfZero(e.Number),
+                    FilterPass: NullIfFalse(e.IsFilterPass)),
                 e.Payload),
         (header, payload) =>
             new DeliveredEventReplayed(header.EventId, header.At, payload)
@@ -241,12 +247,15 @@ public static class JournalRecords
                 Number = header.Number ?? 0,
                 NearlyFullOf = header.NearlyFullOf,
                 AcceptedAt = header.AcceptedAt,
+                IsFilterPass = header.FilterPass == true,
             });
 
     private static RecordFormat SnapshotAs(string manifest) => RecordFormat.Of<SubscriptionSnapshot, SnapshotHeader>(
         manifest, JournalJson.Default.SnapshotHeader, SnapshotHeader.Split, SnapshotHeader.Join);
 
     private static long? NullIfZero(long number) => number == 0 ? null : number;
+
+    private static bool? NullIfFalse(bool flag) => flag ? true : null;
 
     private static bool HasAudience(SubscriptionSettings? settings) => settings?.OAuth?.Audience is not null;
 

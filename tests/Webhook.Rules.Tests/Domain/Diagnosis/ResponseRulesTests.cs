@@ -8,6 +8,7 @@ public sealed class ResponseRulesTests
     [Theory]
     [InlineData(404, """{"code":404,"message":"The requested webhook \"a\" is not registered.","hint":"Click the 'Execute workflow' button on the canvas, then try again. (In test mode, the webhook only works for one call after you click this button)"}""", ErrorKind.WrongUrl, "production URL")]
     [InlineData(404, """{"code":404,"message":"The requested webhook \"POST a\" is not registered.","hint":"The workflow must be active for a production URL to run successfully."}""", ErrorKind.EndpointSetup, "disabled")]
+    [InlineData(404, "This webhook is not registered for POST requests.", ErrorKind.EndpointSetup, "Allow POST")]
     [InlineData(410, "There is no scenario listening for this webhook.", ErrorKind.EndpointSetup, "disabled")]
     [InlineData(400, "Queue is full.", ErrorKind.EndpointSetup, "scenario")]
     [InlineData(404, "The endpoint a.ngrok-free.app is offline. ERR_NGROK_3200", ErrorKind.EndpointSetup, "tunnel")]

@@ -17,6 +17,7 @@ public sealed class StatusRulesTests
         {
             var id when id.StartsWith(filter, StringComparison.Ordinal) => FilterOutcome.LeftOut,
             var id when id.StartsWith("error", StringComparison.Ordinal) => FilterOutcome.Failed,
+            "unscored" => FilterOutcome.Undecided,
             _ => FilterOutcome.Passed,
         },
     };
@@ -131,6 +132,56 @@ public sealed class StatusRulesTests
         Assert.Equal(1, subscription.Durable.Delivered);
         subscription.Accept("out-1");
         Assert.Empty(ProblemsOf(subscription));
+    }
+
+    [Theory]
+    [InlineData("in", true)]
+    [InlineData("out-1", false)]
+    [InlineData("error", false)]
+    [InlineData("unscored", false)]
+    public void A_replayed_event_is_a_pass_only_if_the_current_filter_gives_true(string eventId, bool isPass)
+    {
+        var delivered = WithFilter("out");
+        LeaveOut(delivered, 1, 10);
+        delivered.ReplayDelivered(eventId);
+
+        var parked = WithFilter(null);
+        parked.Endpoint = attempt => attempt.EventId == "good" ? End.Ok : End.Refused;
+        parked.AcceptAll(["out-0", eventId, "good"]);
+        parked.Seconds(3_600);
+        Assert.Equal(2, parked.Durable.Held.Parked.Count);
+        parked.Endpoint = _ => End.Ok;
+        SetFilter(parked, "out");
+        LeaveOut(parked, 2, 10);
+        parked.Replay();
+
+        Assert.All([delivered, parked], subscription =>
+        {
+            Assert.Equal(isPass ? [] : [ProblemKind.FilterPassesNothing], ProblemsOf(subscription).Select(p => p.Kind));
+            Assert.Equal(isPass ? 0 : 10, subscription.Durable.FilterResults!.LeftOut);
+            Assert.Equal(isPass, subscription.Durable.FilterResults.LeftOutSince is null);
+        });
+    }
+
+    [Fact]
+    public void A_corrected_filter_that_has_passed_a_replayed_event_may_leave_out_later_events()
+    {
+        var subscription = WithFilter("in");
+        subscription.Accept("in-1");
+        SetFilter(subscription, "out");
+        subscription.ReplayDelivered("in-1");
+        LeaveOut(subscription, 1, 10);
+        Assert.Equal(new FilterResults { HasPassed = true, ChangedAt = Now }, subscription.Durable.FilterResults);
+    }
+
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData("out", true)]
+    public void A_replay_before_any_new_event_counts_only_if_there_is_a_filter(string? filter, bool? hasPassed)
+    {
+        var subscription = WithFilter(filter);
+        subscription.ReplayDelivered("in");
+        Assert.Equal(hasPassed, subscription.Durable.FilterResults?.HasPassed);
     }
 
     [Fact]

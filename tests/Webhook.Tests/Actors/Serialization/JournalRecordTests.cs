@@ -280,6 +280,21 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void Null_results_and_replayed_passes_are_written_under_the_manifests_of_version_090()
+    {
+        var undecided = new EventAccepted("event-1", At, Payload) { Number = 7, IsFilterUndecided = true };
+        object[] records =
+        [
+            undecided,
+            new EventsAccepted(null, [undecided]),
+            new DeliveredEventReplayed("event-1", At, Payload) { Number = 7, IsFilterPass = true },
+            new ParkedEventReplayed("event-1", At, Payload) { IsFilterPass = true },
+        ];
+        Assert.Equal(["ea4", "ea3", "dr2", "pr2"], records.Select(JournalRecords.Table.ManifestOf));
+        Assert.All(records, record => GoldenFile.Check(JournalRecords.Table, "journal", record, "filter-passes"));
+    }
+
+    [Fact]
     public void Certificates_are_written_under_manifests_that_version_070_does_not_read()
     {
         var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };

@@ -1,6 +1,7 @@
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -11,7 +12,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's settings and delivery.</summary>
 internal sealed class SubscriptionOperations(
     OperationRunner runner, SubscriptionClient client, SettingsWriter settings, ContactVerification verification,
-    SubscriptionExporter exporter, StatusReader statuses, DeliveryOptions delivery)
+    SubscriptionExporter exporter, StatusReader statuses, MissedEvents missed, DeliveryOptions delivery)
 {
     private static readonly CommandRejected OperatorRequired = new(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
@@ -63,6 +64,13 @@ internal sealed class SubscriptionOperations(
             var email = !stored.IsRejected && change.ContactEmail.IsGiven
                 ? await OnContactSetAsync(caller, stored.Value.View, cancellation)
                 : null;
+            // The dashboard offers the replay itself.
+            if (caller.Via == Via.Api && change.Filter.IsGiven && stored.Value is { View: var view } saved
+                && await missed.GetWarningAsync(view) is { } warning)
+            {
+                stored = saved with { View = view with { Warning = $"{view.Warning} {warning}".TrimStart() } };
+            }
+
             return stored.Map(value => new SettingsSaved(value.Created, value.View, email));
         }
     }

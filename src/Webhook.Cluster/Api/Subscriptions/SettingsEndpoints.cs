@@ -31,7 +31,7 @@ internal static class SettingsEndpoints
             .WithName("DryRunSettings").Requires(Operation.Preview)
             .WithSummary("Validate settings and get their warnings")
             .WithDescription(
-                "Checks the values in the body of a `PUT`, and returns the `warning` that the `PUT` would return. Nothing is "
+                "Checks the values in the body of a `PUT`, and returns the `warning` about those values. Nothing is "
                     + "saved, and the subscription need not exist.")
             .Accepts<PutBody>("application/json").Produces<SettingsDryRun>()
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity);

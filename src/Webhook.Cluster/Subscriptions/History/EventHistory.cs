@@ -88,33 +88,54 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Returns the delivered and filtered events in a time range that retention has summarized.
-    /// Erased events are omitted.
-    /// <paramref name="start"/> is the generation's first record. Only records older than <paramref name="writtenBefore"/>
-    /// can have been summarized.
+    /// Erased events are omitted, and so are filtered events that were replayed. Only records older than
+    /// <paramref name="writtenBefore"/> can have been summarized.
     /// </summary>
     public async IAsyncEnumerable<EventSummary> SummarizedBetweenAsync(
-        string subscriptionId, long start, ReplayRange range, DateTimeOffset writtenBefore,
+        string subscriptionId, GenerationStart generation, ReplayRange range, DateTimeOffset writtenBefore,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var (since, until) = (range.Since, range.Until);
+        var (start, since, until) = (generation.Sequence, range.Since, range.Until);
         // A summary has the time of its first record.
         var earliest = since.ToUniversalTime().AddTicks(-Math.Min(since.UtcTicks, DeliveryPolicy.MaxSummarySpan.Ticks));
         var query = new JournalQuery(
             subscriptionId, await journal.FindFirstSinceAsync(subscriptionId, start, earliest, cancellation),
             await journal.FindLastUntilAsync(subscriptionId, start, until < writtenBefore ? until : writtenBefore, cancellation),
             JournalRecords.Summaries);
-        await foreach (var row in journal.ReadAsync(query, cancellation))
+        // Filtered events come last, because a later summary may record their delivery.
+        var filtered = new Dictionary<long, EventSummary>();
+        ReplayRecords? replayed = null;
+        await foreach (var row in journal.ReadAsync(query with { Paging = Paging.BySize }, cancellation))
         {
-            foreach (var e in RecordSummaries.From(row).Events)
+            foreach (var e in RecordSummaries.From(row).Events.Where(e => e.EventId.Length > 0))
             {
-                if (e.EventId.Length > 0
-                    && (e.Outcome == EventFilter.Filtered
-                        ? range.Includes(e.AcceptedAt)
-                        : !range.OnlyFiltered && range.Includes(e.DeliveredAt)))
+                if (e.Outcome != EventFilter.Filtered)
                 {
-                    yield return e;
+                    filtered.Remove(e.Number);
+                    if (!range.OnlyFiltered && range.Includes(e.DeliveredAt))
+                    {
+                        yield return e;
+                    }
+                }
+                else if (range.Includes(e.AcceptedAt))
+                {
+                    replayed ??= await _replays.SinceAsync(subscriptionId, row.SequenceNumber, generation, cancellation);
+                    if (replayed.Find(e.EventId, e.Number) == 0)
+                    {
+                        filtered[e.Number] = e;
+                    }
                 }
             }
+
+            if (filtered.Count >= Replayer.MaxCount)
+            {
+                break;
+            }
+        }
+
+        foreach (var e in filtered.Values)
+        {
+            yield return e;
         }
     }
 

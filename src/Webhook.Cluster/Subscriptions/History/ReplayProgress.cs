@@ -15,6 +15,8 @@ internal sealed class ReplayProgress
 
     public DateTimeOffset? UncountedUntil { get; set; }
 
+    public DateTimeOffset? OldestFilteredAt { get; set; }
+
     /// <summary>Says what the current filter left out of a replay; null if nothing.</summary>
     public static string? DescribeFiltered(Replayed replayed) => replayed.Filtered switch
     {
@@ -56,6 +58,7 @@ internal sealed class ReplayProgress
             Expired = _expired.Count,
             Filtered = Filtered,
             UncountedUntil = UncountedUntil,
+            OldestFilteredAt = OldestFilteredAt,
             HasMore = more is not null,
         };
         var detail = string.Join(' ', new[] { DescribeExpired(reply), DescribeFiltered(reply), more }.OfType<string>());

@@ -123,7 +123,7 @@ public sealed class Replayer(
                 return new CommandRejected(CommandError.Unavailable, null, "The subscription did not respond. Retry shortly.");
             }
 
-            await FindExpiredAsync(id, start.Sequence, selection.Value.Range, progress, cancellation);
+            await FindExpiredAsync(id, start, selection.Value.Range, progress, cancellation);
             var delivered = Task.Run(
                 () =>
                     _sender.QueueAsync(
@@ -170,9 +170,10 @@ public sealed class Replayer(
         }
 
         progress.Queued = selection.Value.Parked.Count;
-        await FindExpiredAsync(id, start.Value.Sequence, selection.Value.Range, progress, cancellation);
-        await foreach (var _ in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
+        await FindExpiredAsync(id, start.Value, selection.Value.Range, progress, cancellation);
+        await foreach (var e in DistinctPastAsync(selection.Value, start.Value, progress, cancellation))
         {
+            progress.OldestFilteredAt ??= e.IsFiltered ? e.At : null;
             if (++progress.Queued >= MaxCount)
             {
                 return progress.ToReply("Counting stopped at the limit; there may be more events.");
@@ -184,7 +185,7 @@ public sealed class Replayer(
 
     /// <summary>Notes the events of a range that retention has already removed.</summary>
     private async Task FindExpiredAsync(
-        string id, long start, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
+        string id, GenerationStart start, ReplayRange range, ReplayProgress progress, CancellationToken cancellation)
     {
         var expiredBefore = clock.GetUtcNow() - policy.Retention;
         await foreach (var e in history.SummarizedBetweenAsync(id, start, range, expiredBefore, cancellation).Take(MaxCount))
@@ -192,7 +193,7 @@ public sealed class Replayer(
             progress.AddExpired(e.EventId, e.Number);
         }
 
-        if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start, range.Since, cancellation))
+        if (range.Since < expiredBefore && !await history.ReachesBackToAsync(id, start.Sequence, range.Since, cancellation))
         {
             progress.UncountedUntil = Earlier(range.Until, expiredBefore);
         }

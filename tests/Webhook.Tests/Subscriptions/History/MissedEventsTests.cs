@@ -1,0 +1,102 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Tests.Subscriptions.Retention;
+
+namespace Webhook.Tests.Subscriptions.History;
+
+[HasSystemTests]
+public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedNode>
+{
+    private const string Id = "missed-1";
+    private const string Route = $"/v1/subscriptions/{Id}";
+
+    [Fact]
+    public async Task A_changed_filter_warns_until_the_events_that_it_would_pass_are_replayed()
+    {
+        var node = shared.Node;
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.CreateAsync(Id, endpoint.Url);
+        await LeaveOutAsync(node, "unwanted", "a", "b");
+        Assert.Null(await SetFilterAsync(node, "lesson.id == 'still wrong'"));
+        Assert.Matches("Could not count.*--only-filtered", await SetFilterAsync(node, "", seconds: 0));
+
+        var warning = await SetFilterAsync(node, "event_id() != 'unwanted'");
+        Assert.Contains("2 events", warning, StringComparison.Ordinal);
+        Assert.Equal(2, await ReplayAsync(node, warning));
+        Assert.Null(await SetFilterAsync(node, "event_id() != 'unwanted'"));
+    }
+
+    [Theory]
+    [InlineData(null, 0, false, "^Nothing is left")]
+    [InlineData(null, 4, false, "^4 .*expired")]
+    [InlineData(null, 0, true, "^Events .*may have expired")]
+    [InlineData(1, 4, true, "Replay by .*At least 4 .*expired")]
+    [InlineData(4, 0, false, "Replay now")]
+    public void Expired_events_are_never_reported_as_caught_up(int? age, int expired, bool isUncounted, string expected)
+    {
+        var counted = new Replayed(age is null ? 0 : 2, [])
+        {
+            OldestFilteredAt = age is { } days ? DateTimeOffset.UtcNow.AddDays(-days) : null,
+            Expired = expired,
+            UncountedUntil = isUncounted ? DateTimeOffset.UnixEpoch : null,
+        };
+        Assert.Matches(expected, shared.Node.Services.GetRequiredService<MissedEvents>().Describe(counted));
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_late_correction_names_the_oldest_event_s_deadline_and_counts_only_lost_events_as_expired()
+    {
+        using var folder = new TempFolder();
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using (var first = await StartAsync(day: 0))
+        {
+            await first.CreateAsync(Id, endpoint.Url);
+            await LeaveOutAsync(first, "lost-1", "lost-2", "rescued");
+        }
+
+        await using (var second = await StartAsync(day: 2.5))
+        {
+            await LeaveOutAsync(second, "kept");
+            await second.OkAsync(HttpMethod.Post, $"{Route}/replay", """{"events":["rescued"]}""");
+            await second.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 1, "the replay is delivered");
+        }
+
+        await using var node = await StartAsync(day: 5);
+        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        var oldest = (await node.GetAsync($"{Route}/events/kept")).GetProperty("accepted_at").GetDateTimeOffset();
+        var warning = await SetFilterAsync(node, "");
+        Assert.Matches($"1 event .*{TimeText.Utc(oldest.AddDays(3))}.* 2 older .*expired", warning);
+        Assert.Equal(1, await ReplayAsync(node, warning));
+        Assert.Matches("^2 older .*expired", await SetFilterAsync(node, ""));
+
+        Task<ApiNode> StartAsync(double day) => ApiNode.StartAsync(folder, new LaterClock(TimeSpan.FromDays(day)).AddTo);
+    }
+
+    private static async Task LeaveOutAsync(ApiNode node, params string[] eventIds)
+    {
+        Assert.Null(await SetFilterAsync(node, "lesson.id == 'wrong'"));
+        foreach (var eventId in eventIds)
+        {
+            await node.SendAsync(Id, eventId);
+        }
+    }
+
+    private static async Task<string?> SetFilterAsync(ApiNode node, string filter, int seconds = 60)
+    {
+        node.Services.GetRequiredService<MissedEvents>().MaxWait = TimeSpan.FromSeconds(seconds);
+        var view = await node.OkAsync(HttpMethod.Put, Route, JsonSerializer.Serialize(new { filter }));
+        return view.TryGetProperty("warning", out var warning) ? warning.GetString() : null;
+    }
+
+    private static async Task<int> ReplayAsync(ApiNode node, string? warning)
+    {
+        var body = new { since = Regex.Match(warning!, @"--since (\S+)").Groups[1].Value, only_filtered = true };
+        var reply = await node.OkAsync(HttpMethod.Post, $"{Route}/replay", JsonSerializer.Serialize(body));
+        return reply.GetProperty("queued").GetInt32();
+    }
+}

@@ -31,6 +31,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'webhook_subscriptions_problems{kind="filter_passes_nothing",instance="a"}', values: '0x4 2x15' }
+      - { series: 'webhook_subscriptions_problems{kind="filter_passes_nothing",instance="b"}', values: '0x4 2x15' }
+      - { series: 'webhook_subscriptions_problems{kind="deferred",instance="a"}', values: '3x20' }
+    alert_rule_test:
+      - { eval_time: 14m, alertname: WebhookSubscriptionsMisconfigured, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: WebhookSubscriptionsMisconfigured
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: filter_passes_nothing }
+            exp_annotations:
+              summary: 'Subscriptions with the problem filter_passes_nothing: 2.'
+              runbook: docs/monitoring.md#webhooksubscriptionsmisconfigured
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_attempt_lateness_seconds_bucket{le="10",instance="a"}', values: '0+90x20' }
       - { series: 'webhook_attempt_lateness_seconds_bucket{le="30",instance="a"}', values: '0+100x20' }
       - { series: 'webhook_attempt_lateness_seconds_bucket{le="+Inf",instance="a"}', values: '0+100x20' }

@@ -19,6 +19,14 @@ groups:
           summary: "Subscriptions behind: {{ $value }}. Their endpoints are working, but are not keeping up with their queues."
           runbook: docs/monitoring.md#webhooksubscriptionsbehind
 
+      - alert: WebhookSubscriptionsMisconfigured
+        expr: max by (kind) (webhook_subscriptions_problems{kind=~"filter_passes_nothing|filter_fails|certificate_expiring"}) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "Subscriptions with the problem {{ $labels.kind }}: {{ $value }}."
+          runbook: docs/monitoring.md#webhooksubscriptionsmisconfigured
+
       - alert: WebhookAttemptsLate
         expr: histogram_quantile(0.99, sum by (le) (rate(webhook_attempt_lateness_seconds_bucket[5m]))) > 10
         for: 5m

@@ -1,7 +1,5 @@
 using LinqToDB;
-using Webhook.Delivery;
 using Webhook.Domain;
-using Webhook.Messages;
 
 namespace Webhook.Cluster.Subscriptions.Listing;
 
@@ -20,8 +18,9 @@ public static class ProblemQuery
     private const int Active = 1;
     private const int Paused = 2;
     private const int Incomplete = 4;
-    private const int Worst = Incomplete << 10;
-    private const int Problems = (2 * Worst) - (2 * Incomplete);
+
+    private static readonly int Worst = Incomplete << Enum.GetValues<ProblemKind>().Length;
+    private static readonly int Problems = Enum.GetValues<ProblemKind>().Sum(BitOf);
 
     /// <summary>The values of a <c>problem</c> filter.</summary>
     public static IReadOnlyList<string> Names { get; } =
@@ -44,39 +43,27 @@ public static class ProblemQuery
     }
 
     internal static IQueryable<MaskedRow> AddMasks(
-        IQueryable<SubscriptionListRecord> rows, IQueryable<string> rejected, DeliveryOptions delivery, DateTimeOffset now)
+        IQueryable<RowConditions> rows, IQueryable<string> rejected, DateTimeOffset now)
     {
-        var (queuedBefore, failingAfter) = BacklogRule.At(now, delivery.Interval, delivery.Retries);
-        var fullAt = delivery.OutboxLimit;
         var expiresBefore = now + StatusRules.CertificateWarningPeriod;
         return rows.Select(r => new MaskedRow
         {
-            Row = r,
-            Mask = r.Phase == nameof(Phase.Cancelled) ? 0 : Active
-                + (r.Phase == nameof(Phase.Paused) ? Paused : 0)
-                + (r.FactsSequence == r.SequenceNumber ? 0 : Incomplete)
-                + (r.Phase == nameof(Phase.Suspended) ? Worst >> (int)ProblemKind.Suspended : 0)
-                + (r.Phase == nameof(Phase.Waiting)
-                    || (r.Phase == nameof(Phase.Idle) && r.FailingSince != null
-                        && (r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0))
-                    ? Worst >> (int)ProblemKind.Failing : 0)
-                + (r.Undelivered + r.Parked >= fullAt
-                    || (r.FactsSequence == r.SequenceNumber && r.HeldBytes > DeliveryPolicy.MaxBytes - Limits.PayloadBytes)
-                    ? Worst >> (int)ProblemKind.QueueFull : 0)
-                + (rejected.Contains(r.Id) ? Worst >> (int)ProblemKind.Rejected : 0)
-                + (r.Parked > 0 ? Worst >> (int)ProblemKind.Parked : 0)
-                + (r.FactsSequence == r.SequenceNumber && r.Deferred > 0 ? Worst >> (int)ProblemKind.Deferred : 0)
-                + ((r.Phase == nameof(Phase.Idle) || r.Phase == nameof(Phase.Waiting))
-                    && r.Undelivered > 0 && r.OldestQueuedAt < queuedBefore
-                    && (r.FailingSince == null || r.FailingSince > failingAfter)
-                    ? Worst >> (int)ProblemKind.Behind : 0)
-                + (r.FactsSequence == r.SequenceNumber && r.FilterLeftOut >= StatusRules.MinLeftOut
-                    ? Worst >> (int)ProblemKind.FilterPassesNothing : 0)
-                + (r.FactsSequence == r.SequenceNumber && r.FilterFailingSince != null
-                    ? Worst >> (int)ProblemKind.FilterFails : 0)
-                + (r.FactsSequence == r.SequenceNumber
-                    && (r.ClientCertificateExpiresAt <= expiresBefore || r.TrustedCaExpiresAt <= expiresBefore)
-                    ? Worst >> (int)ProblemKind.CertificateExpiring : 0),
+            Row = r.Row,
+            Mask = r.Row.Phase == nameof(Phase.Cancelled) ? 0 : Active
+                + (r.Row.Phase == nameof(Phase.Paused) ? Paused : 0)
+                + (r.HasFacts ? 0 : Incomplete)
+                + (r.Row.Phase == nameof(Phase.Suspended) ? BitOf(ProblemKind.Suspended) : 0)
+                + (r.Row.Phase == nameof(Phase.Waiting) || (r.Row.Phase == nameof(Phase.Idle) && r.IsEndpointFailing)
+                    ? BitOf(ProblemKind.Failing) : 0)
+                + (r.IsFull ? BitOf(ProblemKind.QueueFull) : 0)
+                + (rejected.Contains(r.Row.Id) ? BitOf(ProblemKind.Rejected) : 0)
+                + (r.Row.Parked > 0 ? BitOf(ProblemKind.Parked) : 0)
+                + (r.HasFacts && r.Row.Deferred > 0 ? BitOf(ProblemKind.Deferred) : 0)
+                + (r.IsBehind ? BitOf(ProblemKind.Behind) : 0)
+                + (r.HasFacts && r.Row.FilterLeftOut >= StatusRules.MinLeftOut ? BitOf(ProblemKind.FilterPassesNothing) : 0)
+                + (r.HasFacts && r.Row.FilterFailingSince != null ? BitOf(ProblemKind.FilterFails) : 0)
+                + (r.HasFacts && (r.Row.ClientCertificateExpiresAt <= expiresBefore || r.Row.TrustedCaExpiresAt <= expiresBefore)
+                    ? BitOf(ProblemKind.CertificateExpiring) : 0),
         }).AsSubQuery();
     }
 

@@ -12,7 +12,8 @@ namespace Webhook.Cluster.Subscriptions.Listing;
 /// Shares the subscription totals among the nodes through one row. The first node to find them outdated claims the row and counts
 /// the list; the other nodes only read its result. Open dashboard pages count for themselves.
 /// </summary>
-public sealed class SharedTotals(Database database, SubscriptionListCounter counter, TimeProvider clock)
+public sealed class SharedTotals(
+    Database database, SubscriptionListCounter counter, SubscriptionListSearch search, TimeProvider clock)
 {
     public const string Name = "webhook_totals";
 
@@ -35,7 +36,7 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
         if (database.Engine.IsEmbedded)
         {
             // SQLite serves a single node, so sharing would only add writes.
-            return await counter.CountAsync(cancellationToken);
+            return await CountAsync(cancellationToken);
         }
 
         await database.EnsureAsync(Definition, cancellationToken);
@@ -53,13 +54,23 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
         catch (Exception e) when (Database.IsFault(e))
         {
             // A read-only or full database can still be counted.
-            return await counter.CountAsync(cancellationToken);
+            return await CountAsync(cancellationToken);
         }
 
-        var totals = await counter.CountAsync(cancellationToken);
-        var json = JsonSerializer.Serialize(new StoredTotals(totals.Phases, totals.NearlyFullAt, totals.CountedAt));
+        var totals = await CountAsync(cancellationToken);
+        var json = JsonSerializer.Serialize(
+            new StoredTotals(totals.Phases, totals.NearlyFullAt, totals.CountedAt, totals.Problems));
         await TryUpdateAsync(leaseEnd, (now + Lifetime).UtcTicks, json, cancellationToken);
         return totals;
+    }
+
+    /// <summary>Counts on this node, without sharing the result.</summary>
+    public async Task<SubscriptionTotals> CountAsync(CancellationToken cancellationToken)
+    {
+        var totals = counter.CountAsync(cancellationToken);
+        var problems = search.CountProblemsAsync(cancellationToken);
+        await Task.WhenAll(totals, problems);
+        return await totals with { Problems = await problems };
     }
 
     private async Task<bool> TryUpdateAsync(long expectedDueAt, long dueAt, string totals, CancellationToken cancellationToken)
@@ -80,9 +91,14 @@ public sealed class SharedTotals(Database database, SubscriptionListCounter coun
         }
     }
 
-    private sealed record StoredTotals(IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt, DateTimeOffset CountedAt)
+    // compat: 0.9
+    // Older nodes do not store the problems.
+    private sealed record StoredTotals(
+        IReadOnlyDictionary<string, PhaseCount> Phases, int NearlyFullAt, DateTimeOffset CountedAt,
+        IReadOnlyDictionary<string, int>? Problems)
     {
-        public SubscriptionTotals ToTotals() => new(Phases, NearlyFullAt) { CountedAt = CountedAt };
+        public SubscriptionTotals ToTotals() =>
+            new(Phases, NearlyFullAt) { CountedAt = CountedAt, Problems = Problems ?? new Dictionary<string, int>() };
     }
 
     [Table(Name)]

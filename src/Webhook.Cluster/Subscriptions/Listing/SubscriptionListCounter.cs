@@ -14,35 +14,30 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 
     public async Task<SubscriptionTotals> CountAsync(CancellationToken cancellationToken = default)
     {
-        var nearlyFullAt = NearlyFullRules.EventThreshold(delivery.OutboxLimit);
-        var fullAt = delivery.OutboxLimit;
         var now = clock.GetUtcNow();
         var dueBefore = now - OverdueAfter;
         var deliveredAfter = now - delivery.Interval;
         var failingBefore = now - (delivery.Interval * delivery.Retries);
-        var (queuedBefore, failingAfter) = BacklogRule.At(now, delivery.Interval, delivery.Retries);
         var counts = await table.ReadAsync(
-            connection => connection.GetTable<SubscriptionListRecord>().GroupBy(r => r.Phase)
+            connection => RowConditions.From(connection.GetTable<SubscriptionListRecord>(), delivery, now)
+                .GroupBy(r => r.Row.Phase)
                 .Select(g => new
                 {
                     Phase = g.Key,
                     Subscriptions = g.Count(),
-                    Undelivered = g.Sum(r => (long)r.Undelivered),
-                    Parked = g.Sum(r => (long)r.Parked),
-                    NearlyFull = g.Count(r => r.Undelivered + r.Parked >= nearlyFullAt),
-                    Full = g.Count(r => r.Undelivered + r.Parked >= fullAt),
+                    Undelivered = g.Sum(r => (long)r.Row.Undelivered),
+                    Parked = g.Sum(r => (long)r.Row.Parked),
+                    NearlyFull = g.Count(r => r.IsNearlyFull),
+                    Full = g.Count(r => r.IsFull),
                     Draining = g.Count(r =>
-                        r.Undelivered + r.Parked >= nearlyFullAt && r.FailingSince == null
-                        && (r.Parked == 0 || r.LastDeliveredAt > deliveredAfter)),
-                    Overdue = g.Count(r => r.DueAt < dueBefore),
+                        (r.IsFull || r.IsNearlyFull) && r.Row.FailingSince == null
+                        && (r.Row.Parked == 0 || r.Row.LastDeliveredAt > deliveredAfter)),
+                    Overdue = g.Count(r => r.Row.DueAt < dueBefore),
                     FailingPastRetries = g.Count(r =>
-                        r.FailingSince < failingBefore && r.Undelivered > 0
-                        && (r.Phase != nameof(Phase.Idle) || r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0)),
-                    Behind = g.Count(r =>
-                        r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter)
-                        && r.OldestQueuedAt < queuedBefore),
-                    OldestQueuedAt = g.Min(r =>
-                        r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter) ? r.OldestQueuedAt : null),
+                        r.Row.FailingSince < failingBefore && r.Row.Undelivered > 0
+                        && (r.Row.Phase != nameof(Phase.Idle) || r.IsEndpointFailing)),
+                    Behind = g.Count(r => r.IsBehind),
+                    OldestQueuedAt = g.Min(r => r.HasBacklog ? r.Row.OldestQueuedAt : null),
                 })
                 .ToListAsync(cancellationToken),
             cancellationToken);
@@ -50,10 +45,10 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
             counts.ToDictionary(
                 c => c.Phase,
                 c => new PhaseCount(
-                    c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull - c.Full, c.Overdue, c.FailingPastRetries,
+                    c.Subscriptions, c.Undelivered, c.Parked, c.NearlyFull, c.Overdue, c.FailingPastRetries,
                     c.Behind, c.OldestQueuedAt?.ToUniversalTime(), c.Full, c.Draining),
                 StringComparer.Ordinal),
-            nearlyFullAt)
+            NearlyFullRules.EventThreshold(delivery.OutboxLimit))
         {
             CountedAt = now,
         };
@@ -71,7 +66,7 @@ public sealed class SubscriptionListCounter(SubscriptionListTable table, Deliver
 /// </param>
 /// <param name="Behind">Subscriptions whose endpoint is working, but whose oldest queued event is late.</param>
 /// <param name="OldestQueuedAt">When the oldest event for a working endpoint was queued; null if there is none.</param>
-/// <param name="Full">Subscriptions that have reached their limit of events.</param>
+/// <param name="Full">Subscriptions that have reached their limit of events or bytes.</param>
 /// <param name="Draining">Full or nearly full subscriptions whose endpoint is working. Meaningful only for <c>Idle</c>.</param>
 public sealed record PhaseCount(
     int Subscriptions, long Undelivered, long Parked, int NearlyFull = 0, int Overdue = 0,
@@ -91,7 +86,7 @@ public sealed record SubscriptionTotals(IReadOnlyDictionary<string, PhaseCount> 
     /// <summary>The subscriptions for each of <see cref="ProblemQuery.Names"/>. Empty unless the caller fills it in.</summary>
     public IReadOnlyDictionary<string, int> Problems { get; init; } = new Dictionary<string, int>();
 
-    /// <summary>The first few subscriptions with unresolved rejections. Empty unless the caller fills it in.</summary>
+    /// <summary>The first subscription with unresolved rejections. Empty unless the caller fills it in.</summary>
     public IReadOnlyList<SubscriptionListRow> FirstRejected { get; init; } = [];
 
     /// <summary>The unresolved rejections of all subscriptions together. Null unless the caller fills it in.</summary>

@@ -32,6 +32,8 @@ internal sealed class SubscriptionListGauges : BackgroundService
             "webhook.subscriptions", Subscriptions, "{subscription}",
             "Subscriptions in the cluster by phase; idle includes delivering");
         meter.CreateObservableGauge(
+            "webhook.subscriptions.problems", Problems, "{subscription}", "Subscriptions in the cluster by kind of problem");
+        meter.CreateObservableGauge(
             "webhook.subscriptions.failing",
             () => Total(t => t.FailingPastRetries),
             "{subscription}",
@@ -82,6 +84,12 @@ internal sealed class SubscriptionListGauges : BackgroundService
                 .Select(phase => new Measurement<long>(
                     totals.For(phase).Subscriptions,
                     new KeyValuePair<string, object?>("phase", phase.ToString().ToLowerInvariant())))
+            : [];
+
+    private IEnumerable<Measurement<long>> Problems() =>
+        Fresh() is { Problems.Count: > 0 } totals
+            ? Enum.GetValues<ProblemKind>().Select(kind => new Measurement<long>(
+                totals.CountWith(kind), new KeyValuePair<string, object?>("kind", StatusRules.NameOf(kind))))
             : [];
 
     private IEnumerable<Measurement<long>> Total(Func<SubscriptionTotals, long> what) =>

@@ -91,12 +91,12 @@ public sealed class SubscriptionListSearch(
             {
                 var rows = connection.GetTable<SubscriptionListRecord>();
                 var rejected = rejections?.GetIds(connection) ?? rows.Where(_ => false).Select(r => r.Id);
-                var filtered = filter.Apply(rows, rejected);
-                var masked = ProblemQuery.AddMasks(
-                    filtered, rejected, delivery ?? new DeliveryOptions(), (clock ?? TimeProvider.System).GetUtcNow());
+                var now = (clock ?? TimeProvider.System).GetUtcNow();
+                var filtered = filter.Apply(RowConditions.From(rows, delivery ?? new DeliveryOptions(), now), rejected);
+                var masked = ProblemQuery.AddMasks(filtered, rejected, now);
                 if (filter.Problem is null)
                 {
-                    return read(filtered, masked);
+                    return read(filtered.Select(r => r.Row), masked);
                 }
 
                 masked = ProblemQuery.Where(masked, filter.Problem);
@@ -114,9 +114,10 @@ public sealed class SubscriptionListSearch(
 /// <param name="Failing">Only subscriptions that are failing or suspended.</param>
 /// <param name="Problem">One of <see cref="ProblemQuery.Names"/>, or null for no such filter.</param>
 /// <param name="Rejected">Only subscriptions with unresolved rejections.</param>
+/// <param name="NearlyFull">Only subscriptions whose queue is nearly full, excluding cancelled subscriptions.</param>
 public sealed record SubscriptionListFilter(
     string? Phase = null, string? Text = null, bool WithParked = false, int MinEvents = 0, bool Failing = false,
-    string? Problem = null, bool Rejected = false)
+    string? Problem = null, bool Rejected = false, bool NearlyFull = false)
 {
     private const int MaxWords = 8;
 
@@ -140,33 +141,36 @@ public sealed record SubscriptionListFilter(
         : found == nameof(Domain.Phase.Delivering) ? nameof(Domain.Phase.Idle)
         : found;
 
-    internal IQueryable<SubscriptionListRecord> Apply(IQueryable<SubscriptionListRecord> rows, IQueryable<string> rejected)
+    internal IQueryable<RowConditions> Apply(IQueryable<RowConditions> rows, IQueryable<string> rejected)
     {
         if (Rejected)
         {
-            rows = rows.Where(r => rejected.Contains(r.Id));
+            rows = rows.Where(r => rejected.Contains(r.Row.Id));
         }
 
         if (Phase is not null)
         {
-            rows = rows.Where(r => r.Phase == Phase);
+            rows = rows.Where(r => r.Row.Phase == Phase);
         }
 
         if (WithParked)
         {
-            rows = rows.Where(r => r.Parked > 0);
+            rows = rows.Where(r => r.Row.Parked > 0);
         }
 
         if (MinEvents > 0)
         {
-            rows = rows.Where(r => r.Undelivered + r.Parked >= MinEvents && r.Phase != nameof(Domain.Phase.Cancelled));
+            rows = rows.Where(r => r.Row.Undelivered + r.Row.Parked >= MinEvents && r.Row.Phase != nameof(Domain.Phase.Cancelled));
         }
 
         if (Failing)
         {
-            rows = rows.Where(r =>
-                r.FailingSince != null && ActivePhases.Contains(r.Phase)
-                && (r.FactsSequence != r.SequenceNumber || r.IsEndpointWorking == 0));
+            rows = rows.Where(r => r.IsEndpointFailing && ActivePhases.Contains(r.Row.Phase));
+        }
+
+        if (NearlyFull)
+        {
+            rows = rows.Where(r => r.IsNearlyFull && r.Row.Phase != nameof(Domain.Phase.Cancelled));
         }
 
         // Words beyond the limit stay together and match nothing: ignoring them would widen a bulk action.
@@ -176,8 +180,8 @@ public sealed record SubscriptionListFilter(
         {
             var word = typed.Trim(Punctuation) is { Length: > 0 } trimmed ? trimmed : typed;
             rows = rows.Where(r =>
-                r.Id.Contains(word, StringComparison.OrdinalIgnoreCase)
-                || r.Host.Contains(word, StringComparison.OrdinalIgnoreCase));
+                r.Row.Id.Contains(word, StringComparison.OrdinalIgnoreCase)
+                || r.Row.Host.Contains(word, StringComparison.OrdinalIgnoreCase));
         }
 
         return rows;

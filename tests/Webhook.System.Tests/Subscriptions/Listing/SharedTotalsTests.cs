@@ -29,6 +29,7 @@ public sealed class SharedTotalsTests : IDisposable
             var later = await Task.WhenAll(nodes.Select(node => node.GetAsync(default)));
             Assert.Single(concurrent.Concat(later).Where(totals => totals?.Subscriptions == period).DistinctBy(totals => totals!.NearlyFullAt));
             Assert.All(later, totals => Assert.Equal((period, _clock.GetUtcNow() - _clock.Start), (totals!.Undelivered, totals.BacklogAge)));
+            Assert.All(later, totals => Assert.Equal(period, totals!.Problems["unknown"]));
             _clock.Advance(SharedTotals.Period);
         }
     }
@@ -53,6 +54,10 @@ public sealed class SharedTotalsTests : IDisposable
         }
     }
 
-    private SharedTotals Node(Database database, int outboxLimit) =>
-        new(database, new SubscriptionListCounter(new SubscriptionListTable(database), new DeliveryOptions { OutboxLimit = outboxLimit }, _clock), _clock);
+    private SharedTotals Node(Database database, int outboxLimit)
+    {
+        var table = new SubscriptionListTable(database);
+        var counter = new SubscriptionListCounter(table, new DeliveryOptions { OutboxLimit = outboxLimit }, _clock);
+        return new(database, counter, new SubscriptionListSearch(table, clock: _clock), _clock);
+    }
 }

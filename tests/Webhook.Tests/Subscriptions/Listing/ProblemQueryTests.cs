@@ -30,6 +30,8 @@ public sealed class ProblemQueryTests : IDisposable
         await table.UpsertAsync([.. Enumerable.Range(100, 400).Select(i => RandomRow($"s-{i}", random))]);
         // compat: 0.8 updates a row without its facts.
         await database.WriteAsync(connection => connection.ExecuteAsync("UPDATE webhook_subscriptions SET sequence_number = 2 WHERE id LIKE 's-1%'"));
+        await database.WriteAsync(connection =>
+            connection.ExecuteAsync("UPDATE webhook_subscriptions SET facts_sequence = NULL WHERE id LIKE '%7'"));
 
         var search = new SubscriptionListSearch(table, null, Delivery, new FakeTimeProvider(Now));
         var rows = (await search.SortedAsync(new(), SubscriptionListOrder.By(SubscriptionListColumn.Status), 0, 500)).Select(row => StatusRules.AddTo(row, Policy, Now)).ToList();
@@ -46,6 +48,12 @@ public sealed class ProblemQueryTests : IDisposable
             Assert.Equal(expected, (await search.PageAsync(new(Problem: name), after: null, before: null, 500)).Select(row => row.Id));
             Assert.Equal((name, expected.Count), (name, counts[name]));
         }
+
+        var totals = await new SubscriptionListCounter(table, Delivery, new FakeTimeProvider(Now)).CountAsync();
+        var nearlyFull = rows.Where(row => row.Phase != "Cancelled" && !IsSelected(row, "queue_full"))
+            .Count(row => row.Undelivered + row.Parked >= 8_000 || row.Facts?.HeldBytes >= 0.8 * DeliveryPolicy.MaxBytes);
+        Assert.Equal((counts["queue_full"], counts["behind"], nearlyFull), (totals.Full, totals.Behind, totals.NearlyFull));
+        Assert.Equal(nearlyFull, await search.CountAsync(new(NearlyFull: true)));
     }
 
     private static bool IsSelected(SubscriptionListRow row, string name) => name switch
@@ -58,14 +66,14 @@ public sealed class ProblemQueryTests : IDisposable
 
     private static SubscriptionListRow RandomRow(string id, Random random)
     {
-        return new(id, "example.com", Pick("Idle", "Waiting", "Suspended", "Paused", "Cancelled"), Pick(0, 3, 5, Delivery.OutboxLimit), Pick(0, 2), null, 1, 1)
+        return new(id, "example.com", Pick("Idle", "Waiting", "Suspended", "Paused", "Cancelled"), Pick(0, 3, 7_999, Delivery.OutboxLimit), Pick(0, 2), null, 1, 1)
         {
             FailingSince = Pick<DateTimeOffset?>(null, Now.AddSeconds(-3), Now.AddHours(-3)),
             OldestQueuedAt = Pick(Now, Now.AddHours(-4), Now.AddHours(-5)),
             Facts = new ListedFacts(
                 Pick(false, true),
                 Pick(0, 1),
-                Pick(0, DeliveryPolicy.MaxBytes),
+                Pick(0, 13_421_772, 13_421_773, DeliveryPolicy.MaxBytes),
                 new(Pick(0, StatusRules.MinLeftOut - 1, StatusRules.MinLeftOut), Now, Pick<DateTimeOffset?>(null, Now)),
                 new(Pick<DateTimeOffset?>(null, Now.AddDays(29), Now.AddDays(31)), Pick<DateTimeOffset?>(null, Now.AddDays(-1)))),
         };

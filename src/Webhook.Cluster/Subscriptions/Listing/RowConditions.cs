@@ -1,0 +1,53 @@
+using Webhook.Delivery;
+using Webhook.Domain;
+using Webhook.Domain.Notifications;
+using Webhook.Messages;
+
+namespace Webhook.Cluster.Subscriptions.Listing;
+
+/// <summary>A list row with the SQL conditions that the problems, the totals and the search share.</summary>
+internal sealed class RowConditions
+{
+    public required SubscriptionListRecord Row { get; init; }
+
+    /// <summary>Whether the <see cref="ListedFacts"/> are current.</summary>
+    public bool HasFacts { get; init; }
+
+    public bool IsEndpointFailing { get; init; }
+
+    public bool IsFull { get; init; }
+
+    /// <summary>False once the queue is full.</summary>
+    public bool IsNearlyFull { get; init; }
+
+    /// <summary>Whether events are queued for an endpoint that has failed only briefly, if at all.</summary>
+    public bool HasBacklog { get; init; }
+
+    public bool IsBehind { get; init; }
+
+    public static IQueryable<RowConditions> From(
+        IQueryable<SubscriptionListRecord> rows, DeliveryOptions delivery, DateTimeOffset now)
+    {
+        var (queuedBefore, failingAfter) = BacklogRule.At(now, delivery.Interval, delivery.Retries);
+        var fullAt = delivery.OutboxLimit;
+        var nearlyFullAt = NearlyFullRules.EventThreshold(fullAt);
+        return
+            from r in rows
+            let hasFacts = (r.FactsSequence ?? -1) == r.SequenceNumber
+            let events = r.Undelivered + r.Parked
+            let bytes = hasFacts ? r.HeldBytes ?? 0 : 0
+            let isFull = events >= fullAt || bytes > DeliveryPolicy.MaxBytes - Limits.PayloadBytes
+            let hasBacklog = (r.Phase == nameof(Phase.Idle) || r.Phase == nameof(Phase.Waiting))
+                && r.Undelivered > 0 && (r.FailingSince == null || r.FailingSince > failingAfter)
+            select new RowConditions
+            {
+                Row = r,
+                HasFacts = hasFacts,
+                IsEndpointFailing = r.FailingSince != null && (!hasFacts || r.IsEndpointWorking == 0),
+                IsFull = isFull,
+                IsNearlyFull = !isFull && (events >= nearlyFullAt || bytes >= NearlyFullRules.ByteThreshold),
+                HasBacklog = hasBacklog,
+                IsBehind = hasBacklog && r.OldestQueuedAt < queuedBefore,
+            };
+    }
+}

@@ -64,3 +64,9 @@ window.focusError = (formId, text) => {
   place?.scrollIntoView({ block: 'center' });
   return !!place;
 };
+
+// On a phone, the subscription's tabs are off the screen, so navigating alone would seem to do nothing.
+window.showTab = url => {
+  Blazor.navigateTo(url);
+  document.querySelector('.tabs').focus();
+};

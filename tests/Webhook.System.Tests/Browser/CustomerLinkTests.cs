@@ -95,6 +95,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Window.LeaveDialogAsync("Cancel");
         Assert.False((await Customers.ViewAsync("linked-5")).TryGetProperty("previous_secret_until", out _));
 
+        await Window.Page.GetByText("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");
         await Window.OpenDialogAsync("Settings");
         await Window.By(AriaRole.Button, "Rotate secret").ClickAsync();

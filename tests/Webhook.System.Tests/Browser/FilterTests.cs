@@ -16,6 +16,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Window.OpenDialogAsync("Edit filter");
         await Window.SaysAsync("2 of the last 2 events would be sent");
         await Window.Labelled("Events that meet a condition").CheckAsync();
+        await Expect(Window.By(AriaRole.Region, "Custom fields in recent events")).ToContainTextAsync("user.custom_fields.");
         await Window.Labelled("Condition").FillAsync("score_percent");
         await Window.SaysAsync("not true or false");
         await Window.Labelled("Condition").FillAsync("points > `3`");

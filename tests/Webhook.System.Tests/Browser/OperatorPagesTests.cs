@@ -31,9 +31,11 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await ChangeAllAsync("Pause");
         Assert.Equal(("Paused", "Paused", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2"), await PhaseAsync("besides-1")));
         var paused = Window.Page.GetByRole(AriaRole.Navigation, new() { Name = "Status" }).GetByRole(AriaRole.Link).Filter(new() { HasText = "Paused" });
+        await Window.Page.GetByText("Status: All").ClickAsync();
         await paused.ClickAsync();
         // The rows look the same before and after, so wait for the filter to become current.
-        await Expect(paused).ToHaveAttributeAsync("aria-current", "page");
+        await Window.SaysAsync("Status: Paused");
+        await Expect(paused).ToBeHiddenAsync();
         await BothAreListedAsync("Paused");
         await ChangeAllAsync("Resume");
         Assert.Equal(("Idle", "Idle"), (await PhaseAsync("bulk-1"), await PhaseAsync("bulk-2")));

@@ -13,13 +13,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
     public async Task The_overview_reflects_changes_made_on_another_node()
     {
         var customers = new Customers(cluster.Nodes[0]);
-        foreach (var id in new[] { "figure-1", "figure-2" })
-        {
-            await customers.CreateAsync(id, "https://example.com/hook");
-        }
-
-        // Tiles with a count of zero are hidden, so pause one subscription first.
-        using var first = await cluster.Nodes[0].Api.PostAsync(new Uri("/v1/subscriptions/figure-2/pause", UriKind.Relative), null);
+        await customers.CreateAsync("figure-1", "https://example.com/hook");
         await using var window = await chromium.OpenAsync(cluster.Nodes[1].Setup.Url);
         await window.SignInAsync(DashboardCluster.Key);
         var figure = window.Page.Locator(".figure", new PageLocatorOptions { HasText = "Paused" }).Locator(".value");

@@ -77,6 +77,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.Labelled("Authorization header").FillAsync("Bearer of-this-test");
         await Window.Labelled("Max concurrent requests").FillAsync("4");
         await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.Page.GetByText("Credentials and details").ClickAsync();
         await Window.SaysAsync("Set (hidden)");
         await Window.SaysAsync("Up to 4");
         Assert.DoesNotContain("of-this-test", await Window.Page.ContentAsync(), StringComparison.Ordinal);

@@ -93,7 +93,7 @@ public sealed class AlertsTests
             Problems = new Dictionary<string, int> { ["suspended"] = 2, ["parked"] = 1 },
         };
         var alerts = In(Overview(bad));
-        Assert.Equal(["subscriptions?problem=suspended", "subscriptions?held=9000", "subscriptions?problem=parked", "subscriptions?phase=Waiting"], alerts.Select(t => t.Href));
+        Assert.Equal(["subscriptions?problem=suspended", "subscriptions?nearly_full=true", "subscriptions?problem=parked", "subscriptions?phase=Waiting"], alerts.Select(t => t.Href));
         Assert.Contains("4 parked events", alerts[2].Text, StringComparison.Ordinal);
         Assert.Contains("3 retries overdue", alerts[3].Text, StringComparison.Ordinal);
         var blind = Assert.Single(In(Overview() with { Table = null }));
@@ -109,9 +109,10 @@ public sealed class AlertsTests
         {
             Rejected = new RejectionSummary(30, HasMore: false, DateTimeOffset.UnixEpoch, RejectReason.Invalid, "The field user.id is missing."),
         };
-        var alert = Assert.Single(In(Overview(Normal with { Problems = With("rejected", subscriptions), FirstRejected = [row] })));
+        var all = Normal with { Problems = With("rejected", subscriptions), FirstRejected = [row], AllRejected = row.Rejected };
+        var alert = Assert.Single(In(Overview(all)));
         Assert.Equal((Severity.Error, href), (alert.Severity, alert.Href));
-        Assert.Matches("acme.*30 events.*user.id", alert.Text);
+        Assert.Matches("^(acme|40 subscriptions).*30 events.*user.id", alert.Text);
     }
 
     [Fact]

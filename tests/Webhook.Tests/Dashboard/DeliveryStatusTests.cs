@@ -59,10 +59,66 @@ public sealed class DeliveryStatusTests
         Assert.Contains("off", entries[1].Headline, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [MemberData(nameof(Phases))]
+    public void No_combination_of_problems_contradicts_itself(Phase phase)
+    {
+        Func<SubscriptionView, SubscriptionView>[] faults =
+        [
+            v => v with { FailingSince = Now, Retry = new RetryView(1, 3, Now, "HTTP 503.") },
+            v => v with { Full = true },
+            v => v with { Rejected = new(3, false, Now, Webhook.Messages.RejectReason.Invalid, "A field is missing.") },
+            v => v with { Parked = 1, ParkedReason = Attempt(Outcome.Refused, 422, null) },
+            v => v with { Deferred = 1, DeferredReason = Attempt(Outcome.Refused, 409, null) },
+            v => v with { OldestQueuedAt = Now.AddHours(-3) },
+            v => v with { Filter = "a", FilterResults = new() { LeftOut = 10, LeftOutSince = Now } },
+            v => v with { Filter = "a", FilterResults = (v.FilterResults ?? new()) with { FailingSince = Now } },
+            v => v with { ClientCertificate = Certificate(days: -1) },
+        ];
+        var views = faults.Aggregate(
+            new[] { View(phase) with { Undelivered = 2 } }, (all, fault) => [.. all, .. all.Select(fault)]);
+        Assert.All([true, false], isOn => Assert.All(views, view =>
+        {
+            var entries = Describe(view, [], Policy with { IsDeliveryEnabled = isOn });
+            var text = string.Join(' ', entries.Select(e => $"{e.Headline}. {e.Explanation} {e.Next}"));
+            var isStopped = !isOn || phase == Phase.Paused;
+            var isDown = entries[0].Kind is ProblemKind.Suspended or ProblemKind.Failing;
+            Forbid(isStopped || isDown, "working|are retried|do not hold up|is delivered|catch up sooner");
+            Forbid(isStopped, "Retry now|Delivery resumes|last retry");
+            Forbid(view.Full, @"events are queued\.");
+            Forbid(view.Filter is not null, "new event arrives");
+            Assert.DoesNotContain(entries, e => isStopped && e.Remedy == Remedy.RetryNow);
+            Assert.DoesNotContain(entries, e => !isStopped && e is { Kind: not null, Remedy: Remedy.None });
+
+            void Forbid(bool condition, string claims) => Assert.DoesNotMatch(claims, condition ? text : "");
+        }));
+    }
+
+    [Theory]
+    [InlineData(-1, null, "TLS handshake failed: the endpoint refused the client certificate.", Remedy.ChangeCertificate)]
+    [InlineData(-1, null, "Connection closed. Check that it accepts the client certificate.", Remedy.ChangeCertificate)]
+    [InlineData(-1, 403, null, Remedy.ChangeCertificate)]
+    [InlineData(-1, null, "TLS certificate has expired.", Remedy.ChangeTrustedCa)]
+    [InlineData(-1, 503, null, Remedy.RetryNow)]
+    [InlineData(1, 403, null, Remedy.ChangeAuthorization)]
+    [InlineData(1, null, "TLS certificate has expired.", Remedy.RetryNow)]
+    public void An_expired_certificate_is_blamed_for_failures_that_it_can_cause(int days, int? status, string? error, Remedy fix)
+    {
+        var view = View(Phase.Suspended) with { ClientCertificate = Certificate(days), TrustedCa = [Certificate(days)] };
+        Assert.Equal(fix, Lead(view, [Attempt(Outcome.Failed, status, error)]).Remedy);
+    }
+
+    [Theory]
+    [InlineData(-1, 20, Remedy.ChangeCertificate)]
+    [InlineData(20, -1, Remedy.ChangeTrustedCa)]
+    public void The_certificate_that_expires_first_is_replaced_first(int client, int ca, Remedy remedy) => Assert.Equal(
+        remedy,
+        Lead(View(Phase.Idle) with { ClientCertificate = Certificate(client), TrustedCa = [Certificate(ca)] }, []).Remedy);
+
     [Fact]
     public void A_full_queue_is_listed_after_its_cause()
     {
-        var entries = Describe(View(Phase.Waiting) with { Full = true }, [Attempt(Outcome.Failed, 503, null)]);
+        var entries = Describe(View(Phase.Waiting) with { Full = true, Undelivered = 9 }, [Attempt(Outcome.Failed, 503, null)]);
         Assert.Equal((Remedy.RetryNow, "bad"), (entries[0].Remedy, entries[1].Tone));
         Assert.Matches("503.*full.*rejected", string.Join(' ', entries.Select(e => $"{e.Headline} {e.Explanation}")));
     }
@@ -180,6 +236,8 @@ public sealed class DeliveryStatusTests
         DeliveryStatus.From(StatusRules.AddTo(view, Policy, Now), attempts, policy ?? Policy, Now);
 
     private static DeliveryStatus Lead(SubscriptionView view, AttemptRecord[] attempts) => Describe(view, attempts)[0];
+
+    private static CertificateView Certificate(int days) => new("CN=a", "CN=b", Now.AddDays(days), "00");
 
     private static AttemptRecord Attempt(Outcome outcome, int? status, string? error) => new("lesson-1", 1, Now, 20, outcome, status, error, null, false);
 

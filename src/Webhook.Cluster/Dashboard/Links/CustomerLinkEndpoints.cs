@@ -22,6 +22,9 @@ internal static class CustomerLinkEndpoints
     /// <summary>The route that lets the recipient of a misdirected email opt out.</summary>
     public const string DeclinePath = CustomerLinks.Page + "/decline";
 
+    /// <summary>Tells the subscription page that a portal link was opened on a node without API keys.</summary>
+    public const string KeylessQuery = "?via=link";
+
     public static void Map(IEndpointRouteBuilder routes)
     {
         var pages = routes.MapPageForms();
@@ -125,7 +128,8 @@ internal static class CustomerLinkEndpoints
                 .LogInformation("Portal link issued by {Key} opened {Subscription}", link.IssuedBy, link.SubscriptionId);
         }
 
-        return Results.LocalRedirect(PageForms.UrlFor(context, $"/subscriptions/{link.SubscriptionId}"));
+        var query = context.RequestServices.GetRequiredService<ApiKeyRing>().IsEmpty ? KeylessQuery : "";
+        return Results.LocalRedirect(PageForms.UrlFor(context, $"/subscriptions/{link.SubscriptionId}") + query);
     }
 
     private static async Task<IResult> StateAsync(

@@ -22,8 +22,6 @@ internal static class Alerts
     /// <summary>The list of subscriptions that are behind, furthest first.</summary>
     public const string BehindHref = "subscriptions?problem=behind&sort=oldest";
 
-    public const string UnknownHref = "subscriptions?problem=unknown";
-
     private const double MaxLagSeconds = 10;
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
@@ -137,31 +135,21 @@ internal static class Alerts
         }
     }
 
-    /// <summary>One alert for each subscription, or a single alert if there are many, as after a bad release.</summary>
-    private static List<Alert> ForRejections(SubscriptionTotals table)
+    private static Alert ForRejections(SubscriptionTotals table)
     {
-        List<Alert> alerts =
-        [
-            .. from row in table.FirstRejected
-               let rejected = row.Rejected
-               where rejected is not null
-               select new Alert(
-                   rejected.Count == 0 ? Severity.Warning : Severity.Error,
-                   $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}"),
-        ];
         var count = table.CountWith(ProblemKind.Rejected);
-        return count <= table.FirstRejected.Count || alerts.Count == 0
-            ? alerts
-            :
-            [
-                new Alert(
-                    Severity.Error,
-                    $"{DisplayText.Format(count)} subscriptions have unresolved rejections. "
-                        + (table.AllRejected is { } all
-                            ? $"{all.Describe()} {all.DescribePeriod()}. Latest reason: {all.Detail}"
-                            : $"For example, {alerts[0].Text}"),
-                    StatusText.HrefOf(ProblemKind.Rejected)),
-            ];
+        if (count == 1 && table.FirstRejected is [{ Rejected: { } rejected } row])
+        {
+            return new Alert(
+                rejected.Count == 0 ? Severity.Warning : Severity.Error,
+                $"{row.Id}: {rejected.Describe()} {rejected.DescribePeriod()}. {rejected.Detail}", $"subscriptions/{row.Id}");
+        }
+
+        return new Alert(
+            Severity.Error,
+            $"{Subscriptions(count, "has", "have")} unresolved rejections."
+                + (table.AllRejected is { } all ? $" {all.Describe()} {all.DescribePeriod()}. Latest reason: {all.Detail}" : ""),
+            StatusText.HrefOf(ProblemKind.Rejected));
     }
 
     private static IEnumerable<Alert> ForSubscriptions(SubscriptionTotals? table)
@@ -174,10 +162,9 @@ internal static class Alerts
             yield break;
         }
 
-        foreach (var alert in Enum.GetValues<ProblemKind>().Where(kind => table.CountWith(kind) > 0)
-            .SelectMany(kind => kind == ProblemKind.Rejected ? ForRejections(table) : [ForProblem(kind, table)]))
+        foreach (var kind in Enum.GetValues<ProblemKind>().Where(kind => table.CountWith(kind) > 0))
         {
-            yield return alert;
+            yield return kind == ProblemKind.Rejected ? ForRejections(table) : ForProblem(kind, table);
         }
 
         if (table.NearlyFull > 0)
@@ -185,7 +172,7 @@ internal static class Alerts
             yield return new Alert(
                 AreDraining(table) ? Severity.Warning : Severity.Error,
                 $"{Subscriptions(table.NearlyFull, "has", "have")} a nearly full queue. A full queue rejects new events.",
-                $"subscriptions?held={table.NearlyFullAt}");
+                "subscriptions?nearly_full=true");
         }
 
         if (table.Overdue > 0)
@@ -202,7 +189,7 @@ internal static class Alerts
                 Severity.Info,
                 $"{Subscriptions(unknown, "has", "have")} not been checked since the upgrade. The check runs once all nodes "
                     + "are upgraded.",
-                UnknownHref);
+                "subscriptions?problem=unknown");
         }
     }
 
@@ -230,11 +217,10 @@ internal static class Alerts
             ProblemKind.Parked => (
                 Severity.Warning,
                 $"{have} {DisplayText.Format(table.Parked, "parked event")}. Parked events are not retried until replayed."),
-            ProblemKind.Deferred => (Severity.Info, $"{have} refused events that will be retried."),
+            ProblemKind.Deferred => (Severity.Info, $"{have} events that are deferred after a refusal."),
             ProblemKind.Behind => (
                 Severity.Warning,
-                $"{are} {(count == 1 ? "" : "up to ")}{TimeText.Format(table.BacklogAge)} behind, although "
-                    + $"{(count == 1 ? "its endpoint is" : "their endpoints are")} working."),
+                $"{are} {(count == 1 ? "" : "up to ")}{TimeText.Format(table.BacklogAge)} behind."),
             ProblemKind.FilterPassesNothing =>
                 (Severity.Warning, $"{have} a filter that passes nothing. Filtered events expire unless they are replayed."),
             ProblemKind.FilterFails => (Severity.Warning, $"{have} a filter that gives errors. Those events are delivered."),

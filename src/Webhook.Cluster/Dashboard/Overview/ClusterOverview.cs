@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Dashboard.Overview;
 /// flight. Node metrics still load if the database hangs.
 /// </summary>
 internal sealed class ClusterOverview(
-    ClusterInspector cluster, ClusterReports reports, SubscriptionListCounter counter, SubscriptionListSearch search,
+    ClusterInspector cluster, ClusterReports reports, SharedTotals counter, SubscriptionListSearch search,
     UnresolvedRejections rejections, StatusReader statuses, OutboxWatcher outboxes, TimeProvider clock)
 {
     /// <summary>How long a result is cached.</summary>
@@ -21,10 +21,7 @@ internal sealed class ClusterOverview(
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(1.5);
 
     /// <summary>The number of rows under "Longest outages" and "Furthest behind".</summary>
-    private const int MaxRows = 8;
-
-    /// <summary>Up to this many subscriptions with rejected events get an alert each.</summary>
-    private const int MaxRejected = 3;
+    private const int MaxRows = 5;
 
     private static readonly SubscriptionListFilter WithRejections = new(Rejected: true);
 
@@ -64,15 +61,12 @@ internal sealed class ClusterOverview(
 
     private async Task<SubscriptionTotals> ReadTableAsync()
     {
-        var counting = counter.CountAsync();
-        var countingProblems = search.CountProblemsAsync();
-        await Task.WhenAll(counting, countingProblems);
-        var totals = await counting with { Problems = await countingProblems };
+        var totals = await counter.CountAsync(CancellationToken.None);
         var rejected = totals.CountWith(ProblemKind.Rejected);
         return totals with
         {
-            AllRejected = rejected <= MaxRejected ? null : await rejections.SumAsync(CancellationToken.None),
-            FirstRejected = await ListAsync(rejected, () => search.PageAsync(WithRejections, null, null, MaxRejected)),
+            AllRejected = rejected <= 1 ? null : await rejections.SumAsync(CancellationToken.None),
+            FirstRejected = await ListAsync(rejected, () => search.PageAsync(WithRejections, null, null, limit: 1)),
             LongestOutages = await ListAsync(totals.Outages, () => search.FailingLongestAsync(MaxRows)),
             FurthestBehind = await ListAsync(totals.Behind, () => search.FurthestBehindAsync(MaxRows)),
         };

@@ -43,6 +43,7 @@ public sealed partial class BulkDialog
         Filter.Phase is null ? "in any phase" : $"in phase {Filter.Phase}",
         string.IsNullOrWhiteSpace(Filter.Text) ? null : $"with “{Filter.Text.Trim()}” in the ID or host",
         Filter.MinEvents > 0 ? $"with at least {DisplayText.Format(Filter.MinEvents)} queued or parked events" : null,
+        Filter.NearlyFull ? "with a nearly full queue" : null,
         Filter.Failing ? "with a failing endpoint" : null,
         Filter.Problem switch
         {

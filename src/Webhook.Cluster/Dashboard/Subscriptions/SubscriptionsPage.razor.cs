@@ -33,6 +33,10 @@ public sealed partial class SubscriptionsPage
     [SupplyParameterFromQuery(Name = "failing")]
     public string? FailingText { get; set; }
 
+    /// <summary>Filters for nearly full queues.</summary>
+    [SupplyParameterFromQuery(Name = "nearly_full")]
+    public string? NearlyFullText { get; set; }
+
     /// <summary>The raw value of <see cref="Problem"/>.</summary>
     [SupplyParameterFromQuery(Name = "problem")]
     public string? ProblemText { get; set; }
@@ -76,7 +80,7 @@ public sealed partial class SubscriptionsPage
     private SubscriptionListSearch Rows { get; set; } = null!;
 
     [Inject]
-    private SubscriptionListCounter Counter { get; set; } = null!;
+    private SharedTotals Totals { get; set; } = null!;
 
     [Inject]
     private StatusReader Statuses { get; set; } = null!;
@@ -123,7 +127,8 @@ public sealed partial class SubscriptionsPage
     /// <summary>The phase filter in its canonical spelling. An unknown phase matches nothing.</summary>
     private string? Chosen => Phase is null ? null : SubscriptionListFilter.ParsePhase(Phase) ?? Phase;
 
-    private SubscriptionListFilter Filter => new(Chosen, Search, MinEvents: Held ?? 0, Failing: Failing, Problem: Problem);
+    private SubscriptionListFilter Filter =>
+        new(Chosen, Search, MinEvents: Held ?? 0, Failing: Failing, Problem: Problem, NearlyFull: IsTrue(NearlyFullText));
 
     private static int? ParseNumber(string? text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
@@ -165,7 +170,7 @@ public sealed partial class SubscriptionsPage
     {
         try
         {
-            _totals = await Counter.CountAsync(cancellation) with { Problems = await Rows.CountProblemsAsync(cancellation) };
+            _totals = await Totals.CountAsync(cancellation);
             StateHasChanged();
         }
         catch (Exception)
@@ -186,6 +191,7 @@ public sealed partial class SubscriptionsPage
             ["search"] = Search,
             ["held"] = Held?.ToString(CultureInfo.InvariantCulture),
             ["failing"] = Failing ? "true" : null,
+            ["nearly_full"] = Filter.NearlyFull ? "true" : null,
             ["sort"] = order.Column == SubscriptionListColumn.Id ? null : NameOf(order.Column),
             ["order"] = order == SubscriptionListOrder.By(order.Column) ? null : order.IsDescending ? "desc" : "asc",
             ["skip"] = skip > 0 ? skip.ToString(CultureInfo.InvariantCulture) : null,

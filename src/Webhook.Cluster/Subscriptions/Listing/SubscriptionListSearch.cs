@@ -160,7 +160,8 @@ public sealed record SubscriptionListFilter(
 
         if (MinEvents > 0)
         {
-            rows = rows.Where(r => r.Row.Undelivered + r.Row.Parked >= MinEvents && r.Row.Phase != nameof(Domain.Phase.Cancelled));
+            rows = rows.Where(r =>
+                r.Row.Undelivered + r.Row.Parked >= MinEvents && r.Row.Phase != nameof(Domain.Phase.Cancelled));
         }
 
         if (Failing)

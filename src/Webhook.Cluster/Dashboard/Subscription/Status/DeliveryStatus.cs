@@ -18,6 +18,8 @@ public enum Remedy
     ChangeFilter,
     ChangeCertificate,
     ChangeTrustedCa,
+    ViewQueue,
+    ViewRejections,
 }
 
 /// <summary>An entry on the status card: one of the subscription's problems with its advice, or its state otherwise.</summary>
@@ -40,8 +42,8 @@ public sealed record DeliveryStatus(
         "Nothing is sent until an operator of the platform resumes delivery.", Remedy.Resume);
 
     private static readonly DeliveryStatus Off = new(
-        "quiet", "Delivery is off", "New events are queued.", "Nothing is sent or retried until the platform turns delivery on.",
-        Remedy.None);
+        "quiet", "Delivery is off", Paused.Explanation,
+        "Nothing is sent or retried until the platform turns delivery on.", Remedy.None);
 
     private static readonly DeliveryStatus Unchecked = new(
         "info", "The status is incomplete", "Could not check for rejected events. Retrying …", null, Remedy.None);
@@ -66,10 +68,13 @@ public sealed record DeliveryStatus(
         var entries = view.Problems!.Select(problem => Describe(problem, view, failure, policy, now)).ToList();
         if (view.Phase == Phase.Paused || !policy.IsDeliveryEnabled)
         {
-            // Promise no retry while nothing is sent.
-            entries = entries.ConvertAll(e => e.Kind is ProblemKind.Suspended or ProblemKind.Failing or ProblemKind.Deferred
-                or ProblemKind.Behind ? e with { Next = null, Remedy = Remedy.None } : e);
+            entries = entries.ConvertAll(WithoutDelivery);
             entries.Add(view.Phase == Phase.Paused ? Paused : Off);
+        }
+        else if (entries is [{ Kind: ProblemKind.Suspended or ProblemKind.Failing } outage, ..])
+        {
+            // Only the outage says what is sent next.
+            entries = [outage, .. entries.Skip(1).Select(WithoutDelivery)];
         }
 
         if (view.RejectionsUnchecked)
@@ -79,6 +84,16 @@ public sealed record DeliveryStatus(
 
         return entries.Count > 0 ? entries : [Healthy(view)];
     }
+
+    /// <summary>Removes promises and advice that hold only while events are being delivered.</summary>
+    private static DeliveryStatus WithoutDelivery(DeliveryStatus entry) => entry.Kind switch
+    {
+        ProblemKind.Suspended or ProblemKind.Failing =>
+            entry with { Next = null, Remedy = entry.Remedy is Remedy.RetryNow or Remedy.SendTest ? Remedy.None : entry.Remedy },
+        ProblemKind.Deferred => entry with { Next = "Deferred events stay queued.", Remedy = Remedy.ViewQueue },
+        ProblemKind.Behind => entry with { Explanation = "The queue cannot drain until deliveries continue.", Next = null },
+        _ => entry,
+    };
 
     private static DeliveryStatus Healthy(SubscriptionView view)
     {
@@ -109,7 +124,7 @@ public sealed record DeliveryStatus(
             ProblemKind.Suspended => Diagnose(entry, view, failure) with
             {
                 Next = $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. "
-                    + "Delivery resumes when a new event arrives, the URL or credentials change, or you choose Retry now.",
+                    + $"Delivery resumes when {NewData(view)}, the URL or credentials change, or you choose Retry now.",
             },
             ProblemKind.Failing => DescribeFailing(Diagnose(entry, view, failure), view),
             ProblemKind.QueueFull => entry with
@@ -117,11 +132,13 @@ public sealed record DeliveryStatus(
                 Explanation = problem.IsSevere
                     ? "New events are being rejected and may never be delivered."
                     : "Senders are asked to retry new events.",
+                Remedy = view.Undelivered > 0 ? Remedy.ViewQueue : Remedy.Replay,
             },
             ProblemKind.Rejected => entry with
             {
                 Explanation = $"Rejected events are not queued or delivered. Latest reason: {view.Rejected!.Detail}",
                 Next = AdviceFor(view.Rejected),
+                Remedy = Remedy.ViewRejections,
             },
             ProblemKind.Parked => Diagnose(entry, view, view.ParkedReason) with
             {
@@ -137,6 +154,7 @@ public sealed record DeliveryStatus(
                 Explanation = "The endpoint is working, but has not caught up with the queue.",
                 Next = "To catch up sooner, respond to each request before processing it"
                     + (view.MaxInFlight == 1 ? ", or ask the platform to send several requests at a time." : "."),
+                Remedy = Remedy.ViewQueue,
             },
             ProblemKind.FilterPassesNothing => entry with
             {
@@ -146,14 +164,14 @@ public sealed record DeliveryStatus(
             },
             ProblemKind.FilterFails => entry with
             {
-                Explanation = "An event is delivered if the filter fails, so you may receive events that you do not want.",
+                Explanation = "An event is queued if the filter fails, so you may receive events that you do not want.",
                 Next = "The filter's preview shows the error.",
                 Remedy = Remedy.ChangeFilter,
             },
             _ => entry with
             {
                 Explanation = "Deliveries that need an expired certificate fail. Replace it, or remove it if it is unused.",
-                Remedy = view.ClientCertificate?.ExpiresAt <= now + StatusRules.CertificateWarningPeriod
+                Remedy = view.ClientCertificate?.ExpiresAt == StatusFacts.From(view).Certificates.First
                     ? Remedy.ChangeCertificate
                     : Remedy.ChangeTrustedCa,
             },
@@ -162,18 +180,25 @@ public sealed record DeliveryStatus(
 
     private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view) => view switch
     {
-        { Undelivered: 0 } => entry with { Next = "No events are queued. This warning ends with the next delivery." },
-        { Phase: Phase.Waiting, Retry.Number: 0 } => entry with
+        { Undelivered: 0 } => entry with
+        {
+            Next = "No events are queued. This warning ends with the next delivery.",
+            Remedy = entry.Remedy == Remedy.RetryNow ? Remedy.SendTest : entry.Remedy,
+        },
+        { Phase: Phase.Waiting, Retry.Number: 0 } when entry.Remedy == Remedy.RetryNow => entry with
         {
             Next = "The endpoint may just be busy, so this does not count as a retry.",
             Remedy = Remedy.None,
         },
         { Phase: Phase.Waiting } => entry with
         {
-            Next = "If the last retry fails, delivery is suspended until a new event arrives.",
+            Next = $"If the last retry fails, delivery is suspended until {NewData(view)}.",
         },
         _ => entry,
     };
+
+    private static string NewData(SubscriptionView view) =>
+        view.Filter is null ? "a new event arrives" : "a new event passes the filter";
 
     private static string AdviceFor(RejectionSummary rejected)
     {
@@ -255,7 +280,8 @@ public sealed record DeliveryStatus(
             };
         }
 
-        var (advice, remedy) = CertificateAdvice(view, problem) ?? AdviceFor(attempt.Status, attempt.ErrorKind, view);
+        var (advice, remedy) = CertificateAdvice(view, attempt, problem)
+            ?? AdviceFor(attempt.Status, attempt.ErrorKind, view);
         var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? $"Response: “{body}”" : "";
         return entry with
         {
@@ -266,9 +292,23 @@ public sealed record DeliveryStatus(
     }
 
     /// <summary>Goes by the error's words, because these errors share their kinds with other errors.</summary>
-    private static (string Advice, Remedy Remedy)? CertificateAdvice(SubscriptionView view, string error)
+    private static (string Advice, Remedy Remedy)? CertificateAdvice(SubscriptionView view, AttemptRecord attempt, string error)
     {
         var mentionsCertificate = Mentions("client certificate");
+        var expired = CertificateExpiries.From(view.ClientCertificate, view.TrustedCa).Until(attempt.StartedAt);
+        // Gateways often refuse an expired certificate without saying why.
+        var isUnexplained = attempt is { Status: 400 or 401 or 403, ErrorKind: ErrorKind.Other }
+            && (view.LastDeliveredAt is null || view.LastDeliveredAt < expired.Client);
+        if (expired.Client is not null && (mentionsCertificate || isUnexplained))
+        {
+            return (Mentions("has expired") ? "" : "The client certificate has expired.", Remedy.ChangeCertificate);
+        }
+
+        if (expired.TrustedCa is not null && Mentions("TLS certificate"))
+        {
+            return ("A trusted CA has expired.", Remedy.ChangeTrustedCa);
+        }
+
         if (Mentions("Connection closed"))
         {
             // With TLS 1.3, some servers demand a certificate this way. An endpoint that used to work has more likely crashed.

@@ -1,0 +1,56 @@
+using System.Text.Json;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace Webhook.Tests.Browser;
+
+/// <summary>Each test has its own node, without API keys.</summary>
+[Collection(nameof(Browsers))]
+public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
+{
+    private const string Id = "customer-1";
+    private const string Route = $"/v1/subscriptions/{Id}";
+
+    [Fact]
+    public async Task Four_problems_have_a_button_each_and_leave_the_first_event_on_a_laptop_s_screen()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Retries=0", "--Webhook:Delivery:OutboxLimit=1");
+        var settings = new { callback_url = endpoint.Url, trusted_ca = TestCertificate.Create("CA", isCa: true, days: 9).Pem };
+        await node.OkAsync(HttpMethod.Put, Route, JsonSerializer.Serialize(settings));
+        await node.SendAsync(Id, "queued");
+        await node.CallAsync(HttpMethod.Post, $"{Route}/events", "{}", "invalid");
+
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await window.Page.SetViewportSizeAsync(1366, 850);
+        await window.GoAsync($"/subscriptions/{Id}");
+        await window.SaysAsync("Suspended +3", seconds: 60);
+        var others = window.By(AriaRole.List, "Other problems");
+        await Expect(others.Locator("button")).ToHaveTextAsync(["View queue", "View rejections", "Replace trusted CA"]);
+        await Expect(window.Page.Locator(".events tbody tr").First).ToBeInViewportAsync(new() { Ratio = 0.99f });
+        await window.SaysAsync("1 in the last 14 days");
+        await Expect(others.GetByText("Latest reason")).ToBeHiddenAsync();
+        await others.Locator("summary", new() { HasText = "rejected" }).ClickAsync();
+        await window.SaysAsync("Latest reason");
+        await window.AssertAccessibleAsync();
+        await window.By(AriaRole.Button, "View rejections").ClickAsync();
+        await window.By(AriaRole.Button, "Mark all as resolved …").WaitForAsync();
+        window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task The_page_says_when_delivery_is_off_and_why_a_portal_link_opens_the_operator_s_view()
+    {
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Enabled=false");
+        await node.CreateAsync(Id, "https://example.com/hook");
+        await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
+        await window.GoAsync($"/subscriptions/{Id}");
+        await Expect(window.Page.Locator("h1")).ToContainTextAsync("Delivery off");
+        await Expect(window.Page.GetByText("no API keys")).ToHaveCountAsync(0);
+
+        var issued = await node.OkAsync(HttpMethod.Post, $"{Route}/link", "{}");
+        await window.Page.GotoAsync(issued.GetProperty("link").GetString()!);
+        await window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await window.SaysAsync("no API keys");
+    }
+}

@@ -89,10 +89,7 @@ internal sealed class SubscriptionOperations(
         runner.RunAsync<ExportPage>(
             caller, Operation.ExportSecrets, OperationTarget.None,
             async () => await exporter.PageAsync(after, withSecrets: true, cancellation),
-            page => Operation.ExportSecrets with
-            {
-                Detail = $"subscriptions: {page.Subscriptions.Count}{(after.Length > 0 ? $", after {after}" : "")}",
-            });
+            page => Operation.ExportSecrets with { Detail = new ExportPageDetail(page.Subscriptions.Count, after).Format() });
 
     public Task<Result<SubscriptionView>> CancelAsync(
         Caller caller, OperationTarget target, CancellationToken cancellation = default) =>

@@ -57,6 +57,9 @@ public sealed record TestSent(string WebhookId, PostResult Result) : ISubscripti
 /// <param name="Detail">The problem and how to fix it.</param>
 public sealed record CommandRejected(CommandError Reason, string? Field, string Detail) : ISubscriptionReply
 {
+    /// <summary>The <see cref="Code"/> of a filter or transformation that cannot be parsed.</summary>
+    internal const string SyntaxError = "syntax-error";
+
     /// <summary>The reply to a customer who tries to end a pause.</summary>
     public static readonly CommandRejected PausedByOperator =
         new(CommandError.Conflict, null, "Delivery was paused by the platform. Only an operator can resume it.");
@@ -67,6 +70,12 @@ public sealed record CommandRejected(CommandError Reason, string? Field, string 
 
     /// <summary>For <see cref="CommandError.RateLimited"/>, how long to wait.</summary>
     public TimeSpan? RetryAfter { get; init; }
+
+    /// <summary>Tells programs why the field is invalid; usually null. Never sent between nodes.</summary>
+    internal string? Code { get; init; }
+
+    /// <summary>The name of the custom header that is invalid, if any. Never sent between nodes.</summary>
+    internal string? Header { get; init; }
 
     /// <summary>For an event that was not found, its latest rejection, if any. Never sent between nodes.</summary>
     internal RejectedEvent? RejectedEvent { get; init; }

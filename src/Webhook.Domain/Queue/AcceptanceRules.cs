@@ -61,6 +61,7 @@ internal static class AcceptanceRules
                     TraceParent = command.TraceParent,
                     IsFiltered = isFiltered,
                     HasFilterError = outcome == FilterOutcome.Failed,
+                    IsFilterUndecided = outcome == FilterOutcome.Undecided,
                     NearlyFullOf = isFiltered ? null : NearlyFullRules.ReachedBy(policy, state, command.Payload.Length),
                 },
             ],

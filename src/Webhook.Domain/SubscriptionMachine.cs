@@ -374,7 +374,14 @@ public sealed partial class SubscriptionMachine
                 return;
             }
 
-            if (DeliveryPlanner.Probe(Durable, Ahead, InFlight, now) is { } probe)
+            var isLast = AttemptRules.IsLastAttempt(_policy, Ahead, failure);
+            if (isLast && InFlight.Attempts.Any(attempt => attempt.RetryEpoch == Ahead.RetryEpoch))
+            {
+                // A concurrent attempt may still be delivered. If it is waiting for a permit, a suspension would withdraw it.
+                return;
+            }
+
+            if (DeliveryPlanner.Probe(Durable, Ahead, InFlight, isLast, now) is { } probe)
             {
                 if (InFlight.IsStopping)
                 {

@@ -26,6 +26,9 @@ public sealed record Attempt(
     /// </summary>
     public bool IsAfterTimeout { get; private init; }
 
+    /// <summary>Whether the attempt follows a wait of the whole subscription.</summary>
+    public bool IsRetry { get; private init; }
+
     /// <summary>Whether the attempt tests the endpoint after a different event failed.</summary>
     public bool IsProbe { get; init; }
 
@@ -51,6 +54,7 @@ public sealed record Attempt(
             EarliestStart = due > readySince ? due : readySince,
             IsFirst = queued.IsFresh && state.LastError is null,
             IsAfterTimeout = state.LastTimedOut,
+            IsRetry = state.Retry is not null,
             Learner = state.Settings!.MaxInFlight > 1 ? Domain.Learner.HashId(queued.Payload) : null,
         };
     }

@@ -45,15 +45,29 @@ internal static class AttemptRules
         && !RetryRules.RequestsDelay(outcome.Result)
         && !IsRefusal(policy, state, outcome);
 
+    /// <summary>Whether a failure that needs a probe was the last retry, or its event's last allowed refusal.</summary>
+    public static bool IsLastAttempt(DeliveryPolicy policy, SubscriptionState state, RecordOutcome failure) =>
+        CountsAsRefusal(state, failure) || !RetryRules.HasRetriesLeft(policy, state);
+
     /// <summary>
     /// Whether a refusal or failure counts towards the retry limit. Stale outcomes never count. If the endpoint may just be busy,
     /// its first error response and all 429 responses do not count either.
     /// </summary>
-    public static bool Counts(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now) =>
-        IsCurrent(state, outcome)
-        && !(RetryRules.MayBeBusy(policy, state, outcome.Result, now)
-            && (outcome.Result.Status == RetryRules.TooManyRequests
-                || (state.Retry is not { ShortWaits: > 0 } && !outcome.CountsImmediately)));
+    public static bool Counts(DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, DateTimeOffset now)
+    {
+        if (!IsCurrent(state, outcome))
+        {
+            return false;
+        }
+
+        if (!RetryRules.MayBeBusy(policy, state, outcome.Result, now))
+        {
+            return true;
+        }
+
+        return outcome.Result.Status != RetryRules.TooManyRequests
+            && (state.Retry is { ShortWaits: > 0 } || outcome.CountsImmediately);
+    }
 
     /// <summary>
     /// Classifies a completed attempt. The cases are checked in this order: discarded generation, delivered, transformation
@@ -125,7 +139,7 @@ internal static class AttemptRules
     private static SubscriptionEvent[] DecideAfterProbe(
         DeliveryPolicy policy, SubscriptionState state, RecordOutcome outcome, RecordOutcome probe, DateTimeOffset now)
     {
-        if (probe.Result.Outcome != Outcome.Delivered && !CountsAsRefusal(state, probe))
+        if (!ShowsEndpointWorks(state, probe))
         {
             return
             [
@@ -146,6 +160,21 @@ internal static class AttemptRules
                     ? Refused(policy, state, concurrent, delivered, now)
                     : Informational(state, concurrent, now));
         return [Refused(policy, state, outcome, delivered, now), .. concurrentRecords, .. probeRecords];
+    }
+
+    /// <summary>
+    /// Whether the probe shows that the endpoint works. A repeated refusal does not, unless another event was delivered
+    /// meanwhile. Otherwise two refused events would serve as each other's probe forever.
+    /// </summary>
+    private static bool ShowsEndpointWorks(SubscriptionState state, RecordOutcome probe)
+    {
+        if (!CountsAsRefusal(state, probe))
+        {
+            return probe.Result.Outcome == Outcome.Delivered;
+        }
+
+        var queued = state.Held.Find(probe.Attempt.EventId);
+        return queued is null || queued.Refusals == 0 || DeliveredSinceRefusal(state, queued, state.Delivered);
     }
 
     /// <summary>False for an attempt that started before the retry state changed. Its outcome is only displayed.</summary>

@@ -83,24 +83,34 @@ public static class DeliveryPlanner
         durable.ControlVersion == ahead.ControlVersion
         && inFlight.Attempts.Length < ahead.Settings!.MaxInFlight
         && inFlight.Unrecorded.Length < InFlightAttempts.MaxUnrecorded
-        && !(now - inFlight.UnrecordedSince > InFlightAttempts.MaxUnrecordedTime);
+        && (inFlight.UnrecordedSince is null || now - inFlight.UnrecordedSince <= InFlightAttempts.MaxUnrecordedTime);
 
     /// <summary>
-    /// Picks the event to send as a probe: the newest event that is not deferred and has not already failed as a probe. Prefers
-    /// events that keep their learner's order. Returns null if the failed event is the only durable event.
+    /// Picks the event to send as a probe: the newest that is not deferred. Prefers events that have not failed as a probe, then
+    /// those that were never refused, then those that keep their learner's order. Returns null if no other event is due.
     /// </summary>
+    /// <remarks>Before a suspension (<paramref name="isLast"/>), trying new data matters more than its order.</remarks>
     public static QueuedEvent? Probe(
-        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now)
+        SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, bool isLast, DateTimeOffset now)
     {
         var all = Eligible(durable, ahead, inFlight, int.MaxValue, now);
         // Also compare ids, because dropping and replaying the failed event changes its position.
         all.RemoveAll(queued =>
             inFlight.IsAwaitingProbe(queued.Position) || queued.EventId == inFlight.FailureAwaitingProbe?.Attempt.EventId);
-        var untried = all.FindAll(queued => !inFlight.Throttle.FailedProbes.Contains(queued.Position));
-        var candidates = untried.Count > 0 ? untried : all;
+        var untried = Prefer(all, queued => !inFlight.Throttle.FailedProbes.Contains(queued.Position));
+        var candidates = Prefer(untried, queued => queued.Refusals == 0);
+        if (isLast && candidates is [.., { Refusals: 0 } newest])
+        {
+            return newest;
+        }
+
         var overtaking = OvertakingPositions(ahead, inFlight);
-        return candidates.FindLast(queued => !overtaking.Contains(queued.Position)) ?? candidates.LastOrDefault();
+        return Prefer(candidates, queued => !overtaking.Contains(queued.Position)).LastOrDefault();
     }
+
+    /// <summary>Returns the events that meet the condition, or all of them if none does.</summary>
+    private static List<QueuedEvent> Prefer(List<QueuedEvent> events, Predicate<QueuedEvent> condition) =>
+        events.FindAll(condition) is { Count: > 0 } preferred ? preferred : events;
 
     /// <summary>Positions of the events that are queued behind an undelivered event of the same learner.</summary>
     private static HashSet<long> OvertakingPositions(SubscriptionState ahead, InFlightAttempts inFlight)
@@ -160,12 +170,10 @@ public static class DeliveryPlanner
             return inFlight.Throttle.Pause == TimeSpan.Zero ? slots : inFlight.Attempts.IsEmpty ? Math.Min(slots, 1) : 0;
         }
 
-        // A retry is a single POST regardless of concurrency. Attempts from earlier epochs may still be finishing.
-        return IsRetryInFlight(ahead, inFlight) ? 0 : Math.Min(slots, 1);
+        // A retry is a single POST regardless of concurrency. Attempts from before the wait may still be finishing, but not an
+        // earlier retry: its Retry-After would extend the wait and make this one stale, so that none would ever count.
+        return inFlight.Attempts.Any(attempt => attempt.IsRetry) ? 0 : Math.Min(slots, 1);
     }
-
-    private static bool IsRetryInFlight(SubscriptionState ahead, InFlightAttempts inFlight) =>
-        inFlight.Attempts.Any(a => a.RetryEpoch == ahead.RetryEpoch);
 
     /// <summary>
     /// Returns up to <paramref name="slots"/> durable events that are due, oldest first. If <paramref name="learners"/> is given

@@ -15,26 +15,6 @@ internal static class RetryRules
     /// </summary>
     private const int MaxShortWaits = 2;
 
-    /// <summary>Whether the response is a 429 or has a <c>Retry-After</c> delay.</summary>
-    public static bool RequestsDelay(PostResult result) =>
-        result.Status == TooManyRequests || RequestedDelay(result) != TimeSpan.Zero;
-
-    /// <summary>The response's <c>Retry-After</c>, capped at one hour; zero if there is none.</summary>
-    public static TimeSpan RequestedDelay(PostResult result)
-    {
-        var requested = result.RetryAfter ?? TimeSpan.Zero;
-        return requested < DeliveryPolicy.MaxRetryAfter ? requested : DeliveryPolicy.MaxRetryAfter;
-    }
-
-    /// <summary>
-    /// Whether a failing endpoint may only be busy: it accepted an event within the last interval, or it has been returning 429
-    /// for less than one interval.
-    /// </summary>
-    public static bool MayBeBusy(DeliveryPolicy policy, SubscriptionState state, PostResult result, DateTimeOffset now) =>
-        result.Status == TooManyRequests
-            ? !(now - state.Retry?.RateLimitedSince >= policy.Interval)
-            : state.Retry is not { Number: > 0 } && now - state.DeliveredAt < policy.Interval;
-
     /// <summary>Schedules the next retry, or suspends the subscription after the last retry.</summary>
     /// <param name="policy">The retry interval and the number of retries.</param>
     /// <param name="state">The subscription's state, including the current retry.</param>
@@ -51,54 +31,105 @@ internal static class RetryRules
         DateTimeOffset now)
     {
         var retry = state.Retry ?? new Retry(0, new Backoff(now, now));
-        // If there was a probe, the longer Retry-After applies.
-        var latest = outcome.Probe is { } probe && RequestedDelay(probe.Result) > RequestedDelay(outcome.Result)
-            ? probe.Result
-            : outcome.Result;
-        var requested = RequestedDelay(latest);
-        var isRateLimited = outcome.Result.Status == TooManyRequests;
-        var shortWaits = retry.ShortWaits ?? 0;
-        if (isRateLimited)
+        if (outcome.Result.Status == TooManyRequests)
         {
             retry = retry with { RateLimitedSince = retry.RateLimitedSince ?? now };
         }
 
-        if (MayBeBusy(policy, state, outcome.Result, now) && (isRateLimited || (!isRefused && shortWaits < MaxShortWaits)))
+        if (GetsShortRetry(policy, state, outcome.Result, isRefused, now))
         {
-            // A short retry does not use up a regular retry.
-            var wait = ShortWait(isRateLimited ? shortWaits : shortWaits + 1, policy.Interval);
-            return new AttemptFailed(
-                record,
-                FailureConsequence.Wait,
-                retry with
-                {
-                    ShortWaits = shortWaits + 1,
-                    Wait = BackoffAfter(latest, TimeSpan.Zero, requested > wait ? requested : wait, now),
-                },
-                now);
+            return new AttemptFailed(record, FailureConsequence.Wait, ShortRetry(policy, retry, outcome, now), now);
         }
 
-        if (isRefused || retry.Number >= policy.Retries)
+        if (HasRetriesLeft(policy, state) && !isRefused)
         {
-            var hold = requested == TimeSpan.Zero ? null : new Retry(0, BackoffAfter(latest, TimeSpan.Zero, requested, now));
-            return new AttemptFailed(record, FailureConsequence.Suspend, hold, now);
+            return new AttemptFailed(record, FailureConsequence.Wait, RegularRetry(policy, state, retry, outcome, now), now);
         }
 
-        // Short retries must not delay the regular retry: schedule it one interval after the first failure, unless that time has
-        // already passed.
-        var since = shortWaits > 0 && retry.RateLimitedSince is null && state.FailingSince + policy.Interval > now
-            ? state.FailingSince
-            : null;
-        return new AttemptFailed(
-            record,
-            FailureConsequence.Wait,
-            retry with
-            {
-                Number = retry.Number + 1,
-                ShortWaits = null,
-                Wait = BackoffAfter(latest, policy.Interval, requested, now, since),
-            },
-            now);
+        return Suspension(record, outcome, now);
+    }
+
+    public static bool HasRetriesLeft(DeliveryPolicy policy, SubscriptionState state) =>
+        (state.Retry?.Number ?? 0) < policy.Retries;
+
+    /// <summary>The next of the three retries, five minutes after the failed attempt started (by default).</summary>
+    private static Retry RegularRetry(
+        DeliveryPolicy policy, SubscriptionState state, Retry retry, RecordOutcome outcome, DateTimeOffset now)
+    {
+        // Short retries must not delay the regular retry: count from the first failure, unless that interval has already passed.
+        DateTimeOffset? since = null;
+        if (retry is { ShortWaits: > 0, RateLimitedSince: null } && state.FailingSince + policy.Interval > now)
+        {
+            since = state.FailingSince;
+        }
+
+        var result = ResultWithLongestDelay(outcome);
+        return retry with
+        {
+            Number = retry.Number + 1,
+            ShortWaits = null,
+            Wait = BackoffAfter(result, policy.Interval, RequestedDelay(result), now, since),
+        };
+    }
+
+    /// <summary>Stops sending until there is new data, which still has to wait for any <c>Retry-After</c>.</summary>
+    private static AttemptFailed Suspension(AttemptRecord record, RecordOutcome outcome, DateTimeOffset now)
+    {
+        var result = ResultWithLongestDelay(outcome);
+        var requested = RequestedDelay(result);
+        var hold = requested == TimeSpan.Zero ? null : new Retry(0, BackoffAfter(result, TimeSpan.Zero, requested, now));
+        return new AttemptFailed(record, FailureConsequence.Suspend, hold, now);
+    }
+
+    /// <summary>A retry within seconds, for an endpoint that may only be busy. It does not use up a regular retry.</summary>
+    private static Retry ShortRetry(DeliveryPolicy policy, Retry retry, RecordOutcome outcome, DateTimeOffset now)
+    {
+        var shortWaits = retry.ShortWaits ?? 0;
+        var wait = ShortWait(outcome.Result.Status == TooManyRequests ? shortWaits : shortWaits + 1, policy.Interval);
+        var result = ResultWithLongestDelay(outcome);
+        var requested = RequestedDelay(result);
+        return retry with
+        {
+            ShortWaits = shortWaits + 1,
+            Wait = BackoffAfter(result, TimeSpan.Zero, requested > wait ? requested : wait, now),
+        };
+    }
+
+    private static bool GetsShortRetry(
+        DeliveryPolicy policy, SubscriptionState state, PostResult result, bool isRefused, DateTimeOffset now) =>
+        MayBeBusy(policy, state, result, now)
+        && (result.Status == TooManyRequests || (!isRefused && (state.Retry?.ShortWaits ?? 0) < MaxShortWaits));
+
+    /// <summary>The failed attempt's result, or its probe's if that has a longer <c>Retry-After</c>.</summary>
+    private static PostResult ResultWithLongestDelay(RecordOutcome outcome) =>
+        outcome.Probe is { } probe && RequestedDelay(probe.Result) > RequestedDelay(outcome.Result)
+            ? probe.Result
+            : outcome.Result;
+
+    /// <summary>Whether the response is a 429 or has a <c>Retry-After</c> delay.</summary>
+    public static bool RequestsDelay(PostResult result) =>
+        result.Status == TooManyRequests || RequestedDelay(result) != TimeSpan.Zero;
+
+    /// <summary>The response's <c>Retry-After</c>, capped at one hour; zero if there is none.</summary>
+    public static TimeSpan RequestedDelay(PostResult result)
+    {
+        var requested = result.RetryAfter ?? TimeSpan.Zero;
+        return requested < DeliveryPolicy.MaxRetryAfter ? requested : DeliveryPolicy.MaxRetryAfter;
+    }
+
+    /// <summary>
+    /// Whether a failing endpoint may only be busy: it accepted an event within the last interval, or it has been returning 429
+    /// for less than one interval.
+    /// </summary>
+    public static bool MayBeBusy(DeliveryPolicy policy, SubscriptionState state, PostResult result, DateTimeOffset now)
+    {
+        if (result.Status == TooManyRequests)
+        {
+            var since = state.Retry?.RateLimitedSince;
+            return since is null || now - since < policy.Interval;
+        }
+
+        return state.Retry is null or { Number: 0 } && state.DeliveredAt is { } delivered && now - delivered < policy.Interval;
     }
 
     /// <summary>

@@ -141,6 +141,9 @@ internal sealed class TestSubscription : ISubscriptionEffects
     /// <summary>When the coalescing timer fires; null if it is not set.</summary>
     public TimeSpan? CoalescesUntil => At(SubscriptionTimer.WriteCoalescing);
 
+    /// <summary>When the first of all timers fires; null if none is set.</summary>
+    public TimeSpan? NextTimer => _timers.Count == 0 ? null : _timers.Values.Min();
+
     public SubscriptionView View => SubscriptionViews.View(Policy, Durable, Id, "node:4053", InFlight.Attempts.Length, Now);
 
     public Phase Phase => View.Phase;

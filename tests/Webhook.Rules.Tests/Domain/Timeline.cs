@@ -28,6 +28,12 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
     /// <summary>When the process crashes. It restarts five seconds later.</summary>
     public TimeSpan? CrashAt { get; init; }
 
+    /// <summary>When an operator resumes the subscription.</summary>
+    public TimeSpan? ResumeAt { get; init; }
+
+    /// <summary>Returns an event's learner. By default, events have none.</summary>
+    public Func<string, int>? LearnerOf { get; init; }
+
     /// <summary>When the endpoint last accepted an event.</summary>
     public TimeSpan LastDelivery { get; private set; } = -TimeSpan.FromDays(1);
 
@@ -45,23 +51,30 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
         };
         var arrivals = new Queue<(string EventId, TimeSpan At)>(events);
         var crash = CrashAt ?? TimeSpan.MaxValue;
+        var resume = ResumeAt ?? TimeSpan.MaxValue;
         while (true)
         {
             var arrival = arrivals.TryPeek(out var next) ? next.At : TimeSpan.MaxValue;
             var ended = open.TryPeek(out _, out var endsAt) ? endsAt : TimeSpan.MaxValue;
-            var at = new[] { arrival, ended, subscription.FiresAt ?? TimeSpan.MaxValue, crash }.Min();
+            var at = Min(Min(arrival, ended), Min(Min(crash, resume), subscription.NextTimer ?? TimeSpan.MaxValue));
             if (at > end)
             {
                 return subscription;
             }
 
-            subscription.Pass(at - subscription.Elapsed);
+            // What was due during a restart happens right after it.
+            subscription.Pass(at - Min(at, subscription.Elapsed));
             if (at == crash)
             {
                 crash = TimeSpan.MaxValue;
-                open.Clear();
                 subscription.Seconds(5);
+                open.Clear();
                 subscription.Restart();
+            }
+            else if (at == resume)
+            {
+                resume = TimeSpan.MaxValue;
+                subscription.Resume();
             }
             else if (at == ended)
             {
@@ -81,8 +94,11 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
             }
             else if (at == arrival)
             {
-                subscription.Accept(arrivals.Dequeue().EventId);
+                var id = arrivals.Dequeue().EventId;
+                subscription.Accept(id, LearnerOf is null ? null : $$$"""{"user":{"id":"{{{LearnerOf(id)}}}"}}""");
             }
         }
     }
+
+    private static TimeSpan Min(TimeSpan a, TimeSpan b) => a < b ? a : b;
 }

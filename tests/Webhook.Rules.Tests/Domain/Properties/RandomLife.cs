@@ -61,6 +61,27 @@ internal sealed class RandomLife
                 .Where(p => p.Kind is ProblemKind.Parked or ProblemKind.Deferred).Select(p => (p.Kind, p.Count)));
     }
 
+    /// <summary>Lets the endpoint repeat <paramref name="responses"/>, with no further data or action.</summary>
+    public void WithoutRecovery(IReadOnlyList<End> responses)
+    {
+        var count = 0;
+        Subscription.Operators = Take;
+        Subscription.Endpoint = _ => responses[count++ % responses.Count];
+        Subscription.HoldsRecords = false;
+        Subscription.Confirm();
+        foreach (var post in Subscription.Open.ToList())
+        {
+            Finish(post, responses[0]);
+        }
+
+        Subscription.Pass(TimeSpan.FromDays(1));
+        _rules.Check();
+        if (Subscription.Phase is not (Phase.Paused or Phase.Cancelled))
+        {
+            Assert.Null(Liveness.CheckSilence(Subscription));
+        }
+    }
+
     /// <summary>Makes the endpoint healthy and drains the queue.</summary>
     public void ToItsEnd()
     {

@@ -19,6 +19,23 @@ public class SubscriptionPropertyTests
     [Fact]
     public void Clock_jumps_lose_block_and_reorder_no_events() => Sample(Gen.Int[1, 3], jumps: true, times: 300);
 
+    [Fact]
+    public void Sending_ends_if_the_endpoint_never_recovers()
+    {
+        End[] errors =
+        [
+            End.Refused, End.Refused, End.Refused, End.Broken, End.Timeout, End.Unreached, End.Busy(null),
+            End.Busy(RandomLife.BusyFor, RandomLife.Busy),
+        ];
+        Assert.All(Enumerable.Range(0, 200), seed =>
+        {
+            var random = new Random(seed);
+            var life = new RandomLife(random.Next(1, 4), random.Next(4), jumps: seed % 4 == 0, waits: seed % 3 == 0);
+            life.Through(Enumerable.Range(0, random.Next(40)).Select(_ => new Step(random.Next(100), random.Next(10_000))));
+            life.WithoutRecovery(random.GetItems(errors, random.Next(1, 4)));
+        });
+    }
+
     private static void Sample(Gen<int> width, bool jumps, int times) =>
         Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Sample(
             (inFlight, retries, waits, steps) =>

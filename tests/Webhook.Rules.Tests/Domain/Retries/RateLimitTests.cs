@@ -105,4 +105,17 @@ public class RateLimitTests
         subscription.Resume();
         Assert.Equal(["a"], subscription.OpenIds);
     }
+
+    [Fact]
+    public void Slow_concurrent_responses_with_Retry_After_do_not_keep_each_other_from_counting()
+    {
+        var timeline = new Timeline([("a", TimeSpan.Zero), ("b", TimeSpan.FromSeconds(2))], (_, _) => 429)
+        {
+            MaxInFlight = 2,
+            AnswerTime = TimeSpan.FromSeconds(5),
+            RetryAfter = TimeSpan.FromSeconds(1),
+        };
+
+        Assert.Equal(Phase.Suspended, timeline.LiveUntil(TimeSpan.FromMinutes(30)).Phase);
+    }
 }

@@ -1,5 +1,6 @@
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -140,6 +141,42 @@ public class SuspensionTests
         subscription.Minutes(15);
         subscription.Drop("a");
         AssertStillSuspended(subscription);
+    }
+
+    [Fact]
+    public void New_event_that_waits_for_a_permit_is_sent_before_the_next_suspension()
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 4);
+        subscription.Endpoint = _ => End.Refused;
+        subscription.Accept("bad");
+        subscription.Minutes(60);
+        subscription.NoPermits = true;
+        subscription.Accept("good");
+
+        subscription.GivePermit(subscription.Open.First());
+        subscription.Finish("bad", End.Refused);
+        subscription.GivePermit(Assert.Single(subscription.Open));
+        subscription.Finish("good", End.Ok);
+
+        Assert.Equal((1, false), (subscription.Durable.Delivered, subscription.Durable.IsSuspended));
+    }
+
+    // compat: 0.9
+    [Theory]
+    [InlineData(1)]
+    [InlineData(4)]
+    public void Events_that_an_older_version_kept_retrying_get_one_more_attempt_each(int maxInFlight)
+    {
+        var subscription = TestSubscription.Active(maxInFlight);
+        subscription.Endpoint = _ => End.Refused;
+        subscription.AcceptAll("a", "b");
+        subscription.Journal.AddRange(Enumerable.Repeat(subscription.Recorded<EventRefused>(), 50).SelectMany(round => round));
+
+        subscription.Restart();
+        subscription.Minutes(600);
+
+        Assert.Equal(["a +0:00", "b +0:00", "a +5:00", "b +5:00"], subscription.Started);
+        Assert.Equal(Phase.Suspended, subscription.Phase);
     }
 
     private static void AssertStillSuspended(TestSubscription subscription)

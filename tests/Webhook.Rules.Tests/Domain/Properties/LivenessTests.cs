@@ -1,0 +1,116 @@
+using System.Globalization;
+
+namespace Webhook.Tests.Domain.Properties;
+
+/// <summary>Checks <see cref="Liveness"/> on every small queue, and on a sample of larger ones.</summary>
+public class LivenessTests
+{
+    private static readonly int[] Responses = [200, 404, 500, 429, Timeline.Unreached];
+    private static readonly int[] Errors = [422, 500];
+    private static readonly int[] SampledResponses = [200, 404, 404, 422, 500, 503, 429, Timeline.Unreached, Timeline.Silence];
+    private static readonly int[] Gaps = [0, 70, 300];
+    private static readonly int[] Concurrency = [1, 4];
+
+    [Fact]
+    public void Sending_ends_for_every_queue_of_up_to_four_events() => AssertNoViolation(
+        4_680,
+        from responses in Sequences(Responses, 4)
+        from gap in Gaps
+        from maxInFlight in Concurrency
+        select ($"{string.Join(' ', responses)}, {gap} s apart, {maxInFlight} in flight", RunQueue(responses, gap, maxInFlight)));
+
+    [Fact]
+    public void Good_event_is_delivered_behind_every_queue_of_up_to_seven_bad_events() => AssertNoViolation(
+        1_524,
+        from responses in Sequences(Errors, 7)
+        from gap in Gaps[..2]
+        from learner in new[] { 0, responses.Length - 1, responses.Length }
+        select ($"{string.Join(' ', responses)}, {gap} s apart, learner {learner}", RunGoodEvent(responses, gap, learner)));
+
+    [Fact]
+    public void Sending_ends_and_the_newest_event_is_tried_in_random_timelines() =>
+        AssertNoViolation(1_000, Enumerable.Range(0, 1_000).Select(seed => ($"seed {seed}", RunRandom(seed))));
+
+    private static string? RunQueue(int[] responses, int gap, int maxInFlight)
+    {
+        var events = Arrivals(responses.Length, gap);
+        var timeline = new Timeline(events, (id, _) => responses[Index(id)]) { MaxInFlight = maxInFlight };
+        var subscription = timeline.LiveUntil(TimeSpan.FromHours(4));
+        var isUniform = responses.Distinct().Count() == 1;
+        return Liveness.CheckSilence(subscription)
+            ?? Liveness.CheckNewestEvent(subscription)
+            ?? (isUniform ? Liveness.CheckDeadline(subscription, events[^1].At, timeline.AnswerTime) : null);
+    }
+
+    private static string? RunGoodEvent(int[] responses, int gap, int learner)
+    {
+        const string Good = "good";
+        var restart = TimeSpan.FromHours(2);
+        var events = Arrivals(responses.Length, gap).Append((Good, restart + TimeSpan.FromMinutes(1)));
+        var timeline = new Timeline(events, (id, _) => id == Good ? 200 : responses[Index(id)])
+        {
+            CrashAt = restart,
+            LearnerOf = id => id == Good ? learner : Index(id),
+        };
+        var subscription = timeline.LiveUntil(TimeSpan.FromHours(6));
+        return timeline.Delivered.ContainsKey(Good) ? Liveness.CheckSilence(subscription) : "the good event is not delivered";
+    }
+
+    private static string? RunRandom(int seed)
+    {
+        var random = new Random(seed);
+        var at = TimeSpan.Zero;
+        var events = Arrivals(random.Next(1, 14), 0)
+            .ConvertAll(e => e with { At = at += TimeSpan.FromSeconds(Pick(0, 0, 0, 0, 1, 70, 299, 300, 900, 3_600)) });
+        var learners = events.ConvertAll(_ => random.Next(5));
+        var responses = random.GetItems(SampledResponses, Pick(1, 1, 2, 3, 7));
+        var isAlternating = Pick(true, false);
+        var isFirstDelivered = Pick(true, false);
+        var posts = 0;
+        var timeline = new Timeline(events, Respond)
+        {
+            Policy = Pick(TestSubscription.Standard, TestSubscription.Coalescing) with { Retries = Pick(0, 1, 2, 3, 3, 6) },
+            MaxInFlight = Pick(1, 1, 2, 4, 32),
+            AnswerTime = TimeSpan.FromMilliseconds(Pick(20, 20, 5_000)),
+            RetryAfter = Sometimes(TimeSpan.FromSeconds(Pick(1, 400))),
+            CrashAt = Sometimes(at + TimeSpan.FromSeconds(random.Next(1_000))),
+            ResumeAt = Sometimes(at + TimeSpan.FromSeconds(random.Next(2_000))),
+            LearnerOf = id => learners[Index(id)],
+        };
+        var subscription = timeline.LiveUntil(at + TimeSpan.FromDays(1));
+        var isUniform = responses.Length == 1 && timeline.RetryAfter is null;
+        var requestTime = responses[0] == Timeline.Silence ? TimeSpan.FromSeconds(15) : timeline.AnswerTime;
+        return Liveness.CheckSilence(subscription)
+            ?? Liveness.CheckNewestEvent(subscription)
+            ?? (isUniform ? Liveness.CheckDeadline(subscription, timeline.ResumeAt ?? at, requestTime) : null);
+
+        int Respond(string id, TimeSpan now)
+        {
+            Assert.True(++posts < 2_000, $"Seed {seed}: sending never ends.");
+            return posts == 1 && isFirstDelivered ? 200 : responses[(isAlternating ? posts : Index(id)) % responses.Length];
+        }
+
+        T Pick<T>(params T[] values) => values[random.Next(values.Length)];
+
+        TimeSpan? Sometimes(TimeSpan time) => random.Next(4) == 0 ? time : null;
+    }
+
+    private static void AssertNoViolation(int count, IEnumerable<(string Case, string? Violation)> runs)
+    {
+        var all = runs.ToList();
+        var failed = all.FindAll(run => run.Violation is not null);
+        Assert.Equal(count, all.Count);
+        Assert.True(failed.Count == 0, $"{failed.Count} of {count} cases fail, such as:\n{string.Join('\n', failed.Take(10))}");
+    }
+
+    /// <summary>Every sequence of one to <paramref name="maxLength"/> values, shortest first.</summary>
+    private static IEnumerable<int[]> Sequences(int[] values, int maxLength) =>
+        maxLength == 0
+            ? []
+            : Sequences(values, maxLength - 1).Prepend([]).SelectMany(_ => values, int[] (start, value) => [.. start, value]);
+
+    private static List<(string EventId, TimeSpan At)> Arrivals(int count, int gap) =>
+        [.. Enumerable.Range(0, count).Select(i => ($"e{i}", TimeSpan.FromSeconds(i * gap)))];
+
+    private static int Index(string eventId) => int.Parse(eventId.AsSpan(1), CultureInfo.InvariantCulture);
+}

@@ -45,5 +45,5 @@ internal sealed class DemoEndpoint : IAsyncDisposable
         await _app.DisposeAsync();
     }
 
-    private static string EventIdOf(HttpContext context) => context.Request.Headers["webhook-id"].ToString();
+    public static string EventIdOf(HttpContext context) => context.Request.Headers["webhook-id"].ToString();
 }

@@ -9,6 +9,9 @@ internal sealed class DemoLedger(DemoLog log)
     /// <summary>Selects the subscriptions whose receipts and POSTs are printed.</summary>
     public Func<string, bool> IsShown { get; set; } = _ => false;
 
+    /// <summary>Returns a note for an event's latest POST, or null.</summary>
+    public Func<LedgerEntry, string?> ExplainPost { get; set; } = _ => null;
+
     public IReadOnlyList<LedgerEntry> Entries
     {
         get
@@ -23,7 +26,7 @@ internal sealed class DemoLedger(DemoLog log)
     /// <summary>Whether every sent event has a receipt, and every accepted event has been delivered.</summary>
     public bool IsSettled => Entries.All(e => e.Receipt is not null && (!e.IsAccepted || e.Deliveries > 0));
 
-    /// <summary>The totals, such as <c>13 accepted, 13 delivered, 0 lost</c>.</summary>
+    /// <summary>The totals, such as <c>5 accepted, 5 delivered, 0 lost</c>.</summary>
     public string Totals
     {
         get
@@ -46,7 +49,7 @@ internal sealed class DemoLedger(DemoLog log)
     public void RecordReceipt(string subscription, string eventId, string receipt) =>
         Record(
             subscription, eventId, e => e with { Receipt = receipt, ReceiptWait = log.Elapsed - e.SentAt },
-            "receipt", receipt, receipt == "Accepted" ? "blue" : "red");
+            "receipt", _ => receipt, receipt == "Accepted" ? "blue" : "red");
 
     public void RecordPost(string subscription, string eventId, int status)
     {
@@ -56,7 +59,7 @@ internal sealed class DemoLedger(DemoLog log)
             e => isDelivered
                 ? e with { Posts = e.Posts + 1, Deliveries = e.Deliveries + 1, DeliveredAt = e.DeliveredAt ?? log.Elapsed }
                 : e with { Posts = e.Posts + 1 },
-            "POST", $"HTTP {status}", isDelivered ? "green" : "yellow");
+            "POST", e => $"HTTP {status}  {ExplainPost(e)}".TrimEnd(), isDelivered ? "green" : "yellow");
     }
 
     /// <summary>Describes each event that was sent but has not reached the endpoint.</summary>
@@ -65,7 +68,8 @@ internal sealed class DemoLedger(DemoLog log)
             .Select(e => $"{e.Subscription}/{e.EventId} is missing. Receipt: {e.Receipt ?? "none"}, POSTs: {e.Posts}.");
 
     private void Record(
-        string subscription, string eventId, Func<LedgerEntry, LedgerEntry> change, string topic, string text, string style)
+        string subscription, string eventId, Func<LedgerEntry, LedgerEntry> change, string topic,
+        Func<LedgerEntry, string> describe, string style)
     {
         lock (_gate)
         {
@@ -74,10 +78,11 @@ internal sealed class DemoLedger(DemoLog log)
                 return;
             }
 
-            _entries[(subscription, eventId)] = change(entry);
+            entry = change(entry);
+            _entries[(subscription, eventId)] = entry;
             if (IsShown(subscription))
             {
-                log.Print(topic, $"{subscription}/{eventId}: {text}", style);
+                log.Print(topic, $"{subscription}/{eventId}: {describe(entry)}", style);
             }
         }
     }

@@ -20,6 +20,8 @@ internal sealed class DemoLog(TimeProvider clock)
 
     public void Print(string topic, string text, string style) => Print($"{topic,-8} {text}", style);
 
+    public void PrintHeading(string text) => PrintBlock(() => AnsiConsole.MarkupLine($"[bold]{Markup.Escape(text)}[/]"));
+
     /// <summary>Runs <paramref name="print"/> between two blank lines, with no other output in between.</summary>
     public void PrintBlock(Action print)
     {

@@ -1,166 +1,133 @@
-using System.Text.Json;
 using Webhook.Cli.Sample;
 
 namespace Webhook.Cli.Demo;
 
-/// <summary>
-/// The plain demo. Of four endpoints, one is healthy, one fails briefly, one has a long outage and one refuses an event.
-/// </summary>
+/// <summary>The plain demo. It tells three stories, one at a time: a delivery, an outage and a refusal.</summary>
 internal sealed class RetryScript(DemoStage stage) : IDemoScript
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(2);
 
     private const string Healthy = "healthy";
-    private const string Flaky = "flaky";
     private const string Down = "down";
     private const string Picky = "picky";
+    private const string FirstLesson = "lesson-1";
 
-    private const int Lessons = 3;
+    /// <summary>The default interval, for which <see cref="Interval"/> stands.</summary>
+    private const int IntervalMinutes = 5;
 
-    /// <summary>The expected number of POSTs for each event that needs retries. All other events take one POST.</summary>
-    private static readonly IReadOnlyDictionary<(string Subscription, string EventId), (int Min, int Max)> ExpectedPosts =
-        new Dictionary<(string, string), (int, int)>
-        {
-            [(Flaky, "lesson-1")] = (3, 3),
-            // The first attempt, three retries, and one more attempt when a new event ends the suspension.
-            [(Down, "lesson-1")] = (5, 5),
-            // These events serve as probes after each failure.
-            [(Down, "lesson-2")] = (1, 5),
-            [(Down, "lesson-3")] = (1, 5),
-            // Four refusals, then the replay. The first refusal may not count, because lesson-1 was just delivered.
-            [(Picky, "lesson-2")] = (5, 6),
-        };
+    private const int Retries = 3;
+    private const int SilentIntervals = 2;
 
-    private static readonly string[] Subscriptions = [Healthy, Flaky, Down, Picky];
+    private readonly List<string> _problems = [];
 
-    private readonly Dictionary<string, string> _shown = [];
-    private bool _wokeDown;
-    private bool _replayed;
+    /// <summary>Completes once the latest receipt is printed. The endpoint waits for it, to keep the output in order.</summary>
+    private TaskCompletionSource _receipt = new();
 
     public async Task RunAsync(CancellationToken cancellation)
     {
         await stage.Cluster.StartAsync(cancellation);
-        await stage.SubscribeAsync(Subscriptions, cancellation);
+        await stage.SubscribeAsync([Healthy, Down, Picky], cancellation);
         stage.Ledger.IsShown = _ => true;
-        await ShowRequestAsync(cancellation);
-        stage.Log.Print($"More events follow. {Flaky} fails twice, {Down} has an outage, and {Picky} refuses one event:", "bold");
-        var failuresLeft = 2;
-        stage.Endpoint.RespondWith(Flaky, id => id == "lesson-1" && Interlocked.Decrement(ref failuresLeft) >= 0 ? 500 : 200);
-        stage.Endpoint.RespondWith(Down, _ => 503);
-        stage.Endpoint.RespondWith(Picky, id => id == "lesson-2" ? 422 : 200);
-        foreach (var subscription in Subscriptions)
-        {
-            for (var i = subscription == Healthy ? 2 : 1; i <= Lessons; i++)
-            {
-                await SendAsync(subscription, i, cancellation);
-            }
-        }
-
-        await stage.Cluster.WaitUntilAsync(
-            async () =>
-            {
-                foreach (var subscription in Subscriptions)
-                {
-                    await WatchAsync(subscription, cancellation);
-                }
-
-                return _wokeDown && _replayed && stage.Ledger.IsSettled;
-            },
-            cancellation);
+        stage.Ledger.ExplainPost = ExplainPost;
+        await ShowDeliveryAsync(cancellation);
+        await ShowOutageAsync(cancellation);
+        await ShowRefusalAsync(cancellation);
     }
 
     public IReadOnlyList<string> Report()
     {
-        var entries = stage.Ledger.Entries
-            .OrderBy(e => e.Subscription, StringComparer.Ordinal).ThenBy(e => e.EventId, StringComparer.Ordinal).ToList();
-        var rows = entries.ConvertAll(e => new[]
-        {
-            e.Subscription, e.EventId, e.Receipt ?? "none", $"{e.Posts}",
-            e.DeliveredAt is { } at ? $"{(at - e.SentAt).TotalSeconds:0.00} s" : "",
-            !e.IsAccepted ? "not accepted"
-            : e.Deliveries switch { 0 => "LOST", 1 => "delivered", _ => "delivered more than once" },
-        });
-        var table = new TextTable(["subscription", "event", "receipt", "POSTs", "delivered after", "result"], rows);
-        stage.Log.PrintBlock(table.Print);
+        Console.WriteLine();
         Console.WriteLine(stage.Ledger.Totals);
-        return
-        [
-            .. from e in entries
-               let posts = ExpectedPosts.GetValueOrDefault((e.Subscription, e.EventId), (Min: 1, Max: 1))
-               where !e.IsAccepted || e.Deliveries != 1 || e.Posts < posts.Min || e.Posts > posts.Max
-               select $"{e.Subscription}/{e.EventId} should have been accepted and delivered once. Receipt: "
-                   + $"{e.Receipt ?? "none"}, deliveries: {e.Deliveries}, POSTs: {e.Posts}, expected POSTs: "
-                   + $"{(posts.Min == posts.Max ? $"{posts.Max}" : $"{posts.Min} to {posts.Max}")}.",
-        ];
+        var duplicates = stage.Ledger.Entries.Where(e => e.Deliveries > 1)
+            .Select(e => $"{e.Subscription}/{e.EventId} was delivered {e.Deliveries} times.");
+        return [.. _problems, .. stage.Ledger.DescribeMissing(), .. duplicates];
     }
 
-    private async Task ShowRequestAsync(CancellationToken cancellation)
+    private async Task ShowDeliveryAsync(CancellationToken cancellation)
     {
+        stage.Log.PrintHeading("1. A learner completes a lesson");
         var request = "";
         stage.Endpoint.Handle(Healthy, async context =>
         {
+            await _receipt.Task.WaitAsync(cancellation);
             request = await RequestText.ReadAsync(context.Request, context.RequestAborted);
             return 200;
         });
-        stage.Log.Print("A learner completes a lesson, and a service sends the event over Akka remoting:", "bold");
+        stage.Log.Print("A service sends the event over Akka remoting.");
         await SendAsync(Healthy, 1, cancellation);
         await stage.Cluster.WaitUntilAsync(() => stage.Ledger.IsSettled, cancellation);
-        stage.Log.Print("The customer's endpoint received this request:", "bold");
-        stage.Log.PrintBlock(() => Console.WriteLine(request));
+        stage.Log.Print("The customer's endpoint received this request:");
+        Console.WriteLine();
+        Console.WriteLine(request);
     }
 
-    private Task SendAsync(string subscription, int lesson, CancellationToken cancellation) =>
-        stage.Sender.SendAsync(SampleCustomers.CreateEvent(subscription, $"lesson-{lesson}"), cancellation);
-
-    private async Task WatchAsync(string subscription, CancellationToken cancellation)
+    private async Task ShowOutageAsync(CancellationToken cancellation)
     {
-        var view = await stage.GetAsync(subscription, cancellation);
-        var (phase, parked) = (view.GetProperty("phase").GetString()!, view.GetProperty("parked").GetInt32());
-        Show(subscription, Describe(view, phase, parked));
-        if (subscription == Down && phase == "Suspended" && !_wokeDown)
+        stage.Log.PrintHeading("2. The endpoint is down: three retries, then silence");
+        RespondWith(Down, _ => 503, cancellation);
+        await SendAsync(Down, 1, cancellation);
+        await stage.Cluster.WaitUntilAsync(
+            async () => (await stage.GetAsync(Down, cancellation)).GetProperty("phase").GetString() == "Suspended", cancellation);
+        stage.Log.Print("state", $"{Down}: suspended; the event stays queued", "cyan");
+
+        await Task.Delay(SilentIntervals * Interval, cancellation);
+        var posts = stage.Ledger.Entries.Single(e => e.Subscription == Down).Posts;
+        if (posts == 1 + Retries)
         {
-            _wokeDown = true;
-            stage.Endpoint.RespondWith(Down, _ => 200);
-            stage.Log.Print($"{Down} is fixed; a new event ends the suspension:", "bold");
-            await SendAsync(Down, Lessons + 1, cancellation);
+            stage.Log.Print("silence", $"{Down}: no POST for {SilentIntervals * IntervalMinutes} minutes", "cyan");
+        }
+        else
+        {
+            _problems.Add($"{Down} got {posts} POSTs instead of {1 + Retries}.");
         }
 
-        if (subscription == Picky && parked > 0 && !_replayed)
-        {
-            _replayed = true;
-            stage.Endpoint.RespondWith(Picky, _ => 200);
-            stage.Log.Print($"{Picky} is fixed; replaying the parked event:", "bold");
-            await stage.PostAsync(Picky, "replay", new { all = true }, cancellation);
-        }
+        stage.Log.Print("The endpoint is fixed, and a new lesson restarts delivery.");
+        RespondWith(Down, _ => 200, cancellation);
+        await SendAsync(Down, 2, cancellation);
+        await stage.Cluster.WaitUntilAsync(() => stage.Ledger.IsSettled, cancellation);
     }
 
-    private static string? Describe(JsonElement view, string phase, int parked)
+    private async Task ShowRefusalAsync(CancellationToken cancellation)
     {
-        var retry = view.GetProperty("retry");
-        return phase switch
+        stage.Log.PrintHeading("3. A refused event holds up no other");
+        // The story can end only if the second lesson overtakes the first.
+        RespondWith(Picky, id => id != FirstLesson || HasPicky(e => e.Deliveries > 0) ? 200 : 422, cancellation);
+        await SendAsync(Picky, 1, cancellation);
+        await stage.Cluster.WaitUntilAsync(() => HasPicky(e => e.Posts > 0), cancellation);
+        await SendAsync(Picky, 2, cancellation);
+        await stage.Cluster.WaitUntilAsync(() => HasPicky(e => e.Deliveries > 0), cancellation);
+        stage.Log.Print($"The customer fixes the bug that refused {FirstLesson}.");
+        await stage.Cluster.WaitUntilAsync(() => stage.Ledger.IsSettled, cancellation);
+
+        bool HasPicky(Func<LedgerEntry, bool> condition) =>
+            stage.Ledger.Entries.Any(e => e.Subscription == Picky && condition(e));
+    }
+
+    private static string? ExplainPost(LedgerEntry entry)
+    {
+        var retry = entry.Posts - 1;
+        return entry switch
         {
-            // Retry number 0 is a short backoff, which does not count towards the retry limit.
-            "Waiting" when retry.GetProperty("number").GetInt32() == 0 => $"retrying shortly: {retry.GetProperty("last_error")}",
-            "Waiting" =>
-                $"retrying in {Interval.TotalSeconds} s (retry {retry.GetProperty("number")} of "
-                + $"{retry.GetProperty("of")}): {retry.GetProperty("last_error")}",
-            "Suspended" =>
-                $"suspended with {view.GetProperty("undelivered")} events queued until new data arrives",
-            _ when parked > 0 => "1 event is parked after repeated refusals; the others were delivered",
-            _ when view.GetProperty("next_due_at").ValueKind == JsonValueKind.String && phase == "Idle" =>
-                $"1 refused event is deferred until {view.GetProperty("next_due_at").GetDateTimeOffset():HH:mm:ss.ff} UTC",
-            _ when view.GetProperty("undelivered").GetInt32() == 0 && view.GetProperty("delivered").GetInt64() > 0 =>
-                "all events delivered",
+            { Subscription: Down, Deliveries: 0, Posts: 1 } => "first attempt",
+            { Subscription: Down, Deliveries: 0 } => $"retry {retry} of {Retries}, after {retry * IntervalMinutes} minutes",
+            { Subscription: Picky, Deliveries: 0 } => $"refused, deferred for {IntervalMinutes} minutes",
+            { Subscription: Picky, EventId: FirstLesson } => $"retried after {IntervalMinutes} minutes",
+            { Subscription: Picky } => $"did not wait for {FirstLesson}",
             _ => null,
         };
     }
 
-    private void Show(string subscription, string? state)
-    {
-        if (state is not null && _shown.GetValueOrDefault(subscription) != state)
+    private void RespondWith(string subscription, Func<string, int> statusFor, CancellationToken cancellation) =>
+        stage.Endpoint.Handle(subscription, async context =>
         {
-            _shown[subscription] = state;
-            stage.Log.Print("state", $"{subscription}: {state}", "cyan");
-        }
+            await _receipt.Task.WaitAsync(cancellation);
+            return statusFor(DemoEndpoint.EventIdOf(context));
+        });
+
+    private async Task SendAsync(string subscription, int lesson, CancellationToken cancellation)
+    {
+        _receipt = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        await stage.Sender.SendAsync(SampleCustomers.CreateEvent(subscription, $"lesson-{lesson}"), cancellation);
+        _receipt.SetResult();
     }
 }

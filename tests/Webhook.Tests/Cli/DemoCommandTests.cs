@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Webhook.Cli.Demo;
 using Webhook.Cluster.Hosting;
 
@@ -13,7 +14,10 @@ public sealed class DemoCommandTests
             "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],
             ("TMPDIR", folder.Path), ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
             ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"));
-        Assert.True(code == 0 && output.TrimEnd().EndsWith("13 accepted, 13 delivered, 0 lost", StringComparison.Ordinal), output + error);
+        Assert.True(code == 0, output + error);
+        Assert.EndsWith("5 accepted, 5 delivered, 0 lost", output.TrimEnd(), StringComparison.Ordinal);
+        Assert.Equal(3, OutageLines(output).Count(line => line.Contains("retry", StringComparison.Ordinal)));
+        Assert.Equal(OutageLines(Repository.Read("README.md")), OutageLines(output));
         Assert.All(
             ["POST /webhooks/healthy", "Authorization: Bearer ********", "webhook-signature: v1,", "\"score_percent\": "],
             part => Assert.Contains(part, output, StringComparison.Ordinal));
@@ -35,4 +39,7 @@ public sealed class DemoCommandTests
         Assert.Equal((true, "1 accepted, 1 delivered, 0 lost"), (ledger.IsSettled, ledger.Totals));
         Assert.Empty(ledger.DescribeMissing());
     }
+
+    private static List<string> OutageLines(string text) =>
+        [.. Regex.Matches(text, "(receipt|POST|state|silence) +down[/:].*").Select(line => line.Value.TrimEnd())];
 }

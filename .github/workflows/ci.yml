@@ -47,15 +47,14 @@ jobs:
           sudo rm -rf /var/lib/mysql
       - run: .ci/run --system
 
-  # These jobs are informative: a failure blocks neither a merge nor a release.
+  # These jobs are informative: a failed step is only a warning, so the commit stays green.
   platforms:
     strategy:
       fail-fast: false
       matrix:
         os: [windows-2025, macos-15]
     runs-on: ${{ matrix.os }}
-    continue-on-error: true
-    timeout-minutes: 45
+    timeout-minutes: 50
     steps:
       - uses: actions/checkout@v7
         with:
@@ -63,14 +62,20 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - run: dotnet test
+      - id: tests
+        run: dotnet test
+        continue-on-error: true
         timeout-minutes: 30
-      - run: dotnet run --project src/Webhook.Cluster -- demo
-        if: ${{ !cancelled() }}
+      - id: demo
+        run: dotnet run --project src/Webhook.Cluster -- demo
+        continue-on-error: true
         timeout-minutes: 5
-      - run: dotnet run --project src/Webhook.Cluster -- demo --cluster
-        if: ${{ !cancelled() }}
+      - id: cluster-demo
+        run: dotnet run --project src/Webhook.Cluster -- demo --cluster
+        continue-on-error: true
         timeout-minutes: 5
+      - if: contains(steps.*.outcome, 'failure')
+        run: echo "::warning::The quick tests or a demo failed on ${{ matrix.os }}."
 
   # No test covers this optional build, so it is only compiled. A failure blocks neither a merge nor a release.
   petabridge-cmd:

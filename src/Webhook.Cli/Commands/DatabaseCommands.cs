@@ -6,16 +6,18 @@ using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>database migrate | verify | recover | repair | remove | add-key</c>.</summary>
+/// <summary><c>database migrate | verify | recover | copy | repair | remove | add-key</c>.</summary>
 internal static class DatabaseCommands
 {
     private static readonly Argument<string> Id = new("id") { Description = "Subscription id" };
 
     private delegate Task<int> Work(IServiceProvider node, ParseResult parsed, CancellationToken cancellation);
 
-    public static Command Create(NodeFactory createNode, VerifierFactory? createVerifier, RecoveryNodeFactory? createRecoveryNode)
+    public static Command Create(
+        NodeFactory createNode, VerifierFactory? createVerifier, RecoveryNodeFactory? createRecoveryNode,
+        CopyFactory? createCopy = null)
     {
-        return new Command("database", "Migrate, verify, recover and repair the database")
+        return new Command("database", "Migrate, verify, recover, copy and repair the database")
         {
             OnNode(
                 new(
@@ -24,6 +26,7 @@ internal static class DatabaseCommands
                 "check or create the tables", MigrateAsync),
             DatabaseVerifyCommand.Create(createVerifier),
             RecoverCommand.Create(createRecoveryNode),
+            DatabaseCopyCommand.Create(createCopy),
             OnNode(
                 new("repair", "Rebuild corrupt sharding records. Takes a node's settings; loses no events"),
                 "rebuild the sharding records", RepairAsync),

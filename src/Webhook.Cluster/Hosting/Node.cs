@@ -179,12 +179,13 @@ public static partial class Node
     }
 
     private static (WebhookOptions Options, IReadOnlyList<string> Notes) ReadOptions(
-        string[] args, ConfigurationManager configuration, bool argumentsOnly, Action<WebhookOptions>? adjust)
+        string[] args, ConfigurationManager configuration, bool argumentsOnly, Action<WebhookOptions>? adjust,
+        bool leavesSqlite = false)
     {
         // compat: 0.3
         // Find the SQLite file that 0.3.0 would have used. If this version resolves the path differently, startup fails instead
         // of silently using another database.
-        var before = ConnectionStrings.FindVersion030File(configuration);
+        var before = leavesSqlite ? null : ConnectionStrings.FindVersion030File(configuration);
         IEnumerable<KeyValuePair<string, string?>> variables = [];
         if (argumentsOnly)
         {

@@ -8,6 +8,7 @@ using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Delivery;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Released;
@@ -22,6 +23,10 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
     private const string Operators = "_operations";
 
+    private const string CopyOnPostgreSql = "sqlite copied to postgresql";
+
+    private const string CopyOnMySql = "sqlite copied to mysql";
+
     private readonly TempFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
@@ -29,10 +34,12 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite")]
     [EachReleased("postgresql")]
+    [EachReleased(CopyOnPostgreSql)]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task Every_subscription_event_and_remembered_id_of_a_released_database_is_there(string version, string database)
     {
         var released = new ReleasedState(version);
-        var subscriptions = released.ContentsOf(database).GetProperty("subscriptions");
+        var subscriptions = released.ContentsOf(OriginOf(database)).GetProperty("subscriptions");
         var posts = new HeldPosts();
         await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
         await node.Services.GetServices<IHostedService>().OfType<SubscriptionListBackfill>().Single().RunAsync(CancellationToken.None);
@@ -73,10 +80,12 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite")]
     [EachReleased("postgresql")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.9.0")]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task What_a_released_database_holds_arrives_as_it_was_accepted_with_its_header_value_and_signatures(string version, string database)
     {
         var released = new ReleasedState(version);
-        var contents = released.ContentsOf(database);
+        var contents = released.ContentsOf(OriginOf(database));
         var about = contents.GetProperty("about");
         var subscriptions = contents.GetProperty("subscriptions");
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -141,12 +150,14 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite", Since = "0.5.0")]
     [EachReleased("postgresql", Since = "0.5.0")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.9.0")]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task Delivery_statements_keep_every_line_that_the_released_version_returned(string version, string database)
     {
         var released = new ReleasedState(version);
         var posts = new HeldPosts();
         await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
-        foreach (var subscription in released.ContentsOf(database).GetProperty("subscriptions").EnumerateObject())
+        foreach (var subscription in released.ContentsOf(OriginOf(database)).GetProperty("subscriptions").EnumerateObject())
         {
             var csv = await node.Http.GetByteArrayAsync(new Uri($"/v1/subscriptions/{subscription.Name}/statement?since=2026-01-01T00:00:00Z", UriKind.Relative));
             var lines = Encoding.UTF8.GetString(csv).Split("\r\n");
@@ -160,12 +171,14 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite", Since = "0.6.0")]
     [EachReleased("postgresql", Since = "0.6.0")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.9.0")]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task Rejections_and_contacts_are_kept_and_a_dropped_event_stays_dropped(string version, string database)
     {
         var released = new ReleasedState(version);
         var posts = new HeldPosts();
         await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
-        foreach (var subscription in released.ContentsOf(database).GetProperty("subscriptions").EnumerateObject())
+        foreach (var subscription in released.ContentsOf(OriginOf(database)).GetProperty("subscriptions").EnumerateObject())
         {
             var (path, listed) = ($"/v1/subscriptions/{subscription.Name}", subscription.Value);
             Assert.Equal(Fields(listed.GetProperty("contact"), "email", "status"), Fields(await node.GetAsync($"{path}/contact"), "email", "status"));
@@ -187,11 +200,13 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite", Since = "0.7.0")]
     [EachReleased("postgresql", Since = "0.7.0")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.9.0")]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task Checkpoints_are_kept_a_rejected_learner_is_found_and_an_erased_learner_stays_erased(string version, string database)
     {
         const string Rejected = "learner998@example.com";
         var released = new ReleasedState(version);
-        var contents = released.ContentsOf(database);
+        var contents = released.ContentsOf(OriginOf(database));
         var posts = new HeldPosts();
         await using var node = await OpenAsync(released, database, services => services.AddSingleton<IWebhookPoster>(posts));
 
@@ -219,10 +234,12 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     [Theory]
     [EachReleased("sqlite", Since = "0.8.0")]
     [EachReleased("postgresql", Since = "0.8.0")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.9.0")]
+    [EachReleased(CopyOnMySql, Since = "0.9.0")]
     public async Task Filters_filtered_events_certificates_and_resolved_rejections_are_kept(string version, string database)
     {
         var released = new ReleasedState(version);
-        var certificates = released.ContentsOf(database).GetProperty("about").GetProperty("certificates_of_mutual");
+        var certificates = released.ContentsOf(OriginOf(database)).GetProperty("about").GetProperty("certificates_of_mutual");
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await OpenAsync(released, database, static _ => { });
 
@@ -245,7 +262,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     /// </summary>
     private async Task<ApiNode> OpenAsync(ReleasedState released, string name, Action<IServiceCollection> replace)
     {
-        var waiting = released.ContentsOf(name).GetProperty("subscriptions").GetProperty("waiting").GetProperty("view");
+        var waiting = released.ContentsOf(OriginOf(name)).GetProperty("subscriptions").GetProperty("waiting").GetProperty("view");
         var then = waiting.GetProperty("next_due_at").GetDateTimeOffset().AddMinutes(1);
         replace += new LaterClock(then - DateTimeOffset.UtcNow).AddTo;
         if (name == "sqlite")
@@ -254,12 +271,26 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             return await ApiNode.StartAsync(_folder, replace, Retention, StatementRetention);
         }
 
-        var database = await postgres.NewDatabaseAsync();
-        await released.RestoreAsync(database, _folder);
+        var database = name == CopyOnMySql ? await new SharedMariaDb().NewDatabaseAsync() : await postgres.NewDatabaseAsync();
+        await (name == "postgresql" ? released.RestoreAsync(database, _folder) : UpgradeAndCopyAsync(released, then, database));
         return await ApiNode.StartAsync(
             _folder, replace, Retention, StatementRetention,
             $"--Webhook:Persistence:Provider={database.Provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
     }
+
+    private async Task UpgradeAndCopyAsync(ReleasedState released, DateTimeOffset then, NodeDatabase target)
+    {
+        released.CopySqlite(_folder);
+        var clock = new LaterClock(then - DateTimeOffset.UtcNow);
+        var node = await ApiNode.StartAsync(
+            _folder, clock.AddTo, Retention, StatementRetention, "--Webhook:Delivery:Enabled=false");
+        await node.DisposeAsync();
+        var (code, output, error) = await CommandRunner.RunAsync(
+            ["database", "copy", "--from", _folder.File, .. new NodeSetup { Database = target }.Arguments(_folder.Path)]);
+        Assert.True(code == 0, output + error);
+    }
+
+    private static string OriginOf(string database) => database is CopyOnPostgreSql or CopyOnMySql ? "sqlite" : database;
 
     /// <summary>All but the operators' own subscription, which takes no lessons.</summary>
     private static IEnumerable<(string Id, JsonElement Listed)> OfCustomers(JsonElement subscriptions) =>
@@ -288,7 +319,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         (JsonValueKind.Object, JsonValueKind.Object) => released.EnumerateObject().All(field =>
             today.TryGetProperty(field.Name, out var value) && (field.Name == "message" || IsKeptIn(field.Value, value))),
         (JsonValueKind.Array, JsonValueKind.Array) => released.GetArrayLength() == today.GetArrayLength()
-            && released.EnumerateArray().Zip(today.EnumerateArray()).All(pair => IsKeptIn(pair.First, pair.Second)),
+            && released.EnumerateArray().Zip(today.EnumerateArray(), IsKeptIn).All(isKept => isKept),
         _ => JsonElement.DeepEquals(released, today),
     };
 

@@ -76,11 +76,11 @@ internal sealed class DatabaseKeyRepository(Database database, Func<IReadOnlyLis
         return Task.Run(() => database.OpenAsync()).GetAwaiter().GetResult();
     }
 
-    private static string ColumnsFor(DatabaseEngine engine) =>
+    internal static string ColumnsFor(DatabaseEngine engine) =>
         $"name varchar(200) NOT NULL PRIMARY KEY, xml {engine.LongTextType} NOT NULL, added_at bigint NOT NULL";
 
     [Table(DatabaseKeyRepository.Name)]
-    private sealed class KeyRecord
+    internal sealed class KeyRecord
     {
         /// <summary>The key's name. It contains the key id, so each key is stored only once.</summary>
         [Column("name"), PrimaryKey, NotNull]

@@ -23,11 +23,17 @@ internal sealed class KeyReader(SecretsOptions options)
         }
     }
 
+    /// <exception cref="UnfinishedCopyException">The keys have not been copied yet.</exception>
     public StoredKeys Read(IEnumerable<string> stored)
     {
         var (usable, unreadable) = (new List<XElement>(), new List<string>());
         foreach (var xml in stored)
         {
+            if (xml.StartsWith(CopyMarker.Prefix, StringComparison.Ordinal))
+            {
+                throw new UnfinishedCopyException();
+            }
+
             var element = TryParse(xml);
             if (element?.Name == "revocation")
             {

@@ -1,0 +1,107 @@
+using System.CommandLine;
+using System.Diagnostics;
+using Webhook.Domain.Verification;
+using Webhook.Persistence;
+
+namespace Webhook.Cli;
+
+/// <summary>The <c>database copy</c> command.</summary>
+internal static class DatabaseCopyCommand
+{
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
+
+    public static Command Create(CopyFactory? createCopy)
+    {
+        var from = new Option<string>("--from")
+        {
+            Description = "The stopped node's SQLite file, in its folder with the keys and any -wal file",
+            HelpName = "FILE",
+            Required = true,
+        };
+        var copy = new Command(
+            "copy", "Copy a SQLite database into an empty PostgreSQL or MySQL database. Takes the new nodes' settings") { from };
+        // Unmatched tokens are settings.
+        copy.TreatUnmatchedTokensAsErrors = false;
+        copy.SetAction((parsed, cancellation) =>
+            RunAsync(createCopy!, parsed.GetRequiredValue(from), [.. parsed.UnmatchedTokens], cancellation));
+        return copy;
+    }
+
+    private static async Task<int> RunAsync(CopyFactory create, string file, string[] settings, CancellationToken cancellation)
+    {
+        try
+        {
+            if (!File.Exists(file))
+            {
+                throw new FileNotFoundException("--from is not a file that this user can access. Give the path of webhook.db.");
+            }
+
+            file = Path.GetFullPath(file);
+            await CopyAsync(create(settings, file), file, cancellation);
+            return 0;
+        }
+        catch (Exception e)
+        {
+            var reason = Database.IsFault(e)
+                ? $"Database error: {DatabaseFault.Describe(e)}."
+                : DatabaseVerifyCommand.Describe(e);
+            Console.Error.WriteLine($"Could not copy the database. {reason}");
+            return 1;
+        }
+    }
+
+    private static async Task CopyAsync(IDatabaseCopy copy, string file, CancellationToken cancellation)
+    {
+        Console.WriteLine(TerminalText.Escape($"Copying {file} to {copy.Verifier.Location}"));
+        var sinceLastLine = Stopwatch.StartNew();
+        await copy.RunAsync(Show, () => VerifyAsync(copy.Verifier, cancellation), cancellation);
+        Console.WriteLine();
+        if (copy.HasUnprotectedKeys)
+        {
+            Console.WriteLine(
+                "Warning: Keys that were created without a secrets certificate are now in the database, unencrypted. Anyone "
+                    + "who can read it or its backups can decrypt the secrets, so restrict access. "
+                    + "Webhook:Secrets:CertificatePath protects only new keys.");
+        }
+
+        Console.WriteLine("The copy is complete. Never start the old node on SQLite again: its events would not reach the copy.");
+        Console.WriteLine("Move the SQLite file and its keys away, then start the new nodes.");
+
+        void Show(CopyProgress progress)
+        {
+            if (progress.Rows == progress.Total || sinceLastLine.Elapsed >= ProgressInterval)
+            {
+                var rows = DatabaseVerifyCommand.Count(progress.Total, "row");
+                Console.WriteLine($"  {progress.Table,-26}{100 * progress.Rows / Math.Max(progress.Total, 1),3}% of {rows}");
+                sinceLastLine.Restart();
+            }
+        }
+    }
+
+    private static async Task VerifyAsync(IDatabaseVerifier verifier, CancellationToken cancellation)
+    {
+        Console.WriteLine("The row counts match. Verifying the copy");
+        if (!await DatabaseVerifyCommand.ReportAsync(verifier, await verifier.VerifySharedDataAsync(cancellation), cancellation))
+        {
+            throw new InvalidDataException(
+                "The copy is damaged, so nodes will not use it. Verify and repair the SQLite database with the old node's "
+                    + "settings, then copy it again.");
+        }
+    }
+}
+
+internal interface IDatabaseCopy
+{
+    /// <summary>Verifies the target with the source's keys, because the keys are copied last.</summary>
+    IDatabaseVerifier Verifier { get; }
+
+    bool HasUnprotectedKeys { get; }
+
+    /// <summary>Copies the rows, and opens the target to nodes unless <paramref name="verify"/> throws.</summary>
+    Task RunAsync(Action<CopyProgress> onProgress, Func<Task> verify, CancellationToken cancellation);
+}
+
+internal readonly record struct CopyProgress(string Table, long Rows, long Total);
+
+/// <summary>Prepares a copy of <paramref name="file"/> into the database that a node's settings name.</summary>
+internal delegate IDatabaseCopy CopyFactory(string[] settings, string file);

@@ -200,13 +200,14 @@ internal sealed class CheckpointKeeper(
     /// <exception cref="CheckpointException">The cluster rejected the request, or did not reply in time.</exception>
     private async Task<T> AskAsync<T>(Func<CancellationToken, Task<T>> request, CancellationToken end)
     {
+        using var activity = UnsampledActivity.Start();
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(end);
         timeout.CancelAfter(times.CheckpointTimeout);
         try
         {
             return await request(timeout.Token).WaitAsync(timeout.Token).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!end.IsCancellationRequested)
+        catch (OperationCanceledException) when (timeout.IsCancellationRequested && !end.IsCancellationRequested)
         {
             throw new CheckpointException("The cluster is not replying to checkpoint requests, which need 0.7.0 on every node.");
         }

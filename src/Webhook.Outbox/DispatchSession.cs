@@ -23,6 +23,8 @@ internal sealed class DispatchSession(
     /// <summary>The maximum number of active subscriptions, and also of events buffered in memory.</summary>
     private const int MaxInMemory = 10_000;
 
+    private const int MaxBufferedBytes = 4 * OutboxTable.MaxBytesPerRead;
+
     /// <summary>How long to back off from a subscription whose queue is full and not draining.</summary>
     private static readonly TimeSpan FullQueueBackoff = TimeSpan.FromMinutes(5);
 
@@ -196,7 +198,8 @@ internal sealed class DispatchSession(
             return false;
         }
 
-        if (_queues.Values.Sum(queue => queue.Unsent.Count) >= MaxInMemory)
+        if (_queues.Values.Sum(queue => queue.Unsent.Count) >= MaxInMemory
+            || _queues.Values.Sum(queue => queue.Unsent.IsEmpty ? 0 : queue.BytesRead) >= MaxBufferedBytes)
         {
             // Drop the buffered events. They are still in the table and will be read again.
             foreach (var queue in _queues.Values)
@@ -280,6 +283,8 @@ internal sealed class DispatchSession(
 
         /// <summary>The events that have not been sent yet, oldest first.</summary>
         public ConcurrentQueue<StoredEvent> Unsent { get; } = new(events);
+
+        public long BytesRead { get; } = events.Sum(stored => stored.Event.Payload.Length);
 
         public CancellationTokenSource Stop => stop;
 

@@ -51,7 +51,9 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
                 [("after", after)],
                 row => (
                     Id: row.GetInt64(0),
-                    Match: row.GetFieldValue<byte[]>(1) is var payload && learner.Matches(payload) ? payload : null),
+                    Match: row.GetFieldValue<byte[]>(1) is var payload && learner.Matches(payload)
+                        ? payload[..Math.Min(payload.Length, OutboxTable.MaxPayloadBytes)]
+                        : null),
                 cancellation).ConfigureAwait(false) is { Count: > 0 } batch)
         {
             foreach (var (id, payload) in batch.Where(row => row.Match is not null))
@@ -59,8 +61,8 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
                 // One row per transaction cannot deadlock with the dispatcher. The payload is compared because another event
                 // can take the id after the id sequence was reset.
                 await database.WriteAsync(
-                    _ => $"DELETE FROM {table} WHERE id = @id AND payload = @payload", [("id", id), ("payload", payload)],
-                    cancellation).ConfigureAwait(false);
+                    sql => $"DELETE FROM {table} WHERE id = @id AND {sql.TruncatedPayload} = @payload",
+                    [("id", id), ("payload", payload)], cancellation).ConfigureAwait(false);
                 found.Add(id);
             }
 

@@ -17,9 +17,6 @@ public sealed class LessonOutbox
     /// <summary>Keeps an INSERT within database size limits, even if every payload has the maximum stored size.</summary>
     private const int MaxEventsPerInsert = 50;
 
-    /// <summary>Longer payloads are truncated. They are rejected as too large either way.</summary>
-    private const int MaxStoredBytes = (4 * Limits.PayloadBytes) + 1;
-
     private const int MaxSkippedLogged = 100;
 
     private readonly IReadOnlyList<OutboxTable> _tables;
@@ -279,17 +276,10 @@ public sealed class LessonOutbox
     {
         ArgumentNullException.ThrowIfNull(lesson);
         var payload = LessonPayload.Render(lesson);
-        var stored = payload.AsMemory(0, Math.Min(payload.Length, MaxStoredBytes));
-        return new RenderedEvent(StorableId(lesson.SubscriptionId), StorableId(lesson.EventId), stored)
+        var stored = payload.AsMemory(0, Math.Min(payload.Length, OutboxTable.MaxPayloadBytes));
+        return new RenderedEvent(OutboxTable.ToSafeId(lesson.SubscriptionId), OutboxTable.ToSafeId(lesson.EventId), stored)
         {
             TraceParent = Tracing.Checked(Activity.Current?.Id),
         };
-    }
-
-    /// <summary>Makes an id storable in any database. Only invalid ids are changed, and they remain invalid.</summary>
-    private static string StorableId(string? id)
-    {
-        var text = OutboxTable.ToAscii(id ?? "");
-        return text.Length <= Limits.IdLength ? text : $"{text[..(Limits.IdLength - 1)]}?";
     }
 }

@@ -3,7 +3,7 @@ namespace Webhook.Outbox;
 /// <summary>The options of one database's <see cref="LessonOutbox"/>.</summary>
 public sealed class LessonOutboxOptions
 {
-    private const int MaxKeepDays = 3650;
+    internal const int MaxKeepDays = 3650;
 
     /// <summary>
     /// How long to keep an event after its latest receipt, so that it can be resent if the cluster's database loses it. Choose

@@ -57,6 +57,7 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect)
         Func<SqlDialect, string> query, IEnumerable<(string Name, object? Value)> values, Func<DbDataReader, T> read,
         CancellationToken cancellation)
     {
+        using var activity = UnsampledActivity.Start();
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
         _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var command = CreateCommand(connection, null, query(_dialect), values);
@@ -78,6 +79,7 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect)
     public async Task<int> WriteAsync(
         Func<SqlDialect, string> statement, IEnumerable<(string Name, object? Value)> values, CancellationToken cancellation)
     {
+        using var activity = UnsampledActivity.Start();
         using var connection = await OpenAsync(cancellation).ConfigureAwait(false);
         _dialect ??= await SqlDialect.DetectAsync(connection, cancellation).ConfigureAwait(false);
         using var transaction = await connection.BeginTransactionAsync(cancellation).ConfigureAwait(false);

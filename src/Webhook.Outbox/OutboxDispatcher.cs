@@ -24,6 +24,7 @@ internal sealed class OutboxDispatcher(
         OutboxTable.ToAscii($"{Environment.MachineName}, process {Environment.ProcessId}, {Guid.NewGuid():N}");
 
     private readonly ReceiptReporter _reporter = new(logger);
+    private readonly Lock _stopLock = new();
 
     private readonly CheckpointKeeper? _checkpoints = autoResend && table.Kept is { } kept && sender is ICheckpointClient client
         ? new CheckpointKeeper(kept, table.Checkpoints, client, times, logger)
@@ -35,9 +36,28 @@ internal sealed class OutboxDispatcher(
     private bool _isUndetectedLogged;
     private long _purgedAt;
     private bool _isFailing;
+    private long _leaseCheckedAt;
+    private long _failedAt;
+    private Task _stopping = Task.CompletedTask;
 
-    /// <inheritdoc />
-    public override async Task StopAsync(CancellationToken cancellationToken)
+    /// <summary>Whether the database has recently served this instance, and errors are not recurring.</summary>
+    public bool IsDatabaseUsable =>
+        IsWithin(Volatile.Read(ref _leaseCheckedAt), OfferDuration + OutboxTable.Lease)
+        && !IsWithin(Volatile.Read(ref _failedAt), LeaseInterval);
+
+    /// <summary>Concurrent calls share one stop. A test host stops twice, and disposes the sender after either call.</summary>
+    public override Task StopAsync(CancellationToken cancellationToken)
+    {
+        lock (_stopLock)
+        {
+            return _stopping = _stopping.IsCompleted ? StopCoreAsync(cancellationToken) : _stopping;
+        }
+    }
+
+    private static bool IsWithin(long timestamp, TimeSpan period) =>
+        timestamp != 0 && Stopwatch.GetElapsedTime(timestamp) < period;
+
+    private async Task StopCoreAsync(CancellationToken cancellationToken)
     {
         await base.StopAsync(cancellationToken).ConfigureAwait(false);
         if (_leasedAt is not null)
@@ -64,6 +84,8 @@ internal sealed class OutboxDispatcher(
     /// <inheritdoc />
     protected override Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // Polling and events are not part of a trace in which the host was started.
+        Activity.Current = null;
         OutboxMetrics.StartCounters();
         var purge = table.Kept is { } kept ? KeptEventPurge.RunAsync(kept, logger, stoppingToken) : Task.CompletedTask;
         Task[] loops = [RunAsync(stoppingToken), OutboxMetrics.MeasureAsync(table, stoppingToken), purge];
@@ -90,11 +112,12 @@ internal sealed class OutboxDispatcher(
                 {
                     logger.LogWarning(
                         "Cannot use the table lesson_outbox in {Database}; will retry. If a table does not exist, call "
-                            + "LessonOutbox.CreateTableAsync. {Error}",
+                            + "LessonOutbox.CreateTableAsync or restart the relay. {Error}",
                         table.DatabaseName ?? "the service's database", e.Message);
                 }
 
                 _isFailing = true;
+                Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
                 await Task.Delay(MaxPollInterval, stoppingToken).ConfigureAwait(false);
             }
         }
@@ -191,6 +214,7 @@ internal sealed class OutboxDispatcher(
         {
             var now = Stopwatch.GetTimestamp();
             _leasedAt = await table.TryLeaseAsync(_owner, cancellation).ConfigureAwait(false) ? now : null;
+            Volatile.Write(ref _leaseCheckedAt, Stopwatch.GetTimestamp());
         }
 
         if (_leasedAt is not null && Stopwatch.GetElapsedTime(_purgedAt) >= PurgeInterval)

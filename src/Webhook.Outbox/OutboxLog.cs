@@ -65,24 +65,26 @@ internal static partial class OutboxLog
     [LoggerMessage(
         LogLevel.Warning,
         "The cluster has no checkpoint for the outbox in {Database}, which last wrote one for {Since:O}, so nothing is resent. "
-            + "If the cluster's database is empty, restore it. If its backup predates the first checkpoint, call ResendAsync")]
+            + "If the cluster's database is empty, restore it. If its backup predates the first checkpoint, run "
+            + "'webhook outbox resend' or call ResendAsync")]
     public static partial void CheckpointMissing(ILogger logger, string? database, DateTimeOffset since);
 
     [LoggerMessage(
         LogLevel.Warning,
         "The outbox in {Database} wrote no checkpoints from {Since:O} to {Until:O}, so events received then are not resent. If "
-            + "the cluster's database was restored or failed over in that period, call ResendAsync")]
+            + "the cluster's database was restored or failed over then, run 'webhook outbox resend' or call ResendAsync")]
     public static partial void Unchecked(ILogger logger, string? database, DateTimeOffset since, DateTimeOffset until);
 
     [LoggerMessage(
         LogLevel.Error,
         "The cluster's database has lost events received from {Since:O} to {Until:O}, and {Database} no longer keeps them. "
-            + "Add them to the outbox again from your own records, and raise KeepAccepted")]
+            + "Add them to the outbox again from your own records, and raise KeepAccepted or the relay's --keep")]
     public static partial void LossExpired(ILogger logger, DateTimeOffset since, DateTimeOffset until, string? database);
 
     [LoggerMessage(
         LogLevel.Warning,
-        "The outbox in {Database} cannot detect lost events, so call ResendAsync after a restore or failover. {Reason}")]
+        "The outbox in {Database} cannot detect lost events. After a restore or failover, run 'webhook outbox resend' or call "
+            + "ResendAsync. {Reason}")]
     public static partial void Undetected(ILogger logger, string? database, string reason);
 
     [LoggerMessage(LogLevel.Warning, "Failed to check the outbox in {Database} for lost events; will retry. {Error}")]

@@ -1,4 +1,5 @@
 using System.Data.Common;
+using System.Globalization;
 using System.Text;
 using Webhook.Messages;
 
@@ -18,6 +19,12 @@ internal sealed class OutboxTable
 
     /// <summary>The maximum number of events that one query reads.</summary>
     public const int MaxEventsPerRead = 1_000;
+
+    /// <summary>The maximum size of the payloads that one query reads.</summary>
+    public const int MaxBytesPerRead = 16 << 20;
+
+    /// <summary>Longer payloads are truncated. They are rejected as too large either way.</summary>
+    public const int MaxPayloadBytes = (4 * Limits.PayloadBytes) + 1;
 
     private readonly OutboxDatabase _database;
 
@@ -46,6 +53,13 @@ internal sealed class OutboxTable
         text.AsSpan().ContainsAnyExceptInRange(' ', '~')
             ? string.Concat(text.Select(c => c is >= ' ' and <= '~' ? c : '?'))
             : text;
+
+    /// <summary>Makes an id safe to store and to log. Only invalid ids are changed, and they remain invalid.</summary>
+    public static string ToSafeId(string? id)
+    {
+        var text = ToAscii(id ?? "");
+        return text.Length <= Limits.IdLength ? text : $"{text[..(Limits.IdLength - 1)]}?";
+    }
 
     /// <summary>Inserts events as part of the caller's transaction, which is null if it is ambient.</summary>
     public static async Task InsertAsync(
@@ -87,7 +101,8 @@ internal sealed class OutboxTable
             await _database.WriteAsync(
                 sql =>
                     $"UPDATE lesson_outbox SET event_id = @owner, expires_at = {sql.NowPlus(Lease)} "
-                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at < {sql.NowPlus(TimeSpan.Zero)} "
+                        + $"WHERE id = 0 AND (event_id = @owner OR expires_at IS NULL "
+                        + $"OR expires_at < {sql.NowPlus(TimeSpan.Zero)} "
                         // A lease that ends this late was written before the database's clock was set back.
                         + $"OR expires_at > {sql.NowPlus(2 * Lease)})",
                 [("owner", owner)], cancellation).ConfigureAwait(false) > 0;
@@ -120,27 +135,40 @@ internal sealed class OutboxTable
     }
 
     /// <summary>Reads the oldest unsent events, excluding the subscriptions in <paramref name="excluded"/>.</summary>
-    public Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> excluded, CancellationToken cancellation)
+    public async Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> excluded, CancellationToken cancellation)
     {
-        var filter =
-            excluded.Count == 0
-                ? ""
-                : $"AND subscription_id NOT IN ({string.Join(", ", excluded.Select((_, i) => $"@s{i}"))}) ";
-        var keptAs = Kept is null ? "NULL" : KeptTable.KeptAs;
+        var names = string.Join(", ", excluded.Select((_, i) => $"@s{i}"));
         // The subquery reads only the index, because an excluded subscription may have a large backlog to skip.
-        return _database.ReadAsync(
-            _ => $"SELECT e.id, e.subscription_id, e.event_id, e.payload, e.trace_parent, {keptAs} "
-                + $"FROM lesson_outbox e JOIN (SELECT id FROM lesson_outbox WHERE expires_at IS NULL {filter}"
+        var sizes = await _database.ReadAsync(
+            sql => $"SELECT e.id, length(payload) FROM lesson_outbox e JOIN (SELECT id FROM lesson_outbox "
+                + $"WHERE expires_at IS NULL {(excluded.Count == 0 ? "" : $"AND {sql.SubscriptionId} NOT IN ({names}) ")}"
                 + $"ORDER BY id LIMIT {MaxEventsPerRead}) next ON next.id = e.id ORDER BY e.id",
             excluded.Select((subscription, i) => ($"s{i}", (object?)subscription)),
+            row => (Id: row.GetInt64(0), Bytes: Math.Min(row.GetInt64(1), MaxPayloadBytes)), cancellation).ConfigureAwait(false);
+        var total = 0L;
+        var ids = sizes.Where(row => row.Id != 0).TakeWhile(row => (total += row.Bytes) <= MaxBytesPerRead)
+            .Select(row => row.Id.ToString(CultureInfo.InvariantCulture)).ToList();
+        if (ids.Count == 0)
+        {
+            return [];
+        }
+
+        var keptAs = Kept is null ? "NULL" : KeptTable.KeptAs;
+        var events = await _database.ReadAsync(
+            sql => $"SELECT id, subscription_id, event_id, {sql.TruncatedPayload}, trace_parent, {keptAs} "
+                + $"FROM lesson_outbox e WHERE id IN ({string.Join(',', ids)})",
+            [],
             row => new StoredEvent(
                 row.GetInt64(0),
-                new RenderedEvent(row.GetString(1), row.GetString(2), row.GetFieldValue<byte[]>(3))
+                // SQLite's substr returns null for an empty payload.
+                new RenderedEvent(row.GetString(1), row.GetString(2), row.IsDBNull(3) ? null : row.GetFieldValue<byte[]>(3))
                 {
                     TraceParent = row.IsDBNull(4) ? null : row.GetString(4),
                 },
                 row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5)),
-            cancellation);
+            cancellation).ConfigureAwait(false);
+        // Sorted here, because a large payload may not fit into MySQL's sort buffer.
+        return [.. events.OrderBy(stored => stored.Id)];
     }
 
     /// <summary>Reads the id of each subscription's oldest unsent event, if it is below <paramref name="before"/>.</summary>

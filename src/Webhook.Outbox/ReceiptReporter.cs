@@ -26,7 +26,8 @@ internal sealed class ReceiptReporter(ILogger logger)
 
     public void Report(SentEvent sent)
     {
-        var (subscription, eventId, _) = sent.Stored.Event;
+        var subscription = OutboxTable.ToSafeId(sent.Stored.Event.SubscriptionId);
+        var eventId = OutboxTable.ToSafeId(sent.Stored.Event.EventId);
         var wasAccepted = sent.Stored.Kept == KeptRow.Accepted;
         (sent.Stored.IsResent ? OutboxMetrics.Resent : OutboxMetrics.Sent)
             .Add(1, new KeyValuePair<string, object?>("receipt", Label(sent.Receipt)));

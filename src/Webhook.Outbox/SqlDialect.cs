@@ -85,6 +85,9 @@ internal sealed class SqlDialect
         DatabaseName = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
         CountKeptTables = "SELECT count(*) FROM sqlite_master WHERE name = 'lesson_outbox_kept' COLLATE NOCASE",
         InSeconds = seconds => $"datetime('now', '{seconds} seconds')",
+        // SQLite stores whichever type a program binds, and text never equals a blob.
+        Payload = "CAST(payload AS blob)",
+        SubscriptionId = "CAST(subscription_id AS text)",
         InsertOrIgnore = rows => $"INSERT OR IGNORE INTO {rows}",
         InsertOrReplaceKept = rows => $"REPLACE INTO {rows}",
     };
@@ -166,6 +169,10 @@ internal sealed class SqlDialect
     /// <summary>A query that returns 0 unless <c>lesson_outbox_kept</c> exists.</summary>
     public required string CountKeptTables { get; init; }
 
+    public string SubscriptionId { get; private init; } = "subscription_id";
+
+    public string TruncatedPayload => $"substr({Payload}, 1, {OutboxTable.MaxPayloadBytes})";
+
     /// <summary>Makes a <c>SELECT</c> lock its rows. Empty for SQLite, whose writes lock the whole database.</summary>
     public string LockRows { get; private init; } = "";
 
@@ -183,6 +190,8 @@ internal sealed class SqlDialect
     /// Otherwise no other instance could take the lease for hours. No setting may stay on the connection, which is the service's.
     /// </summary>
     public Func<string, string> LimitLocks { get; private init; } = statements => statements;
+
+    private string Payload { get; init; } = "payload";
 
     private string UtcSuffix { get; init; } = "";
 

@@ -79,13 +79,9 @@ internal sealed class ConnectionMonitor : IDisposable
 /// <summary>
 /// The default logger. Writes warnings to standard error, because standard output may carry a command-line tool's result.
 /// </summary>
-internal sealed class StandardErrorLogger : ILogger
+internal sealed class StandardErrorLogger(string prefix) : ILogger
 {
-    public static readonly StandardErrorLogger Instance = new();
-
-    private StandardErrorLogger()
-    {
-    }
+    public static readonly StandardErrorLogger Instance = new(nameof(LessonEventSender));
 
     public IDisposable? BeginScope<TState>(TState state)
         where TState : notnull => null;
@@ -97,7 +93,7 @@ internal sealed class StandardErrorLogger : ILogger
     {
         if (IsEnabled(logLevel))
         {
-            Console.Error.WriteLine($"{nameof(LessonEventSender)}: {formatter(state, exception)}");
+            Console.Error.WriteLine($"{prefix}: {formatter(state, exception)}");
         }
     }
 }

@@ -27,10 +27,12 @@ public sealed class LearnerFilter
     }
 
     /// <summary>Whether the payload's <c>user</c> is this learner. The payload may be invalid or truncated.</summary>
-    public bool Matches(ReadOnlyMemory<byte> payload) =>
-        RejectedLearner.Read(payload) is { } found
-        && ((_email is not null && AddressSpelling.AreSame(_email, Trim(found.Email) ?? ""))
-            || _id?.Equals(Trim(found.Id), StringComparison.Ordinal) == true);
+    public bool Matches(ReadOnlyMemory<byte> payload)
+    {
+        // The whole payload is read, because the learner's fields may follow a huge value.
+        var (email, id) = LenientFields.Read(payload, "user"u8, "email"u8, "id"u8, maxBytes: int.MaxValue);
+        return (_email is not null && AddressSpelling.AreSame(_email, Trim(email) ?? "")) || (_id is not null && _id == Trim(id));
+    }
 
     private static string? Trim(string? text) => PastedText.Trim(text ?? "") is { Length: > 0 } trimmed ? trimmed : null;
 }

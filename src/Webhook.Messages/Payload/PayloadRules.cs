@@ -203,7 +203,7 @@ internal static class PayloadRules
 
     private static bool HasExponent(Utf8JsonReader number) => number.ValueSpan.ContainsAny((byte)'e', (byte)'E');
 
-    private static ReadOnlySpan<byte> WithoutZeroFraction(ReadOnlySpan<byte> number) =>
+    public static ReadOnlySpan<byte> WithoutZeroFraction(ReadOnlySpan<byte> number) =>
         number.IndexOf((byte)'.') is >= 0 and var point && !number[(point + 1)..].ContainsAnyExcept((byte)'0')
             ? number[..point]
             : number;

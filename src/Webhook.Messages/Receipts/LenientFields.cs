@@ -12,16 +12,18 @@ internal static class LenientFields
     {
         AllowTrailingCommas = true,
         CommentHandling = JsonCommentHandling.Skip,
+        MaxDepth = int.MaxValue,
     };
 
     /// <summary>Reads two strings or numbers of the top-level object <paramref name="parent"/>; null where that fails.</summary>
     public static (string? First, string? Second) Read(
-        ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> parent, ReadOnlySpan<byte> firstName, ReadOnlySpan<byte> secondName)
+        ReadOnlyMemory<byte> payload, ReadOnlySpan<byte> parent, ReadOnlySpan<byte> firstName, ReadOnlySpan<byte> secondName,
+        int maxBytes = LessonPayload.MaxJsonBytes)
     {
         string? first = null, second = null;
         try
         {
-            payload = payload[..Math.Min(payload.Length, LessonPayload.MaxJsonBytes)];
+            payload = payload[..Math.Min(payload.Length, maxBytes)];
             var json = PayloadText.TryDecode(payload, out var decoded) is null ? decoded : payload;
             var reader = new Utf8JsonReader(json.Span, Lenient);
             var isInParent = false;
@@ -32,7 +34,7 @@ internal static class LenientFields
                     continue;
                 }
 
-                var name = reader.ValueSpan;
+                var name = reader.ValueIsEscaped ? Encoding.UTF8.GetBytes(reader.GetString()!) : reader.ValueSpan;
                 if (reader.CurrentDepth == 1)
                 {
                     isInParent = Ascii.EqualsIgnoreCase(name, parent);
@@ -56,6 +58,6 @@ internal static class LenientFields
     private static string? ReadValue(Utf8JsonReader reader) =>
         !reader.Read() ? null
         : reader.TokenType == JsonTokenType.String ? reader.GetString()
-        : reader.TokenType == JsonTokenType.Number ? Encoding.UTF8.GetString(reader.ValueSpan)
+        : reader.TokenType == JsonTokenType.Number ? Encoding.UTF8.GetString(PayloadRules.WithoutZeroFraction(reader.ValueSpan))
         : null;
 }

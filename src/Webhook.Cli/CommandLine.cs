@@ -65,12 +65,13 @@ internal static class CommandLine
     /// <param name="createVerifier">Needed only to run <c>database verify</c>.</param>
     /// <param name="readListenUrl">Needed only to run <c>health</c> with a node's settings.</param>
     /// <param name="createRecoveryNode">Needed only to run <c>database recover</c>.</param>
+    /// <param name="runRelay">Needed only to run <c>outbox relay</c>.</param>
     public static async Task<int> RunAsync(
         string[] args, NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null)
+        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null)
     {
         TextLayout.Prepare();
-        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode);
+        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode, runRelay);
         if (args is [var group, "help", .. var rest] && root.Subcommands.Any(c => c.Name == group && c.Subcommands.Count > 0))
         {
             args = ["help", group, .. rest];
@@ -80,9 +81,9 @@ internal static class CommandLine
         var parsed = root.Parse(args, new ParserConfiguration { ResponseFileTokenReplacer = null });
         if (parsed.Action is not ParseErrorAction)
         {
-            // These commands handle Ctrl+C themselves, because stopping a node can take longer than the library's two seconds.
-            var runsNode = parsed.CommandResult.Command.Name is DemoCommand.Name or RecoverCommand.Name;
-            return await parsed.InvokeAsync(runsNode ? new InvocationConfiguration { ProcessTerminationTimeout = null } : null);
+            // These commands handle Ctrl+C themselves, because stopping can take longer than the library's two seconds.
+            var runsHost = parsed.CommandResult.Command.Name is DemoCommand.Name or RecoverCommand.Name or RelayCommand.Name;
+            return await parsed.InvokeAsync(runsHost ? new InvocationConfiguration { ProcessTerminationTimeout = null } : null);
         }
 
         foreach (var line in UsageErrors.Format(parsed))
@@ -95,7 +96,7 @@ internal static class CommandLine
 
     public static RootCommand Create(
         NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null) =>
+        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null) =>
         new RootCommand("Webhook.Actors. Without a command, starts a node; pass settings as --Webhook:Section:Key=value")
         {
             Url,
@@ -108,7 +109,7 @@ internal static class CommandLine
             EventCommands.Create(),
             LearnerCommands.Create(),
             AuditCommands.Create(),
-            OutboxCommands.Create(),
+            OutboxCommands.Create(runRelay),
             DatabaseCommands.Create(createNode, createVerifier, createRecoveryNode),
             MailCommands.Create(),
             CertificateCommands.Create(),

@@ -19,4 +19,4 @@ if (Console.IsInputRedirected)
 
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
-    : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create);
+    : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create, RelayHost.RunAsync);

@@ -18,6 +18,7 @@ internal static class AllScenarios
         new Latency(),
         new Unknown(),
         new FromOutbox(),
+        new FromRelay(),
         new Hanging(1),
         new Hanging(200),
         new Attack(),

@@ -42,18 +42,24 @@ internal static class TimeOption
             return Format(ago < now - DateTimeOffset.UnixEpoch ? (now - ago).UtcDateTime : DateTime.UnixEpoch);
         }
 
-        return IsTimestamp(text) ? text : null;
+        return Parse(text) is null ? null : text;
     }
 
-    /// <summary>Whether the API may accept the text: as ISO 8601, or in a date format that events allow.</summary>
-    private static bool IsTimestamp(string text)
+    /// <summary>Reads a timestamp as the API may: as ISO 8601, or in a date format that events allow. Otherwise null.</summary>
+    public static DateTimeOffset? Parse(string text)
     {
         var json = new Utf8JsonReader(JsonSerializer.SerializeToUtf8Bytes(text));
         json.Read();
-        return (DateReader.TryRead(json, out var time) is null && time is not null)
-            || (text.Contains('T', StringComparison.OrdinalIgnoreCase)
-                && DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var iso)
-                && iso.Kind != DateTimeKind.Unspecified);
+        if (DateReader.TryRead(json, out var time) is null && time is not null)
+        {
+            return time;
+        }
+
+        return text.Contains('T', StringComparison.OrdinalIgnoreCase)
+            && DateTime.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.RoundtripKind, out var iso)
+            && iso.Kind != DateTimeKind.Unspecified
+                ? iso.ToUniversalTime()
+                : null;
     }
 
     private static string Format(DateTime utc) => utc.ToString("O", CultureInfo.InvariantCulture);

@@ -1,3 +1,4 @@
+using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Messages;
 using Webhook.Persistence;
@@ -43,6 +44,17 @@ internal static class ConnectionStrings
     /// </summary>
     public static string? Validate(PersistenceOptions options)
     {
+        if (DatabaseUrl.FindProvider(options.ConnectionString ?? "") is { } provider)
+        {
+            var example = provider switch
+            {
+                DatabaseProvider.PostgreSql => "Host=db;Port=5432;Database=webhook;Username=…;Password=…;SSL Mode=VerifyFull",
+                DatabaseProvider.MySql => "Server=db;Port=3306;Database=webhook;User ID=…;Password=…;SSL Mode=VerifyFull",
+                _ => "Data Source=data/webhook.db",
+            };
+            return $"is a URL, which only the outbox commands accept. Use the provider {provider} and the form \"{example}\".";
+        }
+
         try
         {
             var connectionString = Resolve(options);

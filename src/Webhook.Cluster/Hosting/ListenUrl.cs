@@ -11,12 +11,22 @@ internal static class ListenUrl
     private const string Setting = "Webhook:Http:Url";
 
     /// <inheritdoc cref="ListenUrlReader" />
-    public static Uri? Read()
+    public static Uri? Read() => Read(ReadContainerArguments());
+
+    internal static Uri? Read(string[] container)
     {
+        // A relay's WEBHOOK_URL names the cluster, whose health says nothing about the relay.
+        if (container.Contains(RelayCommand.Name) && container.Contains("outbox"))
+        {
+            return CommandLine.Create(Node.Create).Parse(container).GetValue(RelayCommand.Listen) is { } relay
+                ? ToLocal(relay.AbsoluteUri)
+                : throw new InvalidSettingsException("This container's relay serves no health check. Start it with --listen.");
+        }
+
         try
         {
             // Reloading would take one of the host's few inotify instances.
-            string[] args = ["--hostBuilder:reloadConfigOnChange=false", .. ReadContainerArguments()];
+            string[] args = ["--hostBuilder:reloadConfigOnChange=false", .. CommandLine.StartsNode(container) ? container : []];
             var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
             using var configuration = WebApplication.CreateBuilder(host).Configuration;
             SettingsFiles.AddWorkingFolder(configuration);
@@ -45,12 +55,11 @@ internal static class ListenUrl
     {
         try
         {
-            string[] arguments =
+            return
             [
                 .. File.ReadAllText("/proc/1/cmdline").TrimEnd('\0').Split('\0')
                     .SkipWhile(word => !word.EndsWith("Webhook.Cluster.dll", StringComparison.Ordinal)).Skip(1),
             ];
-            return CommandLine.StartsNode(arguments) ? arguments : [];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

@@ -252,7 +252,7 @@ public static partial class Node
         LogLevel.Warning,
         "Dropped {Lines} log lines because the output was blocked or could not be written"
     )]
-    private static partial void LogDropped(ILogger log, long lines);
+    internal static partial void LogDropped(ILogger log, long lines);
 
     /// <summary>Implemented only in builds with <c>-p:PetabridgeCmd=true</c>; otherwise the compiler removes the call.</summary>
     static partial void AddPetabridgeCmd(AkkaConfigurationBuilder akka, int port);

@@ -1,0 +1,109 @@
+using System.CommandLine;
+using System.Data.Common;
+using System.Net.Sockets;
+using System.Text.Json.Nodes;
+using Webhook.Messages;
+using Webhook.Outbox;
+using Webhook.Persistence;
+
+namespace Webhook.Cli;
+
+/// <summary><c>outbox list | relay | resend | erase</c>.</summary>
+internal static class OutboxCommands
+{
+    public static Command Create(RelayRunner? runRelay)
+    {
+        var list = new Command("list", "List each outbox's checkpoint, and whether it has resent what the database lost");
+        list.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync("/v1/outboxes"), ConsoleOutput.OutboxList));
+        return new Command("outbox", "Run and manage the senders' outboxes")
+        {
+            ApiConnection.Output, list, RelayCommand.Create(runRelay), CreateResend(), CreateErase(),
+        };
+    }
+
+    /// <summary>Runs a command, and returns its exit code.</summary>
+    public static async Task<int> ReportErrorsAsync(Func<Task> run)
+    {
+        string error;
+        try
+        {
+            await run();
+            return 0;
+        }
+        catch (Exception e) when (e is DbException or SocketException or IOException or TimeoutException)
+        {
+            var hint = DatabaseFault.IsSchemaError(e)
+                ? "Check that this is your service's database, and that its outbox has run with a keep period."
+                : "Check the database, and run the command again.";
+            error = $"Cannot use the outbox: {e.Message.Split('\n')[0].TrimEnd('.', '\r')}. {hint}";
+        }
+        catch (Exception e) when (e is InvalidSettingsException or ApiException or DeclinedException or ArgumentException
+            or InvalidOperationException or NotSupportedException)
+        {
+            error = e.Message.Split(" (Parameter '")[0];
+        }
+
+        Console.Error.WriteLine(TerminalText.Escape(error));
+        return 1;
+    }
+
+    private static Command CreateResend()
+    {
+        var since = TimeOption.Create("--since", "Resend events whose latest receipt was at or after this time");
+        since.Required = true;
+        var subscriptions = new Option<string[]>("--subscription")
+        {
+            Description = "Resend only this subscription's events, including those rejected as NoSubscription. Can be repeated",
+            HelpName = "id",
+        };
+        var resend = new Command("resend", "Queue kept events again in your service's database, after the cluster has lost them")
+        {
+            OutboxConnection.Option, since, subscriptions,
+        };
+        resend.SetAction(parsed => ReportErrorsAsync(() =>
+            ResendAsync(parsed, TimeOption.Parse(parsed.GetValue(since)!)!.Value, parsed.GetValue(subscriptions) ?? [])));
+        return resend;
+    }
+
+    private static async Task ResendAsync(ParseResult parsed, DateTimeOffset since, string[] subscriptions)
+    {
+        if (subscriptions.Select(Ids.CheckSubscriptionId).FirstOrDefault(error => error is not null) is { } invalid)
+        {
+            throw new InvalidSettingsException($"--subscription: {invalid}");
+        }
+
+        // Only a dispatcher purges, so the real keep period is not needed.
+        var table = new OutboxTable(OutboxConnection.From(parsed).Create, TimeSpan.MaxValue);
+        var outbox = new LessonOutbox([table], new StandardErrorLogger("Warning"));
+        if (!await table.Kept!.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, default))
+        {
+            Console.Error.WriteLine("Warning: No kept event is as old as --since. Events past the keep period cannot be resent.");
+        }
+
+        var count = await (subscriptions is [] ? outbox.ResendAsync(since) : outbox.ResendAsync(since, subscriptions));
+        Print(parsed, "Queued", count, "for resending. A running relay or service sends them.");
+    }
+
+    private static Command CreateErase()
+    {
+        var learner = new LearnerOptions();
+        var erase = new Command("erase", "Erase a learner's events in your service's database. Run 'learner erase' afterwards")
+        {
+            OutboxConnection.Option, Confirmation.Yes,
+        };
+        learner.AddTo(erase);
+        erase.SetAction(parsed => ReportErrorsAsync(async () =>
+        {
+            var outbox = new LessonOutbox(OutboxConnection.From(parsed).Create);
+            var (email, id) = learner.Read(parsed);
+            Confirmation.Ask(parsed, "This permanently deletes the learner's events from the outbox, including unsent events.");
+            Print(parsed, "Erased", await outbox.EraseLearnerAsync(email, id), "from the outbox.");
+        }));
+        return erase;
+    }
+
+    private static void Print(ParseResult parsed, string verb, int count, string rest) => Console.WriteLine(
+        ApiConnection.PrintsJson(parsed)
+            ? new JsonObject { [verb.ToLowerInvariant()] = count }.ToJsonString()
+            : $"{verb} {ConsoleOutput.Events(count, rest, rest)}");
+}

@@ -5,7 +5,7 @@ import java.nio.file.*;
 
 class Send {
     static HttpResponse<String> send(String subscription, String eventId, String lesson) throws InterruptedException {
-        var url = System.getenv("WEBHOOK_URL") + "/v1/subscriptions/" + subscription + "/events";
+        var url = System.getenv("WEBHOOK_URL").replaceAll("/+$", "") + "/v1/subscriptions/" + subscription + "/events";
         var request = HttpRequest.newBuilder(URI.create(url)).POST(HttpRequest.BodyPublishers.ofString(lesson))
             .headers("Content-Type", "application/json", "Idempotency-Key", eventId, "Authorization", "Bearer " + System.getenv("WEBHOOK_KEY"))
             .timeout(java.time.Duration.ofSeconds(30)).build();
@@ -13,7 +13,11 @@ class Send {
             try {
                 var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
                 var retryAfter = response.headers().firstValueAsLong("Retry-After");
-                if (response.statusCode() < 500 && response.statusCode() != 408 && retryAfter.isEmpty()) return response;
+                var status = response.statusCode();
+                if (status == 202 || (status == 404 && response.body().contains(":subscription-not-found"))) return response;
+                if (status < 500 && status != 408 && retryAfter.isEmpty()) {
+                    throw new IllegalStateException("Not sent, so keep the event: " + status + " " + response.body());
+                }
                 wait = retryAfter.orElse(1);
             } catch (IOException noResponse) {
                 wait = 1;

@@ -1,7 +1,7 @@
 <?php
 function send(string $subscription, string $eventId, string $lesson): array
 {
-    $url = getenv('WEBHOOK_URL') . "/v1/subscriptions/$subscription/events";
+    $url = rtrim(getenv('WEBHOOK_URL'), '/') . "/v1/subscriptions/$subscription/events";
     $headers = ['Content-Type: application/json', "Idempotency-Key: $eventId", 'Authorization: Bearer ' . getenv('WEBHOOK_KEY')];
     $request = ['method' => 'POST', 'header' => $headers, 'content' => $lesson, 'timeout' => 30, 'ignore_errors' => true];
     while (true) {
@@ -10,7 +10,11 @@ function send(string $subscription, string $eventId, string $lesson): array
         $status = (int) substr($responseHeaders, 9, 3);
         $hasRetryAfter = preg_match('/^Retry-After: (\d+)/im', $responseHeaders, $retryAfter);
         if ($status > 0 && $status < 500 && $status !== 408 && !$hasRetryAfter) {
-            return [$status, stream_get_contents($response)];
+            $body = stream_get_contents($response);
+            if ($status === 202 || ($status === 404 && str_contains($body, ':subscription-not-found'))) {
+                return [$status, $body];
+            }
+            throw new RuntimeException("Not sent, so keep the event: $status $body");
         }
         sleep($hasRetryAfter ? (int) $retryAfter[1] : 1);
     }

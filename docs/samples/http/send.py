@@ -3,19 +3,20 @@ from urllib import error, request
 
 
 def send(subscription, event_id, lesson):
-    url = f"{os.environ['WEBHOOK_URL']}/v1/subscriptions/{subscription}/events"
+    url = f"{os.environ['WEBHOOK_URL'].rstrip('/')}/v1/subscriptions/{subscription}/events"
     headers = {"Content-Type": "application/json", "Idempotency-Key": event_id, "Authorization": f"Bearer {os.environ['WEBHOOK_KEY']}"}
     while True:
-        retry_after = None
         try:
             with request.urlopen(request.Request(url, lesson, headers), timeout=30) as response:
-                return response.status, response.read()
+                status, body, retry_after = response.status, response.read(), None
         except error.HTTPError as response:
-            retry_after = response.headers["Retry-After"]
-            if response.code < 500 and response.code != 408 and not retry_after:
-                return response.code, response.read()
+            status, body, retry_after = response.code, response.read(), response.headers["Retry-After"]
         except OSError:
-            pass  # No response: retry.
+            status, body, retry_after = None, None, None  # No response: retry.
+        if status == 202 or (status == 404 and b":subscription-not-found" in body):
+            return status, body
+        if status and status < 500 and status != 408 and not retry_after:
+            raise RuntimeError(f"Not sent, so keep the event: {status} {body}")
         time.sleep(int(retry_after or 1))
 
 

@@ -1,4 +1,5 @@
 -- Erases a learner's unsent, rejected and kept events. Enter the bare email address, the id, or both.
+-- Finds only rows that AddAsync wrote. If other programs insert rows, use "webhook outbox erase" instead.
 -- Prefer the id: an address matches only with the service's spelling of apostrophes and accents.
 -- Each payload is cut off after the learner's fields, because a very large one is stored truncated.
 -- Write any backslash in them twice. The statements can wait for open transactions that have added events.

@@ -26,11 +26,16 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         Assert.Equal(Enumerable.Repeat("attempt-4711", 3), node.Keys);
         await endpoint.CountAsync(1);
 
-        Assert.StartsWith("404 ", await RunAsync(language, "nobody", node.Url), StringComparison.Ordinal);
+        Assert.StartsWith("404 ", await RunAsync(language, "nobody", $"{node.Url}/"), StringComparison.Ordinal);
         Assert.Equal(4, node.Keys.Count);
+
+        foreach (var wrong in (string[])[$"{shared.Node.Http.BaseAddress}v1", $"{node.Url}/status/401", $"{node.Url}/status/403"])
+        {
+            Assert.Contains("keep the event: 40", await RunAsync(language, subscription, wrong, false), StringComparison.Ordinal);
+        }
     }
 
-    private static async Task<string> RunAsync(string language, string subscription, string url)
+    private static async Task<string> RunAsync(string language, string subscription, string url, bool succeeds = true)
     {
         var page = Repository.Read("docs", "sending-over-http.md");
         var sample = Sample().Matches(page).Single(match => match.Groups["language"].Value == language);
@@ -39,8 +44,8 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         File.Copy(Repository.PathOf("docs", "lesson.json"), Path.Combine(folder.Path, "lesson.json"));
         var command = sample.Groups["command"].Value.Split(' ');
         var (code, output, error) = await CommandRunner.RunProgramAsync(command[0], folder.Path, "", command[1..], ("WEBHOOK_URL", url), ("WEBHOOK_KEY", "any"));
-        Assert.True(code == 0, output + error);
-        return output;
+        Assert.True((code == 0) == succeeds, output + error);
+        return output + error;
     }
 
     [GeneratedRegex(@"^\| (?<language>\S+) \| \[`(?<file>.+?)`\]\((?<path>.+?)\) \| `(?<command>.+?)` \|$", RegexOptions.Multiline)]
@@ -76,6 +81,11 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
 
         public string Url => Address;
 
-        public static Task<FlakyNode> StartAsync(ApiNode node) => StartAsync(new FlakyNode(node));
+        public static Task<FlakyNode> StartAsync(ApiNode node)
+        {
+            var flaky = new FlakyNode(node);
+            flaky.Routes.MapPost("/status/{status}/{**rest}", (int status) => Results.StatusCode(status));
+            return StartAsync(flaky);
+        }
     }
 }

@@ -1,0 +1,138 @@
+using System.Data.Common;
+using System.Text.Json.Nodes;
+using Webhook.Cli;
+using Webhook.Harness.Nodes;
+using Webhook.Tests.Outbox;
+
+namespace Webhook.Tests.Documentation;
+
+/// <summary>Follows the relay's guide from an empty database. Each program commits one attempt, and rolls back another.</summary>
+public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNode>
+{
+    private const string Name = "Zoë \"Z\" O'Neil \\ \\\\ \\u0041 <&> %s ? 😀";
+
+    private const string Ruby = """
+        require "active_record"
+        require "active_support/json"
+        require "./attempt"
+        ActiveRecord::Base.establish_connection(ENV["URL"].sub("sqlite:", "sqlite3:"))
+        attempt = { customer: ENV["CUSTOMER"], learner_id: 7, learner_name: ENV["NAME"], lesson_id: 1, lesson_title: "T" }
+        # Reads the schema first: before Rails 8, a SQLite transaction that starts by reading does not wait for locks.
+        [Attempt, OutboxEvent].each(&:new)
+        Attempt.transaction { Attempt.create!(id: 11, completed_at: Time.now, **attempt); raise ActiveRecord::Rollback }
+        Attempt.create!(id: 1, completed_at: Time.now, **attempt)
+        """;
+
+    private const string Python = """
+        import django, os
+        from urllib.parse import urlparse
+        from django.conf import settings
+        from django.db import models, transaction
+        from django.utils import timezone
+        url = urlparse(os.environ["URL"])
+        engine = {"postgres": "postgresql", "mysql2": "mysql", "sqlite": "sqlite3"}[url.scheme]
+        settings.configure(USE_TZ=True, DATABASES={"default": {
+            "ENGINE": f"django.db.backends.{engine}", "NAME": url.path[1:] if url.port else url.path, "HOST": url.hostname,
+            "PORT": url.port, "USER": url.username, "PASSWORD": url.password,
+            "OPTIONS": {"charset": "utf8mb4"} if engine == "mysql" else {}}})
+        django.setup()
+        from attempts import complete_lesson
+
+        class Attempt(models.Model):
+            customer = models.TextField(default=os.environ["CUSTOMER"])
+            learner_id, learner_name = models.IntegerField(default=7), models.TextField(default=os.environ["NAME"])
+            lesson_id, lesson_title = models.IntegerField(default=1), models.TextField(default="T")
+            completed_at = models.DateTimeField(default=timezone.now)
+            class Meta:
+                app_label, db_table = "lessons", "attempts"
+
+        with transaction.atomic():
+            complete_lesson(Attempt(id=12))
+            transaction.set_rollback(True)
+        complete_lesson(Attempt(id=2))
+        """;
+
+    private const string Php = """
+        require 'attempts.php';
+        $url = parse_url(getenv('URL'));
+        $driver = ['postgres' => 'pgsql', 'mysql2' => 'mysql'][$url['scheme']] ?? null;
+        $db = $driver === null ? new PDO(getenv('URL'))
+            : new PDO("$driver:host=$url[host];port=$url[port];dbname=" . substr($url['path'], 1), $url['user'], $url['pass']);
+        foreach ([13 => 'rollBack', 3 => 'commit'] as $id => $end) {
+            $db->beginTransaction();
+            $db->exec("INSERT INTO attempts (id) VALUES ($id)");
+            addLessonEvent($db, ['id' => $id, 'customer' => getenv('CUSTOMER'), 'learner_id' => 7,
+                'learner_name' => getenv('NAME'), 'lesson_id' => 1, 'lesson_title' => 'T', 'completed_at' => new DateTime()]);
+            $db->$end();
+        }
+        """;
+
+    private static readonly Page Guide = Manual.Pages.Single(page => page.Name == Path.Combine("docs", "sending-over-http.md"));
+
+    [Fact]
+    public void The_guide_shows_an_excerpt_of_the_sample() => Assert.Contains(
+        Guide.CodeIn("python").Single(), Repository.Read("docs", "samples", "relay", "attempts.py"), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("mysql2")]
+    [InlineData("sqlite")]
+    public async Task Each_sample_delivers_its_committed_lesson_with_the_name_intact(string scheme)
+    {
+        using var folder = new TempFolder();
+        var (url, customer) = (await NewDatabaseAsync(scheme, folder), $"relay-{scheme}");
+        var database = new ServiceDatabase(OutboxConnection.Parse(url).Create);
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await shared.Node.CreateAsync(customer, endpoint.Url);
+        using var relay = new RelayProcess(url, new NodeSetup { HttpPort = shared.Node.Http.BaseAddress!.Port }, listens: false);
+        await relay.UntilLoggedAsync("Relay is ready");
+
+        await database.ExecuteAsync(Guide.CodeIn("sql").Single().Replace("customer-1", customer, StringComparison.Ordinal));
+        await database.ExecuteAsync(
+            "CREATE TABLE attempts (id integer PRIMARY KEY, customer text, learner_id integer, learner_name text, lesson_id "
+                + $"integer, lesson_title text, completed_at timestamp) {(scheme == "mysql2" ? "CHARACTER SET utf8mb4" : "")}");
+        await RunAsync("ruby", "-e", Ruby);
+        // Only Debian's own Python sees Debian's Django.
+        await RunAsync("/usr/bin/python3", "-Bc", Python);
+        await RunAsync("php", "-r", Php);
+
+        await endpoint.CountAsync(4);
+        Assert.Equal(["first-event", "attempt-1", "attempt-2", "attempt-3"], endpoint.All.Select(post => post.WebhookId));
+        Assert.All(endpoint.All.Skip(1), post => Assert.Equal(Name, (string?)JsonNode.Parse(post.Body)!["user"]!["name"]));
+        await database.UntilHandedOverAsync();
+        Assert.Equal(0, await relay.StopAsync());
+        var erased = await CommandRunner.RunAsync("outbox", "erase", "7", "--yes", "--database", url);
+        Assert.StartsWith("Erased 3 ", erased.Output, StringComparison.Ordinal);
+        var resent = await CommandRunner.RunAsync("outbox", "resend", "--since", "2h", "--database", url);
+        Assert.StartsWith("Queued 1 ", resent.Output, StringComparison.Ordinal);
+
+        async Task RunAsync(string program, params string[] arguments)
+        {
+            var options = (program, scheme) switch
+            {
+                ("ruby", "sqlite") => "?timeout=5000",
+                ("ruby", "mysql2") => "?encoding=utf8mb4",
+                _ => "",
+            };
+            var (code, output, error) = await CommandRunner.RunProgramAsync(
+                program, Repository.PathOf("docs", "samples", "relay"), "", arguments,
+                ("URL", url + options), ("CUSTOMER", customer), ("NAME", Name), ("LC_ALL", "C.UTF-8"));
+            Assert.True(code == 0, output + error);
+        }
+    }
+
+    private static async Task<string> NewDatabaseAsync(string scheme, TempFolder folder)
+    {
+        if (scheme == "sqlite")
+        {
+            await File.WriteAllBytesAsync(folder.File, []);
+            return $"sqlite:{folder.File}";
+        }
+
+        var empty = await (scheme == "mysql2" ? new SharedMariaDb().NewDatabaseAsync() : new SharedPostgres().NewDatabaseAsync());
+        var settings = new DbConnectionStringBuilder { ConnectionString = empty.ConnectionString };
+        return $"{scheme}://{Get("Username")}{Get("User ID")}:{Get("Password")}@127.0.0.1:{Get("Port")}/{Get("Database")}";
+
+        object? Get(string keyword) => settings.TryGetValue(keyword, out var value) ? value : null;
+    }
+}

@@ -1,0 +1,98 @@
+using MySqlConnector;
+using Npgsql;
+using Webhook.Cli;
+
+namespace Webhook.Tests.Cli;
+
+public sealed class DatabaseUrlTests
+{
+    [Theory]
+    [InlineData("postgres://a%40b:p+%C3%A4@db_1:6432/my%20db", "Username=a@b;Password=p+ä;Host=db_1;Port=6432;Database=my db")]
+    [InlineData(" PostgreSQL+psycopg://[::1]/d?pool=5&connect_timeout=3\n", "Host=::1;Database=d;Timeout=3")]
+    [InlineData("postgresql:///d?host=/run/postgresql&user=u", "Host=/run/postgresql;Database=d;Username=u")]
+    [InlineData("postgres://h/d?channel_binding=require&schema=s", "Host=h;Database=d;Channel Binding=Require;Search Path=s")]
+    [InlineData("postgres://h/d?sslcert=c&sslkey=k", "Host=h;Database=d;SSL Certificate=c;SSL Key=k")]
+    public void PostgreSQL_URL_means_what_its_connection_string_means(string url, string expected) =>
+        Assert.Equal(Pairs($"{new NpgsqlConnectionStringBuilder(expected)}"), Pairs($"{PostgreSql(url)}"));
+
+    [Theory]
+    [InlineData("mysql2://u:p@h:3307/d?encoding=utf8mb4&reconnect=true", "Server=h;Port=3307;Database=d;User ID=u;Password=p")]
+    [InlineData("mysql://localhost/d?socket=/run/my.sock", "Server=/run/my.sock;Database=d;Protocol=Unix")]
+    [InlineData("mysql://h/d?ssl-cert=c&ssl-key=k&connect_timeout=3", "Server=h;Database=d;SslCert=c;SslKey=k;Connect Timeout=3")]
+    public void MySQL_URL_means_what_its_connection_string_means(string url, string expected) =>
+        Assert.Equal(Pairs($"{new MySqlConnectionStringBuilder(expected)}"), Pairs($"{MySql(url)}"));
+
+    [Theory]
+    [InlineData("sqlite:db/a%2Db.db", "db/a-b.db")]
+    [InlineData("sqlite3:/srv/a.db?timeout=5000", "/srv/a.db")]
+    [InlineData("sqlite:///srv/a.db", "/srv/a.db")]
+    [InlineData("sqlite:////srv/a.db", "/srv/a.db")]
+    [InlineData("sqlite:///Webhook.Cli.dll", "Webhook.Cli.dll")]
+    public void SQLite_URL_names_its_file(string url, string path) => Assert.Equal($"Data Source={path}", Convert(url));
+
+    [Theory]
+    [InlineData("sslmode=disable", SslMode.Disable, MySqlSslMode.Disabled)]
+    [InlineData("sslmode=prefer", SslMode.Prefer, MySqlSslMode.Preferred)]
+    [InlineData("sslmode=require", SslMode.Require, MySqlSslMode.Required)]
+    [InlineData("ssl-mode=REQUIRED", SslMode.Require, MySqlSslMode.Required)]
+    [InlineData("sslmode=verify-ca", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
+    [InlineData("sslmode=require&sslrootcert=ca.pem", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
+    [InlineData("sslca=ca.pem", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
+    [InlineData("ssl_mode=verify_identity&ssl-ca=ca.pem", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("sslrootcert=system", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("ssl=true", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    public void TLS_is_never_weaker_than_the_URL_asks(string query, SslMode postgreSql, MySqlSslMode mySql) =>
+        Assert.Equal((postgreSql, mySql), (PostgreSql($"postgres://h/d?{query}").SslMode, MySql($"mysql://h/d?{query}").SslMode));
+
+    [Fact]
+    public void PGSSLMODE_applies_to_a_URL_without_a_mode() => Assert.Contains(
+        "VerifyFull", DatabaseUrl.Parse("postgres://h/d", name => name == "PGSSLMODE" ? "verify-full" : null)!.ConnectionString,
+        StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("postgres://u:hush@h/d?sslcrl=list.pem", "sslcrl")]
+    [InlineData("mysql://u:hush@h/d?sslcipher=x", "sslcipher")]
+    [InlineData("postgres://u:hush@h/d?sslmode=", "sslmode")]
+    [InlineData("postgres://u:hush@h/d?sslmode=verify-full&ssl=false", "conflicts")]
+    [InlineData("postgres://u:hush@h/d&sslmode=require", "malformed")]
+    [InlineData("postgres://h/d?password=a&hush=b", "Percent-encode")]
+    [InlineData("postgres://u:hush/d", "malformed")]
+    [InlineData("postgres://u:hush@h", "needs a host and a database")]
+    [InlineData("sqlserver://u:hush@h/d", "postgres://")]
+    [InlineData("Host=h;Port=hush", "invalid")]
+    [InlineData("Server=h;hush=1", "invalid")]
+    [InlineData("sqlite:", "missing")]
+    [InlineData("", "WEBHOOK_OUTBOX_DATABASE")]
+    public void An_error_names_the_problem_but_no_password(string text, string keyWord)
+    {
+        var error = Assert.Throws<InvalidSettingsException>(() => OutboxConnection.Parse(text)).Message;
+        Assert.Contains(keyWord, error, StringComparison.Ordinal);
+        Assert.DoesNotContain("hush", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_password_with_any_two_special_characters_is_read_exactly_or_rejected_without_being_quoted()
+    {
+        const string Special = "@:/?#&=;'\" \\[]+%";
+        foreach (var password in Special.SelectMany(first => Special.Select(second => $"12{first}hush{second}hush")))
+        {
+            Assert.Equal(password, MySql($"mysql://u:{Uri.EscapeDataString(password)}@h/d").Password);
+            try
+            {
+                Assert.Equal(password, PostgreSql($"postgres://u:{password}@h/d").Password);
+            }
+            catch (InvalidSettingsException e)
+            {
+                Assert.DoesNotContain("hush", e.Message, StringComparison.Ordinal);
+            }
+        }
+    }
+
+    private static string Convert(string url) => DatabaseUrl.Parse(url, _ => null)!.ConnectionString;
+
+    private static NpgsqlConnectionStringBuilder PostgreSql(string url) => new(Convert(url));
+
+    private static MySqlConnectionStringBuilder MySql(string url) => new(Convert(url));
+
+    private static string[] Pairs(string connectionString) => [.. connectionString.Split(';').Order(StringComparer.Ordinal)];
+}

@@ -1,0 +1,77 @@
+using Webhook.Cli;
+using Webhook.Cluster.Hosting;
+using Webhook.Outbox;
+
+namespace Webhook.Tests.Cli;
+
+public sealed class OutboxCommandTests : IDisposable
+{
+    private readonly TempFolder _folder = new();
+
+    public void Dispose() => _folder.Dispose();
+
+    [Theory]
+    [InlineData("relay", "--keep 2d")]
+    [InlineData("relay --keep 48", "unit")]
+    [InlineData("relay --keep 9999d", "3650")]
+    [InlineData("relay --keep 2d --listen 8090", "--listen")]
+    [InlineData("relay --keep 2d --listen http://relay:8090", "IP address")]
+    [InlineData("resend", "--since")]
+    [InlineData("resend --since 2h --subscription a,b", "--subscription")]
+    [InlineData("resend --since 2h", "unable to open")]
+    [InlineData("erase", "learner")]
+    [InlineData("erase --email 7", "email address")]
+    [InlineData("erase 7", "unable to open")]
+    public async Task A_mistake_is_explained_and_creates_no_database(string command, string keyWord)
+    {
+        var (code, _, error) = await RunAsync(command);
+        Assert.Equal(1, code);
+        Assert.Contains(keyWord, error, StringComparison.Ordinal);
+        Assert.False(File.Exists(_folder.File));
+    }
+
+    [Fact]
+    public async Task Resend_and_erase_change_only_the_named_events_and_purge_nothing()
+    {
+        await File.WriteAllBytesAsync(_folder.File, []);
+        var database = new OutboxDatabase(OutboxConnection.Parse($"sqlite:{_folder.File}").Create);
+        const string Rows = """
+            INSERT INTO lesson_outbox_kept VALUES
+              (1, 'a', 'ancient', '{}', NULL, 1, '2001-01-01 00:00:00'),
+              (2, 'a', 'accepted', '{"user": {"id": 7}}', NULL, 1, datetime('now')),
+              (3, 'newcomer', 'rejected', '{}', NULL, 0, datetime('now'))
+            """;
+        await database.WriteAsync(sql => sql.CreateTable + sql.CreateKeptTable + Rows, [], default);
+
+        var (_, output, warning) = await RunAsync("resend --since 2h");
+        Assert.StartsWith("Queued 1 event ", output, StringComparison.Ordinal);
+        Assert.Contains("newcomer (1)", warning, StringComparison.Ordinal);
+        Assert.Equal((0, "{\"queued\":1}\n", ""), await RunAsync("resend --since 2h --subscription newcomer --output json"));
+        Assert.Equal((0, "{\"erased\":1}\n", ""), await RunAsync("erase 7 --yes --output json"));
+
+        Assert.Equal([3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox", default));
+        Assert.Equal([1L, 3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox_kept ORDER BY id", default));
+        Assert.Contains("keep period", (await RunAsync("resend --since 2000-01-01")).Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_health_check_of_a_relays_container_asks_the_relay_and_never_the_cluster()
+    {
+        string[] relay = ["outbox", "relay", "--keep", "2d"];
+        Assert.Equal(new Uri("http://127.0.0.1:8090"), ListenUrl.Read([.. relay, "--listen=0.0.0.0:8090"]));
+        Assert.Throws<InvalidSettingsException>(() => ListenUrl.Read(relay));
+    }
+
+    [Theory]
+    [InlineData("samples/ops/webhook-relay.service", "Webhook.Cluster ")]
+    [InlineData("sending-over-http.md", "  webhook-actors ")]
+    public void The_deployment_examples_start_a_relay(string file, string program)
+    {
+        var parsed = CommandLine.Create(Node.Create).Parse(Repository.Read("docs", file).Split(program)[1].Split('\n')[0]);
+        Assert.Empty(parsed.Errors);
+        Assert.NotNull(parsed.GetValue(RelayCommand.Listen));
+    }
+
+    private Task<(int Code, string Output, string Error)> RunAsync(string command) =>
+        CommandRunner.RunAsync(["outbox", .. command.Split(' '), "--database", $"sqlite:{_folder.File}"]);
+}

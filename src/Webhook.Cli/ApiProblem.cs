@@ -6,7 +6,9 @@ namespace Webhook.Cli;
 /// <param name="Kind">The last part of the problem's type, such as <c>invalid</c>.</param>
 /// <param name="Field">The field that the problem concerns, if any.</param>
 /// <param name="Detail">The problem and how to fix it.</param>
-internal sealed record ApiProblem(string Kind, string? Field, string Detail)
+/// <param name="Code">Why the field is invalid, if the node has a code for that.</param>
+/// <param name="Header">The custom header that is invalid, if any.</param>
+internal sealed record ApiProblem(string Kind, string? Field, string Detail, string? Code = null, string? Header = null)
 {
     public const string Invalid = "invalid";
     public const string NoSuchRoute = "no-such-call";
@@ -26,7 +28,9 @@ internal sealed record ApiProblem(string Kind, string? Field, string Detail)
             ? type[TypePrefix.Length..]
             : "",
         GetString(response, "field"),
-        GetString(response, "detail") ?? response.GetRawText());
+        GetString(response, "detail") ?? response.GetRawText(),
+        GetString(response, "code"),
+        GetString(response, "header"));
 
     private static string? GetString(JsonElement response, string name) =>
         response.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() : null;

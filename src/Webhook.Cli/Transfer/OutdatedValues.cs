@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cli.Transfer;
 
@@ -22,7 +23,7 @@ internal static class OutdatedValues
         }
 
         var fields = row.Fields.DeepClone().AsObject();
-        var secret = field == "headers" ? $"headers.{problem.Detail.Split(':')[0]}" : field;
+        var secret = problem.Header is { } header ? $"headers.{header}" : field;
         if (ImportSecrets.From(fields).GetValueOrDefault(secret) is not null)
         {
             // The import then lists it like a secret that cannot be decrypted.
@@ -31,9 +32,7 @@ internal static class OutdatedValues
         }
 
         // An expression with a syntax error was never valid.
-        var hasSyntaxError = field is "filter" or "transformation"
-            && problem.Detail.StartsWith("Character ", StringComparison.Ordinal);
-        if (hasSyntaxError || !MayHaveBeenValid(fields, field))
+        if (problem.Code == CommandRejected.SyntaxError || !MayHaveBeenValid(fields, field))
         {
             return null;
         }

@@ -19,18 +19,15 @@ internal static class Problem
     /// </summary>
     public static IResult Create(
         int status, string? field, string? detail, string? type = null, TimeSpan? retryAfter = null,
-        RejectedEvent? rejection = null)
+        CommandRejected? cause = null)
     {
         retryAfter ??= status == StatusCodes.Status503ServiceUnavailable ? DefaultRetryAfter : null;
         var problem = new ProblemDetails { Status = status, Detail = detail, Type = type ?? ProblemType.For(status, field) };
-        if (field is not null)
+        (string Name, object? Value)[] members =
+            [("field", field), ("code", cause?.Code), ("header", cause?.Header), ("rejection", cause?.RejectedEvent)];
+        foreach (var (name, value) in members.Where(member => member.Value is not null))
         {
-            problem.Extensions["field"] = field;
-        }
-
-        if (rejection is not null)
-        {
-            problem.Extensions["rejection"] = rejection;
+            problem.Extensions[name] = value;
         }
 
         return retryAfter is { } wait ? new RetryableResult(Results.Problem(problem), status, wait) : Results.Problem(problem);
@@ -50,7 +47,7 @@ internal static class Problem
         OperatorHint.AddTo(rejected.Detail, rejected.ErrorKind),
         rejected.Reason == CommandError.RateLimited ? ProblemType.TooManyCalls : null,
         rejected.RetryAfter,
-        rejected.RejectedEvent);
+        rejected);
 
     /// <summary>The 415 response for a content type other than JSON.</summary>
     public static IResult NotJson =>

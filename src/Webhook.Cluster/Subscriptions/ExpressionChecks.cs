@@ -33,11 +33,14 @@ internal static class ExpressionChecks
         }
 
         var advice = ExpressionAdvice.For(expression, isFilter: true);
-        var detail = failed.Position is { } position
-            ? $"Character {position}: {error} {advice}"
-            : $"The filter fails on the sample event. {error} {advice ?? ConditionAdvice}";
-        return new CommandRejected(CommandError.Invalid, "filter", detail.TrimEnd());
+        return failed.Position is { } position
+            ? SyntaxError("filter", position, $"{error} {advice}".TrimEnd())
+            : new CommandRejected(
+                CommandError.Invalid, "filter", $"The filter fails on the sample event. {error} {advice ?? ConditionAdvice}");
     }
+
+    private static CommandRejected SyntaxError(string field, int position, string error) =>
+        new(CommandError.Invalid, field, $"Character {position}: {error}") { Code = CommandRejected.SyntaxError };
 
     private static string? GetFilterWarning(string? expression)
     {
@@ -115,12 +118,13 @@ internal static class ExpressionChecks
             return null;
         }
 
-        return TransformationPreview.Apply("", expression, SampleLesson.Payload, eventId: null) is { Error: { } error } failed
-            ? new CommandRejected(
-                CommandError.Invalid, "transformation",
-                failed.Position is { } position
-                    ? $"Character {position}: {error}"
-                    : $"The transformation fails on the sample event. {error}")
-            : null;
+        if (TransformationPreview.Apply("", expression, SampleLesson.Payload, eventId: null) is not { Error: { } error } failed)
+        {
+            return null;
+        }
+
+        return failed.Position is { } position
+            ? SyntaxError("transformation", position, error)
+            : new(CommandError.Invalid, "transformation", $"The transformation fails on the sample event. {error}");
     }
 }

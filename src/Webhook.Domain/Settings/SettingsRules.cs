@@ -216,12 +216,14 @@ public static partial class SettingsRules
         {
             if (CheckHeaderName(name) is { } problem)
             {
-                return Invalid("headers", problem);
+                // A malformed name may contain the value.
+                var isName = name.Length <= MaxHeaderNameLength && !name.AsSpan().ContainsAnyExcept(HeaderNameCharacters);
+                return Invalid("headers", problem) with { Header = isName ? name : null };
             }
 
             if (CheckValue("headers", $"{name}: ", Plaintext(value)) is { } error)
             {
-                return error;
+                return error with { Header = name };
             }
         }
 

@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Api.Description;
 /// <summary>The OpenAPI schema of problem details.</summary>
 internal static class ProblemSchema
 {
-    /// <summary>Adds the <c>field</c> member and lists the possible values of <c>type</c>.</summary>
+    /// <summary>Adds the extension members and lists the possible values of <c>type</c>.</summary>
     public static Task DescribeAsync(OpenApiSchema schema, OpenApiSchemaTransformerContext context)
     {
         if (context.JsonTypeInfo.Type == typeof(ProblemDetails))
@@ -22,11 +22,12 @@ internal static class ProblemSchema
                     "Identifies the kind of error. More types may be added.\n\n"
                         + string.Join('\n', ProblemType.Descriptions.Select(t => $"- `{t.Key}`: {t.Value}")),
             };
-            schema.Properties["field"] = new OpenApiSchema
-            {
-                Type = JsonSchemaType.String,
-                Description = "The invalid field, parameter or header. Omitted if the error is not about a specific field.",
-            };
+            Add("field", "The invalid field, parameter or header. Omitted if the error is not about a specific field.");
+            Add("code", "`syntax-error` if a filter or transformation cannot be parsed. More codes may be added.");
+            Add("header", "The name of the custom header that is invalid, if the field is `headers`.");
+
+            void Add(string name, string description) =>
+                schema.Properties[name] = new OpenApiSchema { Type = JsonSchemaType.String, Description = description };
         }
 
         return Task.CompletedTask;

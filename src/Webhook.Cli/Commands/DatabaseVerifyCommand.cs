@@ -29,7 +29,10 @@ internal static class DatabaseVerifyCommand
     }
 
     /// <summary>Verifies every subscription, prints the report, and returns whether the database is sound.</summary>
-    public static async Task<bool> ReportAsync(IDatabaseVerifier verifier, DatabaseReport shared, CancellationToken cancellation)
+    /// <remarks><paramref name="review"/> may change each subscription's findings before they are printed and counted.</remarks>
+    public static async Task<bool> ReportAsync(
+        IDatabaseVerifier verifier, DatabaseReport shared, CancellationToken cancellation,
+        Action<SubscriptionReport>? review = null)
     {
         if (shared.MissingKeys.Count > 0)
         {
@@ -42,8 +45,8 @@ internal static class DatabaseVerifyCommand
         PrintEach("Damaged: sharding", shared.ShardingDamage);
         PrintEach("Warning", shared.Warnings);
         var totals = Console.IsOutputRedirected
-            ? await VerifyAsync(verifier, static _ => { }, Console.WriteLine, cancellation)
-            : await VerifyWithProgressAsync(verifier, cancellation);
+            ? await VerifyAsync(verifier, review, static _ => { }, Console.WriteLine, cancellation)
+            : await VerifyWithProgressAsync(verifier, review, cancellation);
         Print(totals with { Warnings = totals.Warnings + shared.Warnings.Count }, shared);
         return totals.Damaged == 0 && shared.ShardingDamage.Count == 0;
     }
@@ -76,14 +79,15 @@ internal static class DatabaseVerifyCommand
         }
     }
 
-    private static Task<Totals> VerifyWithProgressAsync(IDatabaseVerifier verifier, CancellationToken cancellation) =>
+    private static Task<Totals> VerifyWithProgressAsync(
+        IDatabaseVerifier verifier, Action<SubscriptionReport>? review, CancellationToken cancellation) =>
         AnsiConsole.Progress().AutoClear(true)
             .Columns(new ProgressBarColumn { Width = 25 }, new PercentageColumn(), new TaskDescriptionColumn())
             .StartAsync(context =>
             {
                 var bar = context.AddTask("Connecting");
                 var shown = default(VerificationProgress);
-                return VerifyAsync(verifier, Show, line => AnsiConsole.WriteLine(line), cancellation);
+                return VerifyAsync(verifier, review, Show, line => AnsiConsole.WriteLine(line), cancellation);
 
                 void Show(VerificationProgress progress)
                 {
@@ -99,11 +103,13 @@ internal static class DatabaseVerifyCommand
 
     /// <summary>Prints findings as they appear, so that memory does not grow with their number.</summary>
     private static async Task<Totals> VerifyAsync(
-        IDatabaseVerifier verifier, Action<VerificationProgress> onProgress, Action<string> print, CancellationToken cancellation)
+        IDatabaseVerifier verifier, Action<SubscriptionReport>? review, Action<VerificationProgress> onProgress,
+        Action<string> print, CancellationToken cancellation)
     {
         var totals = new Totals();
         await foreach (var report in verifier.VerifyAsync(onProgress, cancellation))
         {
+            review?.Invoke(report);
             report.Damage.ForEach(text => print(TerminalText.Escape($"Damaged: {report.Id}: {text}")));
             report.Warnings.ForEach(text => print(TerminalText.Escape($"Warning: {report.Id}: {text}")));
             totals = new Totals(

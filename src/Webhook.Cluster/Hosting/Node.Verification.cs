@@ -1,4 +1,5 @@
 using Webhook.Cli;
+using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Verification;
@@ -14,7 +15,12 @@ public static partial class Node
     /// create the SQLite file and the key folder.
     /// </summary>
     /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
-    internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, adjust: null);
+    internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, static options =>
+    {
+        // A verification joins no cluster, so it needs no address.
+        options.Remoting = new RemotingOptions();
+        options.Cluster = new ClusterOptions();
+    });
 
     /// <inheritdoc cref="CreateVerifier(string[])"/>
     internal static IDatabaseVerifier CreateVerifier(string[] args, Action<WebhookOptions>? adjust)

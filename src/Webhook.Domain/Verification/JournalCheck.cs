@@ -62,6 +62,11 @@ internal sealed class JournalCheck(SubscriptionReport report, SubscriptionState 
             _ledger.BeginGeneration();
         }
 
+        if (record is SubscriptionCreated or SubscriptionRecreated or SettingsChanged or SubscriptionCancelled)
+        {
+            report.ChangedAt = record.At;
+        }
+
         // Deleting a discarded payload can delete the whole record.
         if (record is EventDropped or SubscriptionCreated || (record is EventsErased erased && erased.GetKeys().Count > 0))
         {

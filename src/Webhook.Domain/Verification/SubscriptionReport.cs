@@ -7,6 +7,12 @@ public sealed record SubscriptionReport(string Id)
     /// <summary>What is wrong; empty if the subscription is sound.</summary>
     public List<string> Damage { get; } = [];
 
+    /// <summary>The part of <see cref="Damage"/> that is repaired by setting secrets again.</summary>
+    public HashSet<string> SecretDamage { get; } = [];
+
+    /// <summary>The time of the latest creation, cancellation or change of settings whose record is still stored.</summary>
+    public DateTimeOffset? ChangedAt { get; set; }
+
     /// <summary>Findings that have a known cause and do not affect recovery, such as the gaps that a failover leaves.</summary>
     public List<string> Warnings { get; } = [];
 

@@ -162,24 +162,29 @@ internal sealed class DatabaseVerifier(
         CancellationToken cancellation)
     {
         var secrets = new List<Secret>();
-        // An expired signing secret is never used again, and rotating is how a customer replaces a lost one.
+        // An expired signing secret is never used again.
         var current = settings.OverlapAt(clock.GetUtcNow()) is null ? settings with { PreviousSecret = null } : settings;
         _ = current.SelectSecrets(secret =>
         {
             secrets.Add(secret);
             return secret;
         });
-        var problems = new List<string>();
+        var warnings = new HashSet<string>();
         foreach (var secret in secrets)
         {
-            if (await keys.CheckAsync(secret, cancellation) is { } problem)
+            if (await keys.CheckAsync(secret, cancellation) is not { } problem)
             {
-                problems.Add($"A secret cannot be decrypted: {problem}.");
+                report.Secrets++;
+                continue;
             }
+
+            // Deliveries skip an unreadable previous secret, and creating a cancelled subscription again replaces its settings.
+            var isPrevious = ReferenceEquals(secret, current.PreviousSecret);
+            var name = isPrevious ? "The previous signing secret" : "A secret";
+            (isPrevious || isCancelled ? warnings : report.SecretDamage).Add($"{name} cannot be decrypted: {problem}.");
         }
 
-        report.Secrets = secrets.Count - problems.Count;
-        // Creating a cancelled subscription again replaces its settings.
-        (isCancelled ? report.Warnings : report.Damage).AddRange(problems.Distinct(StringComparer.Ordinal));
+        report.Warnings.AddRange(warnings);
+        report.Damage.AddRange(report.SecretDamage);
     }
 }

@@ -1,3 +1,4 @@
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 
 namespace Webhook.Cli.Recovery;
@@ -13,13 +14,17 @@ internal interface IRecoveryNode : IAsyncDisposable
     /// <summary>Returns the node's URL once it is ready. From then on, it keeps other nodes out.</summary>
     /// <exception cref="RecoveryException">Another node is running, or this node cannot start.</exception>
     Task<Uri> StartAsync();
+
+    /// <inheritdoc cref="SecretReader"/>
+    Secret? ReadSecret(string id, string field, string encrypted);
 }
 
 /// <summary>Creates the node without starting it, and without touching the database.</summary>
 /// <param name="settings">Settings in command-line form.</param>
-/// <param name="key">The node's only API key; null to need none.</param>
+/// <param name="key">The API key of the recovery's own requests.</param>
+/// <param name="isOpen">Whether the node also serves requests without a key.</param>
 /// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
-internal delegate IRecoveryNode RecoveryNodeFactory(string[] settings, string? key);
+internal delegate IRecoveryNode RecoveryNodeFactory(string[] settings, string key, bool isOpen);
 
 /// <summary>A recovery cannot continue. The message says why, and what to do.</summary>
 internal sealed class RecoveryException(string message) : Exception(message);

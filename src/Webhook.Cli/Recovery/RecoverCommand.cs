@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Webhook.Cli.Transfer;
+using Webhook.Domain.Verification;
 
 namespace Webhook.Cli.Recovery;
 
@@ -27,12 +28,16 @@ internal static class RecoverCommand
         {
             Description = "Then serve the API and the dashboard on loopback, without API keys, until Ctrl+C",
         };
+        var lostKeys = new Option<bool>("--lost-keys")
+        {
+            Description = "Continue although secrets cannot be decrypted, and pause the subscriptions that need them",
+        };
         var command = new Command(
             Name,
             "After a restore, verify the database and repeat the changes since the backup. Takes a node's settings. Exit code: "
                 + "0 the nodes may start, 1 they must not")
         {
-            export, auditLog, learners, keepRunning,
+            export, auditLog, learners, keepRunning, lostKeys,
         };
         // Unmatched tokens are settings.
         command.TreatUnmatchedTokensAsErrors = false;
@@ -41,7 +46,8 @@ internal static class RecoverCommand
             try
             {
                 var input = RecoveryInput.Read(parsed.GetValue(export), parsed.GetValue(auditLog), parsed.GetValue(learners));
-                var report = await RunAsync(createNode!, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning));
+                var report = await RunAsync(
+                    createNode!, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning), parsed.GetValue(lostKeys));
                 Console.WriteLine();
                 Console.WriteLine(
                     report.HasOpenSteps
@@ -59,10 +65,10 @@ internal static class RecoverCommand
     }
 
     private static async Task<RecoveryReport> RunAsync(
-        RecoveryNodeFactory createNode, string[] settings, RecoveryInput input, bool keepsRunning)
+        RecoveryNodeFactory createNode, string[] settings, RecoveryInput input, bool keepsRunning, bool hasLostKeys)
     {
-        var key = keepsRunning ? null : RandomNumberGenerator.GetHexString(48);
-        await using var node = createNode(settings, key);
+        var key = RandomNumberGenerator.GetHexString(48);
+        await using var node = createNode(settings, key, isOpen: keepsRunning);
         Console.WriteLine(TerminalText.Escape($"Recovering {node.Verifier.Location}"));
         // A node would create whatever tables an interrupted restore left out, so they are checked first.
         var shared = await node.Verifier.VerifySharedDataAsync(CancellationToken.None);
@@ -100,10 +106,39 @@ internal static class RecoverCommand
 
         return report;
 
-        async Task<RecoveryReport> WorkAsync() =>
-            await Task.Run(() => DatabaseVerifyCommand.ReportAsync(node.Verifier, shared, CancellationToken.None))
-                ? await new Recoverer(api, throttle, input).RunAsync()
-                : throw Damaged();
+        async Task<RecoveryReport> WorkAsync()
+        {
+            var changeTimes = await Task.Run(() => VerifyAsync(node.Verifier, shared, hasLostKeys));
+            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes).RunAsync();
+        }
+    }
+
+    /// <summary>Returns each subscription's <see cref="SubscriptionReport.ChangedAt"/>.</summary>
+    private static async Task<Dictionary<string, DateTimeOffset?>> VerifyAsync(
+        IDatabaseVerifier verifier, DatabaseReport shared, bool hasLostKeys)
+    {
+        var changeTimes = new Dictionary<string, DateTimeOffset?>();
+        var hasDamagedRecords = false;
+        if (await DatabaseVerifyCommand.ReportAsync(verifier, shared, CancellationToken.None, Review))
+        {
+            return changeTimes;
+        }
+
+        throw hasDamagedRecords ? Damaged() : new RecoveryException(
+            "Some secrets cannot be decrypted, so no changes were repeated. Configure the backup's certificate in "
+                + "Webhook:Secrets, and on SQLite restore its keys folder. If they are lost for good, add --lost-keys to "
+                + "continue with those subscriptions paused.");
+
+        void Review(SubscriptionReport report)
+        {
+            changeTimes[report.Id] = report.ChangedAt;
+            hasDamagedRecords |= report.Damage.Except(report.SecretDamage).Any();
+            if (hasLostKeys)
+            {
+                report.Damage.RemoveAll(report.SecretDamage.Contains);
+                report.Warnings.AddRange(report.SecretDamage);
+            }
+        }
     }
 
     private static RecoveryException Damaged() =>

@@ -1,113 +1,101 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 
 namespace Webhook.Cli.Recovery;
 
 /// <summary>Repeats the changes since a backup through a node's API. Every step is safe to repeat.</summary>
-internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, RecoveryInput input)
+internal sealed class Recoverer(
+    ApiConnection api, RequestThrottle throttle, RecoveryInput input, SecretReader readSecret,
+    Dictionary<string, DateTimeOffset?> changeTimes)
 {
     private const int MaxEventsPerRequest = 1_000;
 
     private readonly RecoveryReport _report = new(input);
-    private readonly Dictionary<string, PauseRules> _rules = [];
+    private readonly Dictionary<string, RestoreDecision> _decisions = [];
 
     /// <exception cref="ApiException">The export is invalid, or a request failed.</exception>
     /// <exception cref="RecoveryException">A step did not finish.</exception>
     public async Task<RecoveryReport> RunAsync()
     {
-        var lost = await FindLostChangesAsync();
-        if (lost.IsExportOlderThanBackup)
-        {
-            throw new RecoveryException("The export is older than the backup, and would undo changes. Omit --import.");
-        }
-
-        _report.Lost = lost;
+        var history = await ReadHistoryAsync();
+        _report.History = history;
         var restored = await ReadSubscriptionsAsync();
         var rows = (input.Export?.Rows ?? []).ToLookup(row => $"{row.Fields["id"]}");
-        foreach (var id in restored.Keys.Union(rows.Select(row => row.Key)).Union(lost.SubscriptionIds))
+        var changed = history.Lost.Select(change => change.Subscription).OfType<string>();
+        foreach (var id in restored.Keys.Union(rows.Select(row => row.Key)).Union(changed))
         {
-            Judge(id, restored.GetValueOrDefault(id), rows[id].FirstOrDefault(), lost);
+            var row = rows[id].FirstOrDefault()?.Fields;
+            _decisions[id] = new RestoreRules(id, restored.GetValueOrDefault(id), row, history, readSecret).Decide();
+            _report.AddReasons(id, _decisions[id].Reasons);
         }
 
+        _report.Outdated = [.. _decisions.Keys.Where(id => _decisions[id].IsRowOutdated)];
         // The events of a reactivated id are kept. It starts paused, so the operator decides what happens to them.
         var importer = new Importer(api, throttle, discard: false, Console.Error);
-        _report.Plans = input.Export is null ? [] : await importer.PlanAsync(input.Export);
+        _report.Plans = input.Export is null ? [] : await importer.PlanAsync(input.Export, id => _decisions[id].Row);
         foreach (var plan in _report.Plans)
         {
-            _report.AddReasons(plan.Id, _rules[plan.Id].FindReasons(plan));
+            _report.AddReasons(plan.Id, _decisions[plan.Id].FindReasons(plan));
         }
 
         // The import destroys the evidence for these two steps, so they come first in case this run is interrupted.
         await PauseAsync();
-        foreach (var id in restored.Keys.Where(id => _rules[id].FindNewOwner() is not null))
+        foreach (var id in restored.Keys.Where(id => _decisions[id].RevokesLinks))
         {
             await RevokeLinksAsync(id);
         }
 
         await importer.ApplyAsync(_report.Plans);
-        foreach (var change in lost.All.Where(change => change.Subscription is not null))
+        foreach (var learner in input.Learners ?? [])
+        {
+            await EraseAsync(learner);
+        }
+
+        foreach (var change in history.Lost.Where(change => change.Subscription is not null))
         {
             await RepeatAsync(change.Subscription!, change);
         }
 
-        foreach (var learner in input.Learners ?? [])
+        // The import may have replaced unreadable secrets.
+        var current = restored.Values.Any(s => s.UnreadableSecrets.Any()) ? await ReadSubscriptionsAsync() : [];
+        foreach (var subscription in current.Values.Where(s => s.UnreadableSecrets.Any()))
         {
-            await EraseAsync(learner);
+            _report.AddReasons(subscription.Id, [PauseReason.MissingSecrets(subscription.UnreadableSecrets)]);
         }
 
         await PauseAsync();
         return _report;
     }
 
-    private async Task<LostChanges> FindLostChangesAsync()
+    private async Task<ChangeHistory> ReadHistoryAsync()
     {
-        if (input.AuditLog is not { Count: > 0 } saved)
-        {
-            return new LostChanges([], [], input.Export);
-        }
-
-        var since = QueryString.Create("since", $"{saved.Min(change => change.At):O}");
-        var restored = AuditChange.FromPage(await AuditCommands.ReadAllAsync(api, throttle, since));
-        return new LostChanges(saved, restored, input.Export);
+        var now = DateTimeOffset.UtcNow;
+        var saved = input.AuditLog ?? [];
+        var oldest = saved.Select(change => change.At).Append(input.Export?.ExportedAt ?? now).Append(now).Min();
+        var start = $"{oldest - ChangeHistory.MaxRecoveryDuration:O}";
+        var recent = await AuditCommands.ReadAllAsync(api, throttle, QueryString.Create("since", start));
+        var older = await throttle.SendAsync(() => api.GetAsync($"/v1/audit{QueryString.Create("until", start)}&limit=1"));
+        return new ChangeHistory(saved, [.. AuditChange.FromPage(recent), .. AuditChange.FromPage(older)], input.Export, now);
     }
 
+    /// <summary>This export's audit entry also tells later runs when the recovery began.</summary>
     private async Task<Dictionary<string, RestoredSubscription>> ReadSubscriptionsAsync()
     {
-        var subscriptions = new List<RestoredSubscription>();
+        var rows = new List<JsonObject>();
         for (string? after = ""; after is not null;)
         {
-            var page = await throttle.SendAsync(() => api.GetAsync($"/v1/export{QueryString.Create("after", after)}"));
+            var page = await throttle.SendAsync(() => api.PostAsync($"/v1/export/secrets{QueryString.Create("after", after)}"));
             RequireAnswers(page, "read");
-            subscriptions.AddRange(page.GetProperty("subscriptions").Deserialize<RestoredSubscription[]>(ImportCommand.Json)!);
+            rows.AddRange(page.GetProperty("subscriptions").Deserialize<JsonObject[]>()!);
             after = page.GetProperty("next").GetString();
         }
 
-        return subscriptions.ToDictionary(subscription => subscription.Id);
-    }
-
-    /// <summary>Notes why the subscription must be paused, and changes its row so that the import agrees.</summary>
-    private void Judge(string id, RestoredSubscription? restored, ImportRow? row, LostChanges lost)
-    {
-        var rules = new PauseRules(id, restored, row?.Fields.DeepClone(), lost);
-        _rules[id] = rules;
-        var reasons = rules.FindReasons(hasExport: input.Export is not null);
-        _report.AddReasons(id, reasons);
-        if (row is null || reasons.Count == 0)
-        {
-            return;
-        }
-
-        if (restored is not null && rules.IsCancelledInExport && rules.FindNewOwner() is not null)
-        {
-            // With the later URL, a reactivation would deliver the former owner's events without asking.
-            row.Fields.Clear();
-            row.Fields["id"] = id;
-            row.Fields["cancelled"] = true;
-        }
-
-        row.Fields["paused"] = true;
+        return rows.Select(row => new RestoredSubscription(row, changeTimes.GetValueOrDefault($"{row["id"]}")))
+            .ToDictionary(subscription => subscription.Id);
     }
 
     private async Task RepeatAsync(string id, AuditChange change)
@@ -118,16 +106,22 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
             _report.Revocations++;
         }
 
-        // An erasure's entry never has ids. The list of learners stands in for them.
-        if (change.Discarded is null || (change.Change == AuditChange.EraseLearner && input.Learners is { Count: > 0 }))
+        if (change.Discarded is null)
         {
+            return;
+        }
+
+        // An erasure's entry never has ids. The list of learners stands in for them.
+        if (change.Change == AuditChange.EraseLearner && input.Learners is { Count: > 0 })
+        {
+            await CheckErasureAsync(id, change);
             return;
         }
 
         var (eventIds, isComplete) = DiscardedEvents.ParseIds(change.Discarded);
         if (!isComplete)
         {
-            _report.AddReasons(id, [$"The audit entry \"{change.Change}\" omits event ids, so discard those events again."]);
+            _report.AddReasons(id, [new($"The audit entry \"{change.Change}\" omits event ids, so discard those events again.")]);
         }
 
         foreach (var events in eventIds.Chunk(MaxEventsPerRequest))
@@ -149,8 +143,10 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
         }
     }
 
-    private async Task EraseAsync(LearnerKey learner)
+    private async Task EraseAsync(ListedLearner listed)
     {
+        var learner = listed.Key;
+        var before = _report.Erased;
         string? after = null;
         do
         {
@@ -160,6 +156,40 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
             after = page.GetProperty("next").GetString();
         }
         while (after is not null);
+
+        if (_report.Erased == before)
+        {
+            _report.UnmatchedLines.Add(listed.Line);
+        }
+    }
+
+    /// <summary>Finds the erasure's events that are still queued or parked, because the list lacks their learner.</summary>
+    private async Task CheckErasureAsync(string id, AuditChange erasure)
+    {
+        var erased = DiscardedEvents.ParseNumbers(erasure.Discarded!);
+        var held = await ListNumbersAsync(id, EventFilter.Undelivered).Concat(ListNumbersAsync(id, EventFilter.Parked))
+            .Where(number => erased.Exists(range => range.First <= number && number <= range.Last))
+            .Select(number => new DiscardedEvent(number, null)).ToListAsync();
+        if (held.Count > 0)
+        {
+            _report.AddReasons(id, [new("It still holds events that were erased.")]);
+            _report.NotErased.Add($"{id}: {DiscardedEvents.Describe(held)}, erased at {RecoveryReport.Format(erasure.At)}");
+        }
+    }
+
+    private async IAsyncEnumerable<long> ListNumbersAsync(string id, string state)
+    {
+        var path = $"{ApiPath.ForSubscription(id)}/events?state={state}&limit={MaxEventsPerRequest}";
+        var after = "";
+        while (after is not null && await TrySendAsync(() => api.GetAsync($"{path}&after={after}")) is { } page)
+        {
+            foreach (var held in page.GetProperty("events").EnumerateArray())
+            {
+                yield return held.TryGetProperty("number", out var number) ? number.GetInt64() : 0;
+            }
+
+            after = page.GetProperty("next") is { ValueKind: JsonValueKind.Number } next ? $"{next}" : null;
+        }
     }
 
     /// <summary>Pauses each subscription that has a reason, unless it is missing or cancelled.</summary>
@@ -173,7 +203,7 @@ internal sealed class Recoverer(ApiConnection api, RequestThrottle throttle, Rec
             {
                 _report.Paused.Add(id);
             }
-            else if (_rules[id].ShouldBeActive)
+            else if (_decisions[id].ShouldBeActive)
             {
                 _report.Missing.Add(id);
             }

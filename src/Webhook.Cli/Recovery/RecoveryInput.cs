@@ -1,15 +1,13 @@
 using System.Text.Json;
 using Webhook.Cli.Transfer;
-using Webhook.Domain;
 
 namespace Webhook.Cli.Recovery;
 
 /// <summary>The files that the operator saved before a restore. Each is null if it was not given.</summary>
 internal sealed record RecoveryInput(
-    ImportFile? Export, IReadOnlyList<AuditChange>? AuditLog, IReadOnlyList<LearnerKey>? Learners)
+    ImportFile? Export, IReadOnlyList<AuditChange>? AuditLog, IReadOnlyList<ListedLearner>? Learners)
 {
     private const string StandardInput = "-";
-    private const string IdPrefix = "id:";
     private const int MaxFileBytes = 256 * 1024 * 1024;
 
     /// <exception cref="RecoveryException">A file is missing or malformed.</exception>
@@ -23,7 +21,7 @@ internal sealed record RecoveryInput(
         return new RecoveryInput(
             export is null ? null : ImportFile.Parse(ReadBytes(export)),
             auditLog is null ? null : ParseAuditLog(ReadText(auditLog)),
-            learners is null ? null : ParseLearners(ReadText(learners)));
+            learners is null ? null : LearnerList.Parse(ReadText(learners)));
     }
 
     public static bool HasSecrets(ImportFile export) => export.Rows.Any(row => row.Fields[ImportSecrets.Field] is not null);
@@ -40,32 +38,6 @@ internal sealed record RecoveryInput(
                 "--audit: The file is incomplete, or is not the output of \"webhook audit list --all --output json\". If you "
                     + "have no such file, omit the option.");
         }
-    }
-
-    /// <summary>Reads one learner from each line, as <c>learner erase</c> reads its argument.</summary>
-    internal static List<LearnerKey> ParseLearners(string text) =>
-    [
-        .. text.ReplaceLineEndings("\n").Split('\n').Select(InvisibleCharacters.Trim).Index()
-            .Where(line => line.Item.Length > 0).Select(line => ParseLearner(line.Item, line.Index + 1)),
-    ];
-
-    private static LearnerKey ParseLearner(string text, int line)
-    {
-        if (text.StartsWith(IdPrefix, StringComparison.Ordinal) && text.Length > IdPrefix.Length)
-        {
-            return new LearnerKey(null, text[IdPrefix.Length..]);
-        }
-
-        if (!text.Contains('@'))
-        {
-            return new LearnerKey(null, text);
-        }
-
-        // A replacement character means that the file is not Unicode, so the address would match nothing.
-        return LearnerKey.FindAddresses(text) is [_] && !text.Contains('\ufffd')
-            ? new LearnerKey(text, null)
-            : throw new RecoveryException(
-                $"--erase, line {line}: Expected one email address, in UTF-8. Write {IdPrefix} before an id that contains an @.");
     }
 
     /// <summary>Honors a byte order mark, because Windows PowerShell redirects output as UTF-16.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Webhook.Cli.Transfer;
 using static Webhook.Cli.DatabaseVerifyCommand;
 
@@ -6,7 +7,10 @@ namespace Webhook.Cli.Recovery;
 /// <summary>What a recovery did, and what is left for the operator.</summary>
 internal sealed class RecoveryReport(RecoveryInput input)
 {
-    public LostChanges Lost { get; set; } = new([], [], null);
+    public ChangeHistory History { get; set; } = new([], [], null, default);
+
+    /// <summary>The subscriptions whose exported rows were skipped.</summary>
+    public IReadOnlyList<string> Outdated { get; set; } = [];
 
     public IReadOnlyList<ImportPlan> Plans { get; set; } = [];
 
@@ -16,8 +20,14 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
     public int Erased { get; set; }
 
+    /// <summary>The lines of the list of learners for which no event was erased.</summary>
+    public List<int> UnmatchedLines { get; } = [];
+
+    /// <summary>Describes the events that the audit log shows as erased, and that are still held.</summary>
+    public List<string> NotErased { get; } = [];
+
     /// <summary>Why subscriptions must be paused, by id.</summary>
-    public SortedDictionary<string, List<string>> Reasons { get; } = new(StringComparer.Ordinal);
+    public SortedDictionary<string, List<PauseReason>> Reasons { get; } = new(StringComparer.Ordinal);
 
     public List<string> Paused { get; } = [];
 
@@ -30,20 +40,22 @@ internal sealed class RecoveryReport(RecoveryInput input)
     public bool HasSucceeded => Plans.All(plan => plan.Error is null);
 
     /// <summary>Whether the operator has something to do before the nodes start.</summary>
-    public bool HasOpenSteps => Discarded.Count > 0 || Missing.Count > 0 || HasLearners || HasLostErasures || NewOwners.Any();
+    public bool HasOpenSteps => ListSteps().Any(step => step.Items.Any()) || HasLostErasures;
 
-    private IEnumerable<string> NewOwners =>
-        Paused.Where(id => Reasons[id].Exists(reason => reason.Contains(PauseRules.NewOwner, StringComparison.Ordinal)));
+    private string KnownUntil => History.KnownUntil is { } time ? Format(time) : "the backup";
 
     private bool HasLearners => input.Learners is { Count: > 0 };
 
-    private bool HasLostErasures => Lost.All.Any(change => change.Change == AuditChange.EraseLearner);
+    private bool HasLostErasures => History.Lost.Any(change => change.Change == AuditChange.EraseLearner);
 
-    public void AddReasons(string id, List<string> reasons)
+    public static string Format(DateTimeOffset time) =>
+        time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    public void AddReasons(string id, IEnumerable<PauseReason> reasons)
     {
-        if (reasons.Count > 0)
+        if (Reasons.GetValueOrDefault(id, []).Union(reasons).ToList() is { Count: > 0 } all)
         {
-            Reasons[id] = [.. Reasons.GetValueOrDefault(id, []).Union(reasons)];
+            Reasons[id] = all;
         }
     }
 
@@ -53,29 +65,59 @@ internal sealed class RecoveryReport(RecoveryInput input)
         Console.WriteLine(DescribeImport());
         Console.WriteLine(DescribeAuditLog());
         Console.WriteLine(DescribeErasures());
+        Console.WriteLine($"Changes after {KnownUntil} are unknown.");
+        PrintList("These subscriptions were not imported, because the database has newer settings:", Outdated);
         PrintList("Warnings:", Plans.Where(plan => plan.Warning is not null).Select(plan => $"{plan.Id}: {plan.Warning}"));
         PrintList(
             "These subscriptions were not fully imported:",
             Plans.Where(plan => plan.Error is not null).Select(plan => $"{plan.Id}: {plan.Error}"));
         PrintList(
             "These subscriptions are paused. Check each one, then run \"webhook subscription resume ID\":",
-            Paused.Select(id => $"{id}: {string.Join(' ', Reasons[id])}"));
+            Paused.Select(DescribeReasons));
+        foreach (var (action, items) in ListSteps())
+        {
+            PrintList($"Before you start the nodes, {action}:", items);
+        }
+
         PrintList(
-            "These subscriptions were created since the backup, and could not be imported. Create them with --keep-running, or "
-                + "their events will be rejected:",
-            Missing);
-        PrintList(
-            "Before you start the nodes, check who owns these ids. See \"If an id has a new owner\" in docs/recovery.md:",
-            NewOwners);
-        // Valid ids contain no quotes.
-        PrintList(
-            "Before you start the nodes, run this in each sender's database, or the senders will resend discarded events:",
-            Discarded.Select(events => $"DELETE FROM lesson_outbox_kept WHERE subscription_id = '{events.Subscription}' "
-                + $"AND event_id IN ('{string.Join("', '", events.EventIds)}');"));
-        PrintList(
-            "Before you start the nodes, erase the same learners in each sender's database, with one of these scripts:",
-            HasLearners ? ["docs/samples/outbox/erase-postgresql.sql, erase-mysql.sql or erase-sqlite.sql"] : []);
+            "After the start, if an outbox is incomplete or missing, resend from ten minutes before the backup:",
+            ["webhook outbox resend --database URL --since TIME"]);
     }
+
+    /// <summary>What the operator must do before the nodes start. A step without items does not apply.</summary>
+    private (string Action, IEnumerable<string> Items)[] ListSteps() =>
+    [
+        ("repeat any missing changes. See \"Repeat missing changes\" in docs/recovery.md", ListGaps()),
+        ("create these subscriptions with --keep-running, or their events will be rejected", Missing.Select(DescribeReasons)),
+        ("check who owns these ids. See \"If an id has a new owner\" in docs/recovery.md",
+            Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsOwner))),
+        ("check these subscriptions' filters with --keep-running, because a pause does not stop filtering",
+            Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsFilter))),
+        ("add the learners of these events to --erase, and run this command again", NotErased),
+        ("check these lines of --erase for typos. They matched nothing, which is normal if an earlier run erased the learner",
+            UnmatchedLines.Select(line => $"Line {line}")),
+        // Valid ids contain no quotes.
+        ("run this in each sender's database, or the senders will resend discarded events",
+            Discarded.Select(events => $"DELETE FROM lesson_outbox_kept WHERE subscription_id = '{events.Subscription}' "
+                + $"AND event_id IN ('{string.Join("', '", events.EventIds)}');")),
+        ("erase each listed learner in each sender's database, by email address or id",
+            HasLearners ? ["webhook outbox erase --database URL LEARNER"] : []),
+    ];
+
+    private IEnumerable<string> ListGaps()
+    {
+        if (!History.IsCurrent)
+        {
+            yield return $"Sign-ups, cancellations and changes of settings after {KnownUntil} may be missing.";
+        }
+
+        if (History is { HasExport: true, ExportedAt: null })
+        {
+            yield return "The export has no time, so it was imported as current. Changes after it are missing, or were undone.";
+        }
+    }
+
+    private string DescribeReasons(string id) => $"{id}: {string.Join(' ', Reasons[id].Select(reason => reason.Text))}";
 
     private string DescribeImport()
     {
@@ -89,9 +131,9 @@ internal sealed class RecoveryReport(RecoveryInput input)
         var created = done.Count(plan =>
             plan.Steps is [ImportStep.Create or ImportStep.Reactivate, ..] && !plan.Steps.Contains(ImportStep.Cancel));
         var hasSecrets = RecoveryInput.HasSecrets(input.Export);
-        return $"Imported {Count(done.Count, "subscription")}: {created} created, {cancelled} cancelled."
-            + (hasSecrets || Lost.IsComplete ? "" : " The export has no secrets, so enter any that changed since the backup.")
-            + (Lost.ExportedAt == DateTimeOffset.MaxValue ? " The export has no time, so it is assumed to be current." : "");
+        var source = History.ExportedAt is { } time ? $" as of {Format(time)}" : "";
+        return $"Imported {Count(done.Count, "subscription")}{source}: {created} created, {cancelled} cancelled."
+            + (hasSecrets || History.IsComplete ? "" : " The export has no secrets, so enter any that changed since the backup.");
     }
 
     private string DescribeAuditLog()
@@ -102,14 +144,15 @@ internal sealed class RecoveryReport(RecoveryInput input)
         }
 
         return $"Repeated {Count(Revocations, "link revocation")}, and discarded {Count(Dropped, "event")} again."
-            + (Lost.IsComplete ? "" : " The audit log does not reach back to the backup, so earlier ones may be missing.");
+            + (History.IsComplete ? "" : " The audit log does not reach back to the backup or ends early, so it may lack some.");
     }
 
     private string DescribeErasures()
     {
         if (input.Learners is { Count: > 0 } learners)
         {
-            return $"Erased {Count(learners.Count, "learner")}, with {Count(Erased, "event")} in this database.";
+            var found = learners.Count - UnmatchedLines.Count;
+            return $"Erased {found} of {Count(learners.Count, "learner")}, with {Count(Erased, "event")} in this database.";
         }
 
         if (HasLostErasures)
@@ -117,7 +160,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
             return "Not erased: the audit log shows erasures since the backup. Run this command again, with --erase.";
         }
 
-        return Lost.IsComplete
+        return History.IsComplete
             ? "The audit log shows no erasures since the backup."
             : "Not erased: without --erase, learners who were erased since the backup are back.";
     }

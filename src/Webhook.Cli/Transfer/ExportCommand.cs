@@ -44,11 +44,14 @@ internal static class ExportCommand
 
         // Write nothing before the last page, so that an interrupted export cannot pass for a complete one.
         var startedAt = DateTimeOffset.UtcNow;
+        DateTimeOffset? nodeTime = null;
         var subscriptions = new List<JsonElement>();
         var missing = new List<string>();
         for (string? after = ""; after is not null;)
         {
             var page = await throttle.SendAsync(() => ReadPageAsync(api, after, withSecrets));
+            var hasTime = page.TryGetProperty(ImportFile.TimeField, out var readAt);
+            nodeTime ??= hasTime && after.Length == 0 ? readAt.GetDateTimeOffset() : null;
             subscriptions.AddRange(page.GetProperty("subscriptions").EnumerateArray());
             missing.AddRange(page.GetProperty("unanswered").EnumerateArray().Select(id => $"{id}: No response."));
             after = page.GetProperty("next").GetString();
@@ -62,8 +65,9 @@ internal static class ExportCommand
                 // One subscription per line, so that errors name a line and people can remove one.
                 var lines = subscriptions.Select(subscription => $"\n{ToAscii(WithRemovals(subscription))}");
                 // A recovery needs the time. Other exports omit it, so that they can be compared.
-                var time = withSecrets ? $"\"{ImportFile.TimeField}\":\"{startedAt:O}\"," : "";
-                await output.WriteAsync($"{{{time}\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
+                var time = withSecrets ? $"\"{ImportFile.TimeField}\":\"{nodeTime ?? startedAt:O}\"," : "";
+                var clock = nodeTime is null ? "" : $"\"{ImportFile.NodeTimeField}\":true,";
+                await output.WriteAsync($"{{{time}{clock}\"subscriptions\":[{string.Join(',', lines)}\n]}}\n");
             }
             else
             {

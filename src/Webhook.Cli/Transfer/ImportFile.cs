@@ -18,11 +18,15 @@ internal sealed record ImportError(int Line, string Text);
 internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<ImportError> Errors)
 {
     public const string TimeField = "exported_at";
+    public const string NodeTimeField = "node_time";
 
     private const int WindowsCodePage = 1252;
 
-    /// <summary>When the export began, by the CLI's clock. Only an export with secrets has this, from 0.9.0 on.</summary>
+    /// <summary>When the export began. Only an export with secrets has this, from 0.9.0 on.</summary>
     public DateTimeOffset? ExportedAt { get; private init; }
+
+    /// <summary>Whether <see cref="ExportedAt"/> is from a node's clock, as from 0.10.0 on, instead of the CLI's.</summary>
+    public bool HasNodeTime { get; private init; }
 
     /// <summary>Whether the file is not Unicode, and its code page makes a difference to a value.</summary>
     public bool IsEncodingGuessed { get; private init; }
@@ -81,15 +85,17 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
         {
             var reader = new Utf8JsonReader(json, new JsonReaderOptions { AllowTrailingCommas = true });
             DateTimeOffset? exportedAt = null;
-            var isTime = false;
+            var hasNodeTime = false;
+            string? member = null;
             while (reader.Read() && reader.TokenType != JsonTokenType.StartArray)
             {
-                if (isTime && reader.TokenType == JsonTokenType.String && reader.TryGetDateTimeOffset(out var time))
+                if (member == TimeField && reader.TokenType == JsonTokenType.String && reader.TryGetDateTimeOffset(out var time))
                 {
                     exportedAt = time;
                 }
 
-                isTime = reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals(TimeField);
+                hasNodeTime |= member == NodeTimeField && reader.TokenType == JsonTokenType.True;
+                member = reader.TokenType == JsonTokenType.PropertyName ? reader.GetString() : null;
             }
 
             if (reader.TokenType != JsonTokenType.StartArray)
@@ -131,7 +137,7 @@ internal sealed record ImportFile(IReadOnlyList<ImportRow> Rows, IReadOnlyList<I
                 // Fail if the file is cut off.
             }
 
-            return new ImportFile(rows, []) { IgnoredColumns = [.. ignored], ExportedAt = exportedAt };
+            return new ImportFile(rows, []) { IgnoredColumns = [.. ignored], ExportedAt = exportedAt, HasNodeTime = hasNodeTime };
         }
         catch (Exception e) when (e is JsonException or ArgumentException or InvalidOperationException)
         {

@@ -18,8 +18,9 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
     private bool _isOlderNode;
 
     /// <summary>Checks every row without changing anything.</summary>
+    /// <remarks><paramref name="replace"/> returns the fields to import for an id, or null to skip its row.</remarks>
     /// <exception cref="ApiException">The file has errors, or the node is unavailable.</exception>
-    public async Task<IReadOnlyList<ImportPlan>> PlanAsync(ImportFile file)
+    public async Task<IReadOnlyList<ImportPlan>> PlanAsync(ImportFile file, Func<string, JsonObject?>? replace = null)
     {
         if (file.Rows.Count == 0 && file.Errors.Count == 0)
         {
@@ -37,6 +38,10 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
                 new ImportError(row.Line, $"id: Duplicate id; {same.Key} is also on line {same.First().Line}.")));
         }
 
+        rows = [.. from row in rows
+                   let fields = replace is null ? row.Fields : replace(ImportPlan.IdOf(row)!)
+                   where fields is not null
+                   select row with { Fields = fields }];
         var plans = new ImportPlan[rows.Count];
         await ForEachAsync(rows.Count, "Checked", async i => plans[i] = await PlanAsync(rows[i]));
         errors.AddRange(plans.Where(plan => plan.Error is not null).Select(plan => new ImportError(plan.Line, plan.Error!)));

@@ -9,6 +9,8 @@ using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Security.Encryption;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 
 namespace Webhook.Cluster.Hosting;
@@ -19,20 +21,22 @@ namespace Webhook.Cluster.Hosting;
 /// </summary>
 internal sealed class RecoveryNode : IRecoveryNode
 {
-    private const string SystemName = "database-recover";
+    private const string SystemName = AuditChange.RecoveryName;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(90);
 
     private readonly string[] _settings;
-    private readonly string? _key;
+    private readonly string _key;
+    private readonly bool _isOpen;
     private readonly TaskCompletionSource<bool> _stopping = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private WebApplication? _node;
 
-    private RecoveryNode(string[] settings, string? key)
+    private RecoveryNode(string[] settings, string key, bool isOpen)
     {
         _settings = settings;
         _key = key;
+        _isOpen = isOpen;
         Verifier = Node.CreateVerifier(settings, Isolate);
     }
 
@@ -41,7 +45,7 @@ internal sealed class RecoveryNode : IRecoveryNode
     public Task<bool> Stopping => _stopping.Task;
 
     /// <inheritdoc cref="RecoveryNodeFactory"/>
-    public static IRecoveryNode Create(string[] settings, string? key) => new RecoveryNode(settings, key);
+    public static IRecoveryNode Create(string[] settings, string key, bool isOpen) => new RecoveryNode(settings, key, isOpen);
 
     public async Task<Uri> StartAsync()
     {
@@ -49,6 +53,7 @@ internal sealed class RecoveryNode : IRecoveryNode
         {
             _node = Node.Create(_settings, LogOnlyErrors, adjust: Isolate);
             _node.Use(RejectSendersAsync);
+            _node.Use(MarkOwnRequestAsync);
             await _node.StartAsync();
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
@@ -62,6 +67,9 @@ internal sealed class RecoveryNode : IRecoveryNode
         await WaitUntilReadyAsync(_node.Services, $"{Akka.Cluster.Cluster.Get(system).SelfAddress}");
         return new Uri(_node.Urls.First());
     }
+
+    public Secret? ReadSecret(string id, string field, string encrypted) =>
+        _node!.Services.GetRequiredService<SecretVault>().TryImport(id, field, encrypted);
 
     public async ValueTask DisposeAsync()
     {
@@ -93,6 +101,17 @@ internal sealed class RecoveryNode : IRecoveryNode
             : next(context);
     }
 
+    /// <summary>Even without API keys, the audit log must tell the recovery's changes from the operator's corrections.</summary>
+    private Task MarkOwnRequestAsync(HttpContext context, RequestDelegate next)
+    {
+        if (context.Request.Headers.Authorization == $"Bearer {_key}")
+        {
+            context.User = ApiKeyHandler.CreateUser(AuditChange.RecoveryName, ApiRole.Operator);
+        }
+
+        return next(context);
+    }
+
     /// <summary>The ports are random, so that neither a sender nor a reverse proxy on this machine finds the node.</summary>
     private void Isolate(WebhookOptions options)
     {
@@ -101,7 +120,7 @@ internal sealed class RecoveryNode : IRecoveryNode
         options.Cluster = new ClusterOptions { SystemName = SystemName };
         options.Delivery.Enabled = false;
         options.SignIn = new SignInOptions();
-        options.ApiKeys = _key is null ? [] : [new ApiKeyOptions { Name = SystemName, Key = _key, Role = ApiRole.Operator }];
+        options.ApiKeys = _isOpen ? [] : [new ApiKeyOptions { Name = SystemName, Key = _key, Role = ApiRole.Operator }];
     }
 
     private async Task WaitUntilReadyAsync(IServiceProvider services, string self)

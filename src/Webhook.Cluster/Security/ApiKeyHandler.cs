@@ -88,6 +88,6 @@ internal sealed class ApiKeyHandler(
     private static AuthenticateResult Success(string name, ApiRole role) =>
         AuthenticateResult.Success(new AuthenticationTicket(CreateUser(name, role), SchemeName));
 
-    private static ClaimsPrincipal CreateUser(string name, ApiRole role) =>
+    internal static ClaimsPrincipal CreateUser(string name, ApiRole role) =>
         new(new ClaimsIdentity([new Claim(ClaimTypes.Name, name), new Claim(ClaimTypes.Role, role.ToString())], SchemeName));
 }

@@ -15,6 +15,7 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<ExportPage> PageAsync(string after, bool withSecrets, CancellationToken cancellation)
     {
+        var startedAt = clock.GetUtcNow();
         var ids = new List<string>();
         while (ids.Count < PageSize && await journal.NextSubscriptionAsync(ids.LastOrDefault(after), cancellation) is { } id)
         {
@@ -25,7 +26,7 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
         return new ExportPage(
             [.. replies.Select(reply => reply.Value).OfType<ExportedSubscription>()],
             [.. ids.Where((_, i) => replies[i].Rejection is { Reason: not CommandError.NotFound })],
-            ids.Count == PageSize ? ids[^1] : null);
+            ids.Count == PageSize ? ids[^1] : null, withSecrets ? startedAt : null);
     }
 
     private async Task<Result<ExportedSubscription>> ReadAsync(string id, bool withSecrets, CancellationToken cancellation)
@@ -50,8 +51,10 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
 /// <param name="Subscriptions">The subscriptions, including cancelled ones.</param>
 /// <param name="Unanswered">Subscriptions that timed out, and are missing from this page.</param>
 /// <param name="Next">Pass this as <c>after</c> to get the next page. Null on the last page.</param>
+/// <param name="ExportedAt">Only in an export with secrets: when the node began to read this page, in UTC.</param>
 public sealed record ExportPage(
-    IReadOnlyList<ExportedSubscription> Subscriptions, IReadOnlyList<string> Unanswered, string? Next);
+    IReadOnlyList<ExportedSubscription> Subscriptions, IReadOnlyList<string> Unanswered, string? Next,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] DateTimeOffset? ExportedAt = null);
 
 /// <summary>A subscription's settings and state. A setting that is not set is null.</summary>
 public sealed record ExportedSubscription(

@@ -76,6 +76,11 @@ public sealed record SettingsChange(
             .Append(Pause ? "pause" : null)
             .OfType<string>());
 
+    /// <summary>Returns the names of the settings that a change may have set, from its <see cref="Given"/>.</summary>
+    internal static IEnumerable<string> ParseGiven(string text) =>
+        text.Split(", ").SelectMany(name => name == "encrypted_secrets" ? SettingsTable.Credentials : [name])
+            .Where(name => SettingsTable.Find(name) is not null);
+
     /// <summary>
     /// Maps each secret in the change. <paramref name="select"/> receives the new secret and its counterpart in
     /// <paramref name="current"/>.

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Domain;
@@ -16,6 +17,8 @@ public static class DiscardedEvents
 
     /// <summary>Room for the note that says what was left out.</summary>
     private const int NoteLength = 60;
+
+    private const string Truncated = "list truncated";
 
     /// <summary>
     /// Returns <c>#4 first-id, #5 second-id</c>, or null if there are no events. A list that would be too long has ranges of
@@ -52,7 +55,7 @@ public static class DiscardedEvents
 
         return listed == events.Count
             ? $"{text} (ids omitted)"
-            : string.Create(CultureInfo.InvariantCulture, $"{text} (list truncated: {events.Count - listed} more)");
+            : string.Create(CultureInfo.InvariantCulture, $"{text} ({Truncated}: {events.Count - listed} more)");
     }
 
     /// <summary>Returns the event ids in a text from <see cref="Describe"/>, and whether every event has one.</summary>
@@ -62,6 +65,22 @@ public static class DiscardedEvents
         var ids = entries.Select(entry => entry.Split(' ') is [['#', ..], var id] ? id : entry)
             .Where(id => Ids.CheckEventId(id) is null).ToList();
         return (ids, ids.Count == entries.Length);
+    }
+
+    /// <summary>Returns the sequence numbers in a text from <see cref="Describe"/>. A truncated list has no end.</summary>
+    public static List<(long First, long Last)> ParseNumbers(string text)
+    {
+        var ranges = new List<(long First, long Last)>();
+        foreach (var entry in text.Split(", "))
+        {
+            var ends = entry.Split(' ')[0].Split('-');
+            if (EventReference.ParseNumber(ends[0]) is { } first && EventReference.ParseNumber(ends[^1]) is { } last)
+            {
+                ranges.Add((first, entry.Contains(Truncated, StringComparison.Ordinal) ? long.MaxValue : last));
+            }
+        }
+
+        return ranges;
     }
 
     internal static string? DescribeAll(EventQueue held) =>

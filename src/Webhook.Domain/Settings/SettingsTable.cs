@@ -72,6 +72,13 @@ internal static class SettingsTable
     public static readonly IReadOnlyList<SettingField> StandaloneSecrets =
         [.. All.OfType<SettingField<Secret>>().Where(secret => secret.Name != TlsSettingsRules.KeyField)];
 
+    /// <summary>The names of the settings that can carry a secret. A certificate's PEM text can include its key.</summary>
+    public static readonly IReadOnlyList<string> Credentials =
+    [
+        .. All.Where(setting => setting.IsSecret || setting is SettingField<OAuthChange>).Select(setting => setting.Name),
+        TlsSettingsRules.CertificateField,
+    ];
+
     public static SettingField? Find(string name) => All.FirstOrDefault(setting => setting.Name == name);
 
     public static IEnumerable<SettingField> AddedIn(Version version) => All.Where(setting => setting.Since == version);

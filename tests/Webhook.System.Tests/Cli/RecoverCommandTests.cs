@@ -1,7 +1,9 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
+using Webhook.Cli.Recovery;
 using Webhook.Harness.Nodes;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Cli;
 
@@ -53,12 +55,38 @@ public sealed class RecoverCommandTests : IDisposable
         await node.UntilReadyAsync(TimeSpan.FromMinutes(2));
         Assert.Equal("Paused", (await node.ReadSubscriptionAsync("customer-1")).GetProperty("phase").GetString());
 
+        var audit = RecoveryInput.ParseAuditLog(await node.Api.GetStringAsync(new Uri("/v1/audit", UriKind.Relative)));
+        Assert.Equal([AuditChange.ExportSecrets], audit.Where(change => change.IsByRecovery).Select(change => change.Change));
+
         async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path)
         {
             using var request = new HttpRequestMessage(method, path) { Content = path.EndsWith("events", StringComparison.Ordinal) ? JsonContent.Create(new { }) : null };
             using var response = await api.SendAsync(request);
             return response.StatusCode;
         }
+    }
+
+    [Fact]
+    public async Task Lost_keys_stop_a_recovery_until_the_operator_accepts_that_the_subscriptions_with_secrets_are_paused()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("plain", "http://127.0.0.1:1/hook");
+        await node.CreateSubscriptionAsync("signed", "http://127.0.0.1:1/hook", secret: "whsec_AfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
+        await node.StopAsync();
+        Directory.Delete(Path.Combine(node.Folder, "keys"), recursive: true);
+
+        Assert.Matches("certificate.*--lost-keys", await node.RunAsync(1, "recover"));
+        var report = await node.RunAsync(0, "recover", "--lost-keys");
+
+        Assert.Matches(@"are paused.*\s+signed: .*secret", report);
+        Assert.DoesNotContain("plain:", report, StringComparison.Ordinal);
+        await node.StartAsync();
+        Assert.Equal("Paused", (await node.ReadSubscriptionAsync("signed")).GetProperty("phase").GetString());
+        await node.CreateSubscriptionAsync("signed", "http://127.0.0.1:1/hook", secret: "whsec_BfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw");
+        // A node would reject this setting without a public host name.
+        node.Setup = node.Setup with { Settings = ["--Webhook:Remoting:HostName=0.0.0.0"] };
+        Assert.Matches("Warning: signed: .*previous", await node.RunAsync(0, "verify"));
     }
 
     [Fact]

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using MySqlConnector;
+using Webhook.Cli.Recovery;
 using Webhook.Delivery;
 using Webhook.Domain;
 using Webhook.Harness.Databases;
@@ -57,6 +58,7 @@ public sealed class RestorePageTests : IDisposable
         await node.CreateSubscriptionAsync(Moved, endpoint.UrlOf("former-url"), authorization: "Bearer former-token", secret: FormerSecret);
         await node.CreateSubscriptionAsync(Unfiltered, endpoint.UrlOf(Unfiltered));
         await _shell.RunAsync($"webhook subscription set {Unfiltered} --filter \"user.id == 'nobody'\"\nwebhook subscription pause {Unchanged}");
+        var clearlyLater = DateTimeOffset.UtcNow + ChangeHistory.NodeClockTolerance;
         await service.CompleteAsync(AnnsLesson(ErasedFromBackup));
         service.StartLessons(Unchanged, Cancelled, Moved);
         await UntilOutboxIsCurrentAsync();
@@ -79,6 +81,7 @@ public sealed class RestorePageTests : IDisposable
         await Eventually.TrueAsync(() => endpoint.Has(Created, "lesson-1"), "events arrive after the backup");
         if (isVolumeLost)
         {
+            await Eventually.TrueAsync(() => DateTimeOffset.UtcNow > clearlyLater, "an export is clearly newer than the backup");
             // The supervisor restarts the node on an empty volume, and its rejections empty the outbox.
             await _shell.RunAsync("webhook subscription export --output json --with-secrets > hourly.json");
             await StopAsync(node);
@@ -110,6 +113,7 @@ public sealed class RestorePageTests : IDisposable
             await service.Database.ExecuteAsync(statement);
         }
 
+        Assert.Equal(isVolumeLost, report.Contains("missing changes", StringComparison.Ordinal));
         Assert.Equal(before, endpoint.All.Count);
         await node.StartAsync();
         // The audit log was lost with the volume, so nothing proves that these changes were the customers' own.
@@ -145,6 +149,26 @@ public sealed class RestorePageTests : IDisposable
                 .GetProperty("outboxes").EnumerateArray().Any(outbox => outbox.GetProperty("status").GetString() == "current"),
             "the outbox is on the current epoch",
             seconds: 60);
+    }
+
+    [Fact]
+    public async Task A_new_owner_gets_its_exported_settings_from_one_line_of_the_export()
+    {
+        const string Subscription = "/v1/subscriptions/customer-5";
+        await using var node = await ApiNode.StartAsync();
+        var url = node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority);
+        _shell.Variables["WEBHOOK_URL"] = url;
+        await PutBothAsync("""{"callback_url":"https://example.com/hook","authorization":"Bearer 1"}""");
+        await _shell.RunAsync(Block("recovery.md", "mkdir -p"));
+        await PutBothAsync("""{"authorization":null}""");
+
+        await _shell.RunAsync(Block("recovery.md", "{ echo").Replace("http://127.0.0.1:41327", url, StringComparison.Ordinal));
+
+        Assert.True((await node.GetAsync(Subscription)).GetProperty("authorization_set").GetBoolean());
+        Assert.False((await node.GetAsync($"{Subscription}0")).GetProperty("authorization_set").GetBoolean());
+
+        Task PutBothAsync(string json) => Task.WhenAll(
+            node.OkAsync(HttpMethod.Put, Subscription, json), node.OkAsync(HttpMethod.Put, $"{Subscription}0", json));
     }
 
     private static Task<int> StopAsync(NodeProcess node)

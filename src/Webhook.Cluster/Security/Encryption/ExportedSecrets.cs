@@ -49,7 +49,7 @@ internal static class ExportedSecrets
         var (imported, undecryptable) = (change with { EncryptedSecrets = null }, new List<string>());
         foreach (var (field, text) in change.EncryptedSecrets ?? Enumerable.Empty<KeyValuePair<string, string?>>())
         {
-            var secret = text is null || field.Length == 0 ? null : OrNull(() => vault.Import(text, id, field));
+            var secret = text is null ? null : vault.TryImport(id, field, text);
             if (secret is null)
             {
                 undecryptable.Add(field);
@@ -67,6 +67,9 @@ internal static class ExportedSecrets
 
         return new ImportedSecrets(imported, undecryptable);
     }
+
+    public static Secret? TryImport(this SecretVault vault, string id, string field, string encrypted) =>
+        field.Length == 0 ? null : OrNull(() => vault.Import(encrypted, id, field));
 
     /// <summary>Returns null if the change already has a value for the field.</summary>
     private static SettingsChange? With(SettingsChange change, string field, Secret secret) => field switch

@@ -9,6 +9,7 @@ using Webhook.Cli;
 using Webhook.Cli.Recovery;
 using Webhook.Cli.Transfer;
 using Webhook.Cluster.Security;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Cli.Recovery;
@@ -18,6 +19,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 {
     private const string OldUrl = "https://example.com/old";
     private const string NewUrl = "https://example.com/new";
+    private const string Key = "key-of-the-recovery-in-these-tests";
 
     private readonly TempFolder _folder = new();
     private readonly Interruption _interruption = new();
@@ -55,7 +57,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
 
         var (report, output) = await RecoverAfterInterruptionsAsync(node, incident.Export, incident.AuditLog[..1], learners: null);
 
-        Assert.Equal(["moved", "resumed", "returned", "transferred"], report.Paused);
+        // The exported pause is listed only if an earlier run has imported it.
+        Assert.Equal(["moved", "resumed", "returned", "transferred"], report.Paused.Where(id => id != "paused"));
         Assert.Equal(["moved", "paused", "resumed", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
         Assert.Contains("does not reach back", output, StringComparison.Ordinal);
     }
@@ -81,7 +84,19 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var (report, _) = await RecoverAsync(node, incident.ExportWithoutSecrets, incident.AuditLog, "ann@example.com");
 
         Assert.Equal(["changed-late", "dropped-many", "returned", "rotated", "signed-up", "transferred"], report.Paused);
-        Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]), StringComparison.Ordinal);
+        Assert.Contains("authorization", Assert.Single(report.Reasons["signed-up"]).Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_mistyped_learner_is_not_counted_and_the_subscription_that_holds_their_event_is_paused()
+    {
+        await using var node = await RestoreAsync();
+
+        var (report, output) = await RecoverAsync(node, incident.Export, incident.AuditLog, "\nnan@example.com");
+
+        Assert.Equal([2], report.UnmatchedLines);
+        Assert.Contains("erased", await InPhaseAsync(node, "Paused"));
+        Assert.Matches("(?s)Erased 0 of 1.*erased: #1.*outbox erase.*outbox resend", output);
     }
 
     private static async Task<List<string>> InPhaseAsync(ApiNode node, string phase) =>
@@ -97,11 +112,12 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     private static async Task<(RecoveryReport Report, string Output)> RecoverAsync(ApiNode node, byte[]? export, List<AuditChange> auditLog, string? learners)
     {
         using var console = new CapturedConsole();
-        using var api = new ApiConnection(node.Http.BaseAddress!, key: null);
+        using var api = new ApiConnection(node.Http.BaseAddress!, Key);
         using var throttle = new RequestThrottle(TextWriter.Null, TimeProvider.System);
         var input = new RecoveryInput(
-            export is null ? null : ImportFile.Parse(export), auditLog, learners is null ? null : RecoveryInput.ParseLearners(learners));
-        var report = await new Recoverer(api, throttle, input).RunAsync();
+            export is null ? null : ImportFile.Parse(export), auditLog, learners is null ? null : LearnerList.Parse(learners));
+        var vault = node.Services.GetRequiredService<SecretVault>();
+        var report = await new Recoverer(api, throttle, input, vault.TryImport, []).RunAsync();
         report.Print();
         return (report, console.Output);
     }
@@ -127,10 +143,15 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         }
     }
 
-    private Task<ApiNode> RestoreAsync()
+    private async Task<ApiNode> RestoreAsync()
     {
         incident.CopyBackupTo(_folder);
-        return ApiNode.StartAsync(_folder, services => services.AddSingleton<IStartupFilter>(_interruption), "--Webhook:Delivery:Enabled=false");
+        var node = await ApiNode.StartAsync(
+            _folder, services => services.AddSingleton<IStartupFilter>(_interruption), "--Webhook:Delivery:Enabled=false",
+            $"--Webhook:ApiKeys:0:Name={AuditChange.RecoveryName}", $"--Webhook:ApiKeys:0:Key={Key}",
+            "--Webhook:ApiKeys:0:Role=operator");
+        node.Http.DefaultRequestHeaders.Authorization = new("Bearer", Key);
+        return node;
     }
 
     private sealed class Interruption : IStartupFilter
@@ -162,6 +183,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         private readonly TempFolder _live = new();
         private readonly TempFolder _backup = new();
         private ApiNode _node = null!;
+        private long _agedUntil;
 
         internal byte[] Export { get; private set; } = [];
 
@@ -181,9 +203,13 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/returned");
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/resumed/pause");
             await ReadAuditLogAsync(latest: "resumed");
+            await AgeAuditLogAsync(TimeSpan.FromMinutes(2));
             await node.Services.GetRequiredService<Database>().ReadAsync(connection => connection.ExecuteAsync($"VACUUM INTO '{_backup.File}'"));
 
             await ChangeAsync();
+            await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/unchanged/resume");
+            await ReadAuditLogAsync(latest: "unchanged");
+            await AgeAuditLogAsync(TimeSpan.FromMinutes(1));
             (ExportWithoutSecrets, Export) = (await ExportAsync(withSecrets: false), await ExportAsync(withSecrets: true));
             await PutAsync("changed-late", new { callback_url = NewUrl });
             await PutAsync("signed-up-late", new { callback_url = NewUrl });
@@ -229,6 +255,15 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
             await Task.WhenAll(events.Select(eventId => _node.SendAsync("dropped-many", eventId)));
             await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/dropped-many/drop", JsonSerializer.Serialize(new { events }));
             Assert.Equal(0, (await CommandRunner.RunAsync("learner", "erase", "ann@example.com", "--yes", "--url", $"{_node.Http.BaseAddress}")).Code);
+        }
+
+        /// <summary>Moves the new entries back in time, so that they are clearly older than the export.</summary>
+        private async Task AgeAuditLogAsync(TimeSpan age)
+        {
+            var shift = AuditEntry.FirstIdAt(DateTimeOffset.UnixEpoch + age);
+            var sql = $"UPDATE webhook_audit SET id = id - {shift} WHERE id > {_agedUntil}";
+            await _node.Services.GetRequiredService<Database>().WriteAsync(connection => connection.ExecuteAsync(sql), default);
+            _agedUntil = AuditEntry.FirstIdAt(DateTimeOffset.UtcNow - age);
         }
 
         private Task<JsonElement> PutAsync(string id, object settings) => _node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{id}", JsonSerializer.Serialize(settings));

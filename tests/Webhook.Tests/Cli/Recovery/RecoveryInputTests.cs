@@ -15,15 +15,46 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
         File.WriteAllText(folder.File, " zoë@example.com\r\n\r\n17\r\nid:ann@example.com\r\n", Encoding.Unicode);
         Assert.Equal(
             [new LearnerKey("zoë@example.com", null), new(null, "17"), new(null, "ann@example.com")],
-            RecoveryInput.Read(null, null, folder.File).Learners!);
+            RecoveryInput.Read(null, null, folder.File).Learners!.Select(learner => learner.Key));
+    }
+
+    [Theory]
+    [InlineData("\"17\"", null, "17")]
+    [InlineData("17,,\n,,", null, "17")]
+    [InlineData("sep=;\nUser ID;\n=\"007\";", null, "007")]
+    [InlineData("ID: 17", null, "17")]
+    [InlineData("\"id:a,\"\"b\"\"@c\"", null, "a,\"b\"@c")]
+    [InlineData("id:NULL", null, "NULL")]
+    [InlineData("Name\tE-mail\n\"Lee, Ann\"\to'lee@example.com", "o'lee@example.com", null)]
+    [InlineData("email,ann@example.com,2026-03-01", "ann@example.com", null)]
+    public void A_list_of_learners_may_come_from_a_spreadsheet(string text, string? email, string? id) =>
+        Assert.Equal(new LearnerKey(email, id), Assert.Single(LearnerList.Parse(text)).Key);
+
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(2_000, 1)]
+    [InlineData(2_000, 2)]
+    public void The_numbers_in_an_audit_entry_cover_every_erased_event(int count, int distance)
+    {
+        var events = Enumerable.Range(0, count).Select(i => new DiscardedEvent(5 + (i * distance), null)).ToList();
+        var ranges = DiscardedEvents.ParseNumbers(DiscardedEvents.Describe(events)!);
+        Assert.True(events.TrueForAll(e => ranges.Exists(range => range.First <= e.Number && e.Number <= range.Last)));
+        Assert.Equal((5, distance == 1 ? events[^1].Number : long.MaxValue), (ranges[0].First, ranges[^1].Last));
     }
 
     [Theory]
     [InlineData("ann@example.com, bob@example.com")]
+    [InlineData("17,2026-03-01")]
+    [InlineData("17\tAnn Lee")]
+    [InlineData("\"17")]
+    [InlineData("id:")]
+    [InlineData("1.23457E+15")]
+    [InlineData("#N/A")]
+    [InlineData("1\07\0")]
     [InlineData("zo\ufffd@example.com")]
     public void A_line_that_does_not_name_one_learner_is_rejected_without_quoting_it(string line)
     {
-        var error = Assert.Throws<RecoveryException>(() => RecoveryInput.ParseLearners($"17\n\n{line}")).Message;
+        var error = Assert.Throws<RecoveryException>(() => LearnerList.Parse($"17\n\n{line}")).Message;
         Assert.Contains("line 3", error, StringComparison.Ordinal);
         Assert.DoesNotContain("example", error, StringComparison.Ordinal);
     }

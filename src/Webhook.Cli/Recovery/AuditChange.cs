@@ -1,0 +1,62 @@
+using System.Text.Json;
+using Webhook.Cli.Transfer;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary>An audit log entry, as the API returns it.</summary>
+internal sealed record AuditChange(
+    DateTimeOffset At, string By, string Change, string? Subscription, string? Detail, string? Discarded)
+{
+    public const string Cancel = "cancel";
+    public const string ChangeSettings = "change of settings";
+    public const string Create = "create";
+    public const string EraseLearner = "erase a learner";
+    public const string ExportSecrets = "export with secrets";
+    public const string Pause = "pause";
+    public const string Remove = "remove";
+    public const string Resume = "resume";
+    public const string RevokeLinks = "revoke links";
+    public const string RotateSecret = "new signing secret";
+
+    /// <summary>The key name that marks a recovery's own entries.</summary>
+    public const string RecoveryName = "database-recover";
+
+    public bool IsByRecovery => By == RecoveryName;
+
+    public bool StartsOrEnds => Change is Create or Cancel or Remove;
+
+    public bool ChangesSettings => StartsOrEnds || Change is ChangeSettings or RotateSecret;
+
+    /// <summary>The names of the settings that the change may have set.</summary>
+    public IEnumerable<string> Fields => Change switch
+    {
+        ChangeSettings when Detail is not null => SettingsChange.ParseGiven(Detail),
+        ChangeSettings or Create => SettingsTable.All.Select(setting => setting.Name),
+        RotateSecret => ["secret"],
+        _ => [],
+    };
+
+    /// <summary>Whether this change leaves nothing of an earlier change to the same subscription.</summary>
+    public bool Replaces(AuditChange earlier) => At > earlier.At && earlier.Change switch
+    {
+        _ when Change is Create or Cancel => true,
+        Pause or Resume => Change is Pause or Resume,
+        ChangeSettings or RotateSecret => ChangesSettings && !earlier.Fields.Except(Fields).Any(),
+        _ => false,
+    };
+
+    /// <summary>Subscription ids are validated, because they end up in paths and in SQL.</summary>
+    /// <exception cref="JsonException">An entry is malformed.</exception>
+    public static List<AuditChange> FromPage(JsonElement page) =>
+    [
+        .. page.GetProperty("changes").EnumerateArray().Select(entry =>
+            entry.Deserialize<AuditChange>(ImportCommand.Json) is { Change: not null, At.Ticks: > 0 } change
+            && (change.Subscription is null || Ids.CheckAnySubscriptionId(change.Subscription) is null)
+                ? change
+                : throw new JsonException()),
+    ];
+}
+

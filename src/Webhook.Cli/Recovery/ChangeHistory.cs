@@ -1,0 +1,115 @@
+using Webhook.Cli.Transfer;
+using Webhook.Domain;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary>Puts the restored database, the export and the saved audit log in order.</summary>
+/// <remarks>Only audit entries tell the backup's time, because an interrupted recovery has written newer records.</remarks>
+internal sealed class ChangeHistory
+{
+    public static readonly TimeSpan NodeClockTolerance = TimeSpan.FromSeconds(5);
+
+    /// <summary>A recovery's entries that are older than this belong to an earlier incident.</summary>
+    public static readonly TimeSpan MaxRecoveryDuration = TimeSpan.FromDays(7);
+
+    private static readonly TimeSpan CliClockTolerance = TimeSpan.FromMinutes(1);
+
+    /// <summary>A log that ends earlier may come from a scheduled job, rather than from the first step of the restore.</summary>
+    private static readonly TimeSpan MaxAgeOfCurrentLog = TimeSpan.FromMinutes(10);
+
+    private readonly ILookup<string?, AuditChange> _lost;
+    private readonly ILookup<string?, AuditChange> _stored;
+
+    /// <summary>Both logs are newest first. The database's log reaches back to an entry that precedes both files.</summary>
+    public ChangeHistory(
+        IReadOnlyList<AuditChange> saved, IReadOnlyList<AuditChange> stored, ImportFile? export, DateTimeOffset now)
+    {
+        var known = stored.ToHashSet();
+        Lost = [.. saved.Reverse().Where(change => !known.Contains(change)).OrderBy(change => change.At)];
+        _lost = Lost.ToLookup(change => change.Subscription);
+        _stored = stored.Reverse().ToLookup(change => change.Subscription);
+        RecoveryStartedAt = stored.LastOrDefault(change => change.IsByRecovery && now - change.At < MaxRecoveryDuration)?.At;
+        var backup = stored.Where(change => RecoveryStartedAt is null || change.At < RecoveryStartedAt).ToList();
+
+        HasExport = export is not null;
+        ExportedAt = export is { HasNodeTime: false } ? FindExportTime(export) : export?.ExportedAt;
+        IsExportAfterBackup = Lost.Any(IsExportEntry) && !backup.Exists(IsExportEntry);
+        var hasNodeTime = export?.HasNodeTime == true || saved.Concat(backup).Any(IsExportEntry);
+        Tolerance = hasNodeTime ? NodeClockTolerance : CliClockTolerance;
+        IsExportOlderThanLog = backup.LastOrDefault()?.At > ExportedAt + Tolerance;
+
+        // An entry in common proves that the saved log reaches back to the backup.
+        DateTimeOffset? logEnd = Lost.Count < saved.Count ? saved.Max(change => change.At) : null;
+        KnownUntil = new[] { backup.FirstOrDefault()?.At, ExportedAt, logEnd }.Max();
+        // Audit entries have whole milliseconds.
+        IsComplete = logEnd?.AddMilliseconds(1) > KnownUntil;
+        IsCurrent = IsComplete && now - KnownUntil < MaxAgeOfCurrentLog;
+    }
+
+    /// <summary>The saved entries that the database lacks, oldest first: the changes since the backup.</summary>
+    public IReadOnlyList<AuditChange> Lost { get; }
+
+    /// <summary>Whether the saved log reaches back to the backup, and ends before neither the backup nor the export.</summary>
+    public bool IsComplete { get; }
+
+    /// <summary>Whether the saved log is complete, and was saved just now.</summary>
+    public bool IsCurrent { get; }
+
+    /// <summary>Changes after this time are unknown. Null if no source has a time.</summary>
+    public DateTimeOffset? KnownUntil { get; }
+
+    /// <summary>When the first run began. Later entries by anyone else are the operator's corrections.</summary>
+    public DateTimeOffset? RecoveryStartedAt { get; }
+
+    public bool HasExport { get; }
+
+    /// <summary>Null without an export, or if nothing tells its time.</summary>
+    public DateTimeOffset? ExportedAt { get; }
+
+    /// <summary>How far the export's clock may differ from that of an audit entry.</summary>
+    public TimeSpan Tolerance { get; }
+
+    /// <summary>Whether the backup lacks the export's own entry, which proves their order without a clock.</summary>
+    public bool IsExportAfterBackup { get; }
+
+    /// <summary>Whether the database's entries for changes after the export may have expired.</summary>
+    public bool IsExportOlderThanLog { get; }
+
+    /// <summary>A subscription's entries in the database, oldest first, including those of recoveries.</summary>
+    public IEnumerable<AuditChange> FindStored(string id) => _stored[id];
+
+    /// <summary>A subscription's lost changes that the operator has not replaced with a correction, oldest first.</summary>
+    public List<AuditChange> FindLost(string id) =>
+        [.. _lost[id].Where(lost => !_stored[id].Any(stored => !stored.IsByRecovery && stored.Replaces(lost)))];
+
+    private bool IsExportEntry(AuditChange change) =>
+        change.Change == AuditChange.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;
+
+    // compat: 0.9
+    /// <summary>
+    /// An export cannot be later than the latest audited export that is large enough, whatever the CLI's clock said. A smaller
+    /// one has failed, and the operator has fallen back on an earlier file.
+    /// </summary>
+    private DateTimeOffset? FindExportTime(ImportFile export)
+    {
+        var count = 0;
+        foreach (var entry in Lost.Where(change => change.Change == AuditChange.ExportSecrets).Reverse())
+        {
+            var page = ExportPageDetail.Parse(entry.Detail);
+            count += page.Subscriptions;
+            if (page.After.Length > 0)
+            {
+                continue;
+            }
+
+            if (count >= export.Rows.Count)
+            {
+                return new[] { export.ExportedAt, entry.At }.Min();
+            }
+
+            count = 0;
+        }
+
+        return export.ExportedAt;
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+using Webhook.Cli.Transfer;
+
+namespace Webhook.Cli.Recovery;
+
+/// <summary>What a recovery does with one subscription.</summary>
+/// <param name="Row">The row to import; null to keep the database's settings.</param>
+/// <param name="Reasons">Why the subscription must not deliver until an operator has checked it.</param>
+/// <param name="ShouldBeActive">Whether to list the subscription if it cannot be paused, being missing or cancelled.</param>
+/// <param name="IsRowOutdated">Whether the exported row is skipped because the database has a later change.</param>
+/// <param name="RevokesLinks">Whether the portal links may belong to a former owner.</param>
+/// <param name="MayHaveNewSecrets">Whether the database's secrets cannot replace those that the export has lost.</param>
+internal sealed record RestoreDecision(
+    JsonObject? Row, IReadOnlyList<PauseReason> Reasons, bool ShouldBeActive, bool IsRowOutdated, bool RevokesLinks,
+    bool MayHaveNewSecrets)
+{
+    /// <summary>The further reasons that planning the import has found.</summary>
+    public IEnumerable<PauseReason> FindReasons(ImportPlan plan)
+    {
+        // If the encryption key was rotated after the backup, all exported secrets are lost, but most are still in the backup.
+        if (plan.MissingSecrets.Count > 0 && MayHaveNewSecrets)
+        {
+            yield return PauseReason.MissingSecrets(plan.MissingSecrets);
+        }
+
+        if (plan.Skipped.Count > 0)
+        {
+            yield return PauseReason.ForFields("These settings are no longer valid, so replace them", plan.Skipped);
+        }
+    }
+}
+
+/// <summary>A pause alone does not make a wrong owner or filter harmless, so the operator checks them before the start.</summary>
+internal sealed record PauseReason(string Text, bool DoubtsOwner = false, bool DoubtsFilter = false)
+{
+    public static PauseReason NewOwner(string evidence) => new($"The id may have a new owner: {evidence}.", DoubtsOwner: true);
+
+    public static PauseReason MissingSecrets(IEnumerable<string> names) => ForFields("Enter these secrets again", [.. names]);
+
+    public static PauseReason ForFields(string problem, IReadOnlyList<string> fields) =>
+        new($"{problem}: {string.Join(", ", fields)}.", DoubtsFilter: fields.Contains("filter"));
+}

@@ -78,6 +78,11 @@ internal static class RecoverCommand
             throw Damaged();
         }
 
+        if (shared.KeyProblem is { } problem)
+        {
+            throw new RecoveryException($"{problem} Then recover with --lost-keys.");
+        }
+
         var url = await node.StartAsync();
         using var api = new ApiConnection(url, key);
         using var throttle = new RequestThrottle(Console.Error, TimeProvider.System);

@@ -24,7 +24,10 @@ public sealed record DatabaseReport
     /// <summary>Whether the sharding records are on corrupt pages of the SQLite file, which no repair can fix.</summary>
     public bool IsFileCorrupt { get; init; }
 
-    public IReadOnlyList<string> Warnings { get; init; } = [];
+    /// <summary>Why a node cannot start with the stored encryption keys; null if it can.</summary>
+    public string? KeyProblem { get; init; }
+
+    public IReadOnlyList<string> Warnings => KeyProblem is null ? [] : [KeyProblem];
 
     /// <summary>When the newest sharding record was written; the default value if there is none.</summary>
     public DateTimeOffset NewestRecordAt { get; init; }

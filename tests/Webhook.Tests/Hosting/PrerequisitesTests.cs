@@ -88,6 +88,7 @@ public sealed class PrerequisitesTests
         await AssertUnavailableAsync(node, "Webhook:Secrets");
         Assert.Equal(1, await CountKeysAsync());
 
+        Assert.Matches("CertificatePath.*add-key.*--lost-keys", await node.RunAsync(1, "recover"));
         await node.RunAsync(0, "add-key");
         await node.UntilHealthAsync("Healthy");
         Assert.Contains("Some encryption keys cannot be read", node.Output, StringComparison.Ordinal);

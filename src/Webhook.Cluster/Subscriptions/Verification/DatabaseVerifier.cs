@@ -38,7 +38,7 @@ internal sealed class DatabaseVerifier(
 
         var report = new DatabaseReport
         {
-            Warnings = await keys.IsLockedOutAsync(cancellation) ? [StoredKeys.LockedOutText] : [],
+            KeyProblem = await keys.IsLockedOutAsync(cancellation) ? StoredKeys.LockedOutText : null,
         };
         try
         {

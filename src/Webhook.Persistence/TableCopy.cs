@@ -5,17 +5,14 @@ using Webhook.Persistence.MySql;
 
 namespace Webhook.Persistence;
 
-/// <summary>Streams rows from SQLite into the same tables on a server.</summary>
-/// <param name="source">The open SQLite file.</param>
-/// <param name="target">The server.</param>
-/// <param name="precondition">Runs first in each transaction, and throws to prevent it.</param>
+/// <summary>Streams SQLite's rows to a server. Each transaction first runs a precondition, which throws to abort it.</summary>
 public sealed class TableCopy(ReadOnlyDatabase source, Database target, Func<DataConnection, Task> precondition)
 {
     private const int MaxBatchRows = 500;
     private const int MaxBatchBytes = 1024 * 1024;
 
-    /// <summary>In seconds. Deleting millions of rows takes minutes, but <c>TRUNCATE</c> needs another privilege.</summary>
-    private const int ClearTimeout = 3600;
+    /// <summary>Deleting millions of rows takes minutes, but <c>TRUNCATE</c> needs another privilege.</summary>
+    private static readonly TimeSpan ClearTimeout = TimeSpan.FromHours(1);
 
     /// <summary>The journal's tables, which have the same columns and unique keys on every database.</summary>
     public static IReadOnlyList<TableDefinition> JournalTables => MySqlTables.All;
@@ -36,40 +33,41 @@ public sealed class TableCopy(ReadOnlyDatabase source, Database target, Func<Dat
         // A retried batch may already have committed.
         var onConflict = target.Engine.OnConflictUpdate(table.Name, keyList, columns.Except(key));
 
-        await ClearAsync(table, cancellation);
-        var rows = source.QueryAsync($"{select} ORDER BY {keyList}", [], row => ReadRow(row, types), cancellation);
-        var copied = 0L;
-        await foreach (var batch in BatchAsync(rows))
-        {
-            var (text, values) = SqlRows.Build(batch);
-            await InsertAsync($"INSERT INTO {table.Name} ({columnList}) VALUES {text} {onConflict}", values, cancellation);
-            copied += batch.Count;
-            onProgress(copied);
-        }
-    }
-
-    /// <summary>A row above the byte limit, such as a full queue's snapshot, is a batch of its own.</summary>
-    private static async IAsyncEnumerable<List<object?[]>> BatchAsync(IAsyncEnumerable<object?[]> rows)
-    {
+        await WriteAsync($"DELETE FROM {table.Name}", [], ClearTimeout, cancellation);
         List<object?[]> batch = [];
         var bytes = 0L;
-        await foreach (var row in rows)
+        var copied = 0L;
+        await foreach (var row in source.QueryAsync($"{select} ORDER BY {keyList}", [], r => ReadRow(r, types), cancellation))
         {
+            // A row above the byte limit, such as a full queue's snapshot, becomes a batch of its own.
             var size = row.Sum(value => (value as byte[])?.Length ?? (value as string)?.Length ?? 0);
-            if (batch.Count == MaxBatchRows || (batch.Count > 0 && bytes + size > MaxBatchBytes))
+            if (batch.Count == MaxBatchRows || bytes + size > MaxBatchBytes)
             {
-                yield return batch;
-                batch = [];
-                bytes = 0;
+                await FlushAsync();
             }
 
             batch.Add(row);
             bytes += size;
         }
 
-        if (batch.Count > 0)
+        await FlushAsync();
+
+        async Task FlushAsync()
         {
-            yield return batch;
+            if (batch.Count == 0)
+            {
+                return;
+            }
+
+            var (text, values) = SqlRows.Build(batch);
+            var insert = $"INSERT INTO {table.Name} ({columnList}) VALUES {text} {onConflict}";
+            await (target.Engine is MySqlEngine
+                ? MySqlPacketLimit.ExecuteAsync(target, insert, values, precondition, cancellation)
+                : WriteAsync(insert, values, target.Timeout, cancellation));
+            copied += batch.Count;
+            batch.Clear();
+            bytes = 0;
+            onProgress(copied);
         }
     }
 
@@ -94,28 +92,12 @@ public sealed class TableCopy(ReadOnlyDatabase source, Database target, Func<Dat
         },
         cancellation);
 
-    private Task ClearAsync(TableDefinition table, CancellationToken cancellation) => target.WriteAsync(
+    private Task WriteAsync(string sql, DataParameter[] values, TimeSpan timeout, CancellationToken token) => target.WriteAsync(
         async connection =>
         {
             await precondition(connection);
-            connection.CommandTimeout = ClearTimeout;
-            await connection.ExecuteAsync($"DELETE FROM {table.Name}", cancellation);
+            connection.CommandTimeout = (int)timeout.TotalSeconds;
+            await connection.ExecuteAsync(sql, token, values);
         },
-        cancellation);
-
-    private Task InsertAsync(string statement, DataParameter[] values, CancellationToken cancellation)
-    {
-        if (target.Engine is MySqlEngine)
-        {
-            return MySqlPacketLimit.ExecuteAsync(target, statement, values, precondition, cancellation);
-        }
-
-        return target.WriteAsync(
-            async connection =>
-            {
-                await precondition(connection);
-                await connection.ExecuteAsync(statement, cancellation, values);
-            },
-            cancellation);
-    }
+        token);
 }

@@ -42,9 +42,7 @@ internal static class DatabaseCopyCommand
         }
         catch (Exception e)
         {
-            var reason = Database.IsFault(e)
-                ? $"Database error: {DatabaseFault.Describe(e)}."
-                : DatabaseVerifyCommand.Describe(e);
+            var reason = Database.IsFault(e) ? $"Cause: {DatabaseFault.Describe(e)}." : DatabaseVerifyCommand.Describe(e);
             Console.Error.WriteLine($"Could not copy the database. {reason}");
             return 1;
         }
@@ -54,9 +52,16 @@ internal static class DatabaseCopyCommand
     {
         Console.WriteLine(TerminalText.Escape($"Copying {file} to {copy.Verifier.Location}"));
         var sinceLastLine = Stopwatch.StartNew();
-        await copy.RunAsync(Show, () => VerifyAsync(copy.Verifier, cancellation), cancellation);
+        var result = await copy.RunAsync(Show, () => VerifyAsync(copy.Verifier, cancellation), cancellation);
         Console.WriteLine();
-        if (copy.HasUnprotectedKeys)
+        if (result.SourceHadMembers)
+        {
+            Console.WriteLine(
+                "Warning: The source shows no graceful shutdown. Check that the old node has exited, and check the newest "
+                    + "record's time above: a backup, or a file without its -wal file, lacks the latest events.");
+        }
+
+        if (result.HasUnprotectedKeys)
         {
             Console.WriteLine(
                 "Warning: Keys that were created without a secrets certificate are now in the database, unencrypted. Anyone "
@@ -95,13 +100,13 @@ internal interface IDatabaseCopy
     /// <summary>Verifies the target with the source's keys, because the keys are copied last.</summary>
     IDatabaseVerifier Verifier { get; }
 
-    bool HasUnprotectedKeys { get; }
-
     /// <summary>Copies the rows, and opens the target to nodes unless <paramref name="verify"/> throws.</summary>
-    Task RunAsync(Action<CopyProgress> onProgress, Func<Task> verify, CancellationToken cancellation);
+    Task<CopyResult> RunAsync(Action<CopyProgress> onProgress, Func<Task> verify, CancellationToken cancellation);
 }
 
 internal readonly record struct CopyProgress(string Table, long Rows, long Total);
+
+internal sealed record CopyResult(bool HasUnprotectedKeys, bool SourceHadMembers);
 
 /// <summary>Prepares a copy of <paramref name="file"/> into the database that a node's settings name.</summary>
 internal delegate IDatabaseCopy CopyFactory(string[] settings, string file);

@@ -17,6 +17,9 @@ internal sealed class CopySource(string file)
 
     private List<string> _activity = [];
 
+    /// <summary>Whether the file lists a member, which a graceful shutdown would have deleted.</summary>
+    public bool HasMembers { get; private set; }
+
     public string Folder => Path.GetDirectoryName(file) ?? file;
 
     public ReadOnlyDatabase Connect() =>
@@ -28,7 +31,7 @@ internal sealed class CopySource(string file)
         var tables = await QueryAsync("SELECT name FROM sqlite_master WHERE type = 'table'", cancellation);
         if (!tables.Contains("journal"))
         {
-            throw new InvalidDataException($"{file} is not a node's database. Check --from.");
+            throw new InvalidDataException($"{file} is not a node's database, or its -wal file is missing.");
         }
 
         // compat: 0.8
@@ -44,7 +47,8 @@ internal sealed class CopySource(string file)
         }
 
         _activity = await QueryAsync(ActivityQuery, cancellation);
-        if (await QueryAsync("SELECT address FROM webhook_members", cancellation) is not [])
+        HasMembers = await QueryAsync("SELECT address FROM webhook_members", cancellation) is not [];
+        if (HasMembers)
         {
             // A crashed node leaves its row too, so wait for a heartbeat.
             await Task.Delay(LiveHeartbeats.Validity, cancellation);

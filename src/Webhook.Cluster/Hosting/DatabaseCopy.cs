@@ -39,8 +39,6 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
 
     public IDatabaseVerifier Verifier { get; } = Node.CreateVerifier(options, source.Folder);
 
-    public bool HasUnprotectedKeys { get; private set; }
-
     /// <inheritdoc cref="CopyFactory"/>
     public static IDatabaseCopy Create(string[] settings, string file)
     {
@@ -54,12 +52,10 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         return new DatabaseCopy(options, new CopySource(file));
     }
 
-    public async Task RunAsync(Action<CopyProgress> onProgress, Func<Task> verify, CancellationToken cancellation)
+    public async Task<CopyResult> RunAsync(Action<CopyProgress> onProgress, Func<Task> verify, CancellationToken cancellation)
     {
         await source.CheckAsync(LeftOut.Concat(Copied.Select(table => table.Name)), cancellation);
         var keys = source.ReadKeys(options.Secrets);
-        HasUnprotectedKeys = keys.Exists(key => StoredKeys.IsUnencrypted(KeyReader.TryParse(key.Xml)!));
-
         var target = Database.Open(options.Persistence.Provider, ConnectionStrings.Resolve(options.Persistence));
         var marker = new CopyMarker(target);
         if (!await marker.TrySetAsync(await IsTargetEmptyAsync(cancellation), cancellation))
@@ -71,10 +67,11 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
 
         using var schema = new SchemaCreationService(target, NullLogger<SchemaCreationService>.Instance);
         await schema.CreateAsync(cancellation);
-        await CompareCountsAsync(await CopyTablesAsync(target, marker, onProgress, cancellation), cancellation);
+        await CopyTablesAsync(target, marker, onProgress, cancellation);
         await verify();
         await source.CheckUnchangedAsync(cancellation);
         await marker.ReplaceWithKeysAsync(keys, cancellation);
+        return new CopyResult(keys.Exists(key => StoredKeys.IsUnencrypted(KeyReader.TryParse(key.Xml)!)), source.HasMembers);
     }
 
     private static ValueTask<long> CountAsync(ReadOnlyDatabase database, string rows, CancellationToken cancellation) =>
@@ -97,8 +94,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         return true;
     }
 
-    /// <summary>Returns the source's row count for each table.</summary>
-    private async Task<Dictionary<string, long>> CopyTablesAsync(
+    private async Task CopyTablesAsync(
         Database target, CopyMarker marker, Action<CopyProgress> onProgress, CancellationToken cancellation)
     {
         await using var reader = source.Connect();
@@ -114,16 +110,11 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
             counts[table.Name] = total;
         }
 
-        return counts;
-    }
-
-    private async Task CompareCountsAsync(Dictionary<string, long> counts, CancellationToken cancellation)
-    {
-        await using var target = Node.OpenReadOnly(options.Persistence);
-        await target.OpenAsync(cancellation);
+        await using var result = Node.OpenReadOnly(options.Persistence);
+        await result.OpenAsync(cancellation);
         foreach (var (table, expected) in counts)
         {
-            var actual = await CountAsync(target, table, cancellation);
+            var actual = await CountAsync(result, table, cancellation);
             if (actual != expected)
             {
                 throw new InvalidDataException($"{table} has {expected} rows in the source, but {actual} in the target.");

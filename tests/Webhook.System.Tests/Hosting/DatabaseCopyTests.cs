@@ -26,6 +26,7 @@ public sealed class DatabaseCopyTests : IDisposable
         // These rows are only in the write-ahead log, as after a crash.
         await ChangeSourceAsync("""
             INSERT INTO webhook_links VALUES ('a', 1), ('A', 2);
+            INSERT INTO webhook_members (address, seen_at) VALUES ('crashed', 1);
             INSERT INTO webhook_outages VALUES ('a', 1, 2, 3, 4, 5);
             INSERT INTO snapshot VALUES ('large', 1, 1, zeroblob(3000000), NULL, NULL);
             INSERT INTO journal (created, deleted, persistence_id, sequence_number, message) VALUES (1, 1, 'large', 1, x'');
@@ -36,12 +37,14 @@ public sealed class DatabaseCopyTests : IDisposable
         await using var target = await StoredNode.CreateAsync(provider);
         await target.RunAsync(0, "migrate");
 
-        Assert.Matches("(?s)journal +100%.*sound.*unencrypted.*Never", await target.RunAsync(0, "copy", "--from", _source.File));
+        var report = await target.RunAsync(0, "copy", "--from", _source.File);
 
+        Assert.Matches("(?s)journal +100%.*sound.*graceful.*unencrypted.*Never", report);
+        await ChangeSourceAsync("DELETE FROM webhook_members");
         await AssertRefusedAsync("not empty", CopyAsync(target));
         Assert.Equal(before, await DumpAsync(target.Setup.Database!));
         Assert.Equal(before, await DumpAsync(NodeDatabase.Sqlite(_source.File)));
-        Assert.Equal(0, await target.CountAsync("webhook_epoch"));
+        Assert.Equal((0, 0), (await target.CountAsync("webhook_epoch"), await target.CountAsync("webhook_members")));
         await target.RunAsync(0, "verify");
 
         async Task<List<string>> DumpAsync(NodeDatabase database)
@@ -180,7 +183,8 @@ public sealed class DatabaseCopyTests : IDisposable
 
     private Task ChangeSourceAsync(string sql) => _source.OpenDatabase().WriteAsync(connection => connection.ExecuteAsync(sql));
 
-    private Task CopyAsync(StoredNode target, Func<Task>? verify = null, Action<CopyProgress>? onProgress = null) =>
+    private Task<CopyResult> CopyAsync(
+        StoredNode target, Func<Task>? verify = null, Action<CopyProgress>? onProgress = null) =>
         DatabaseCopy.Create([.. target.Setup.Arguments(target.Folder)], _source.File)
             .RunAsync(onProgress ?? (_ => { }), verify ?? (() => Task.CompletedTask), default);
 }

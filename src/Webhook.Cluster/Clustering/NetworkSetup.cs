@@ -57,6 +57,7 @@ public static class NetworkSetup
                 Port = remoting.Port,
                 PublicHostName = string.IsNullOrEmpty(remoting.PublicHostName) ? remoting.HostName : remoting.PublicHostName,
             })
+            .WithActors((system, _) => QuarantineCleanup.Install(system))
             .WithClustering(new Akka.Cluster.Hosting.ClusterOptions
             {
                 Roles = delivers ? options.Roles : [.. options.Roles, DeliveryOffRole],

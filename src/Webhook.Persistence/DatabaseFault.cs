@@ -19,6 +19,8 @@ public static class DatabaseFault
     /// <summary>MySQL error code for a transaction that <c>binlog_format=STATEMENT</c> cannot log.</summary>
     private const MySqlErrorCode BinlogStatementUnsupported = (MySqlErrorCode)1665;
 
+    private const int SqliteFull = 13;
+
     private const string NeedsMigration = "a column or table is missing; run \"database migrate\"";
 
     private const string NoPrimary = "none of the listed servers is currently a primary";
@@ -51,6 +53,11 @@ public static class DatabaseFault
             || error.Message.Contains("has no column", StringComparison.Ordinal),
         _ => false,
     };
+
+    internal static bool IsDiskFull(Exception failure) => failure
+        is PostgresException { SqlState: PostgresErrorCodes.DiskFull }
+        or MySqlException { ErrorCode: MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull }
+        or SqliteException { SqliteErrorCode: SqliteFull };
 
     /// <summary>Returns the inner exception, or the first inner exception of an <see cref="AggregateException"/>.</summary>
     public static Exception? GetInner(Exception e) =>
@@ -175,7 +182,7 @@ public static class DatabaseFault
         8 => "the file is read-only; give the node's user write access to the file and its directory",
         10 => "disk I/O error; check the disk, and make sure the file is not on a network share",
         11 => "the file is corrupt; restore a backup",
-        13 => "the disk is full",
+        SqliteFull => "the disk is full",
         14 => "the file cannot be opened; check that its directory exists and is writable",
         26 => "the file is not a SQLite database, or is encrypted",
         _ => "the file cannot be used",

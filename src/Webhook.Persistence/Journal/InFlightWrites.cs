@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using Akka.Actor;
 
 namespace Webhook.Persistence.Journal;
@@ -8,7 +7,7 @@ namespace Webhook.Persistence.Journal;
 /// Tracks this node's unfinished journal writes. This is an extension because the journal actor may restart while writes from
 /// its previous incarnation are still in flight.
 /// </summary>
-internal sealed class InFlightWrites : IExtension
+internal sealed class InFlightWrites(TimeProvider clock) : IExtension
 {
     /// <summary>The number of consecutive failed statements after which the journal is reported as unhealthy.</summary>
     internal const int FailureLimit = 20;
@@ -16,17 +15,30 @@ internal sealed class InFlightWrites : IExtension
     /// <summary>How long the latest failure affects the health check.</summary>
     private static readonly TimeSpan FailureWindow = TimeSpan.FromSeconds(10);
 
+    /// <summary>Must expire, because a node that is not ready gets no events whose writes could succeed.</summary>
+    private static readonly TimeSpan DiskFullWindow = TimeSpan.FromMinutes(1);
+
     private readonly ConcurrentDictionary<string, WriteRequest> _byActor = new(StringComparer.Ordinal);
     private Exception? _lastFailure;
     private int _consecutiveFailures;
     private long _failedAt;
+    private volatile DiskFull? _diskFull;
 
     /// <summary>The latest error if writes are failing persistently; otherwise null.</summary>
-    public Exception? PersistentFailure =>
-        Volatile.Read(ref _consecutiveFailures) >= FailureLimit
-        && Stopwatch.GetElapsedTime(Volatile.Read(ref _failedAt)) < FailureWindow
-            ? Volatile.Read(ref _lastFailure)
-            : null;
+    public Exception? PersistentFailure
+    {
+        get
+        {
+            // One such error is enough: heartbeats and probes still fit into their pages, so nothing else notices.
+            if (_diskFull is { } full && clock.GetElapsedTime(full.At) < DiskFullWindow)
+            {
+                return full.Failure;
+            }
+
+            var isRecent = clock.GetElapsedTime(Volatile.Read(ref _failedAt)) < FailureWindow;
+            return isRecent && Volatile.Read(ref _consecutiveFailures) >= FailureLimit ? Volatile.Read(ref _lastFailure) : null;
+        }
+    }
 
     public static InFlightWrites Get(ActorSystem system) => system.WithExtension<InFlightWrites, Provider>();
 
@@ -62,11 +74,16 @@ internal sealed class InFlightWrites : IExtension
         if (failure is null)
         {
             Volatile.Write(ref _consecutiveFailures, 0);
+            _diskFull = null;
         }
         else if (Interlocked.Exchange(ref _lastFailure, failure) != failure)
         {
-            Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+            Volatile.Write(ref _failedAt, clock.GetTimestamp());
             Interlocked.Increment(ref _consecutiveFailures);
+            if (DatabaseFault.IsDiskFull(failure))
+            {
+                _diskFull = new DiskFull(failure, clock.GetTimestamp());
+            }
         }
     }
 
@@ -88,8 +105,10 @@ internal sealed class InFlightWrites : IExtension
         }
     }
 
+    private sealed record DiskFull(Exception Failure, long At);
+
     private sealed class Provider : ExtensionIdProvider<InFlightWrites>
     {
-        public override InFlightWrites CreateExtension(ExtendedActorSystem system) => new();
+        public override InFlightWrites CreateExtension(ExtendedActorSystem system) => new(TimeProvider.System);
     }
 }

@@ -45,8 +45,8 @@ public sealed class FullDiskTests : IAsyncLifetime, IDisposable
         await ReadyAnswersAsync(node, HttpStatusCode.ServiceUnavailable);
 
         File.Delete(filler);
-        await ReadyAnswersAsync(node, HttpStatusCode.OK);
         await Eventually.TrueAsync(async () => await SendAsync(node, "last") == HttpStatusCode.Accepted, "events are accepted again");
+        await ReadyAnswersAsync(node, HttpStatusCode.OK);
         await Eventually.TrueAsync(
             () => accepted.Append("last").All(id => endpoint.All.Any(post => post.WebhookId == id)), "all that was accepted arrives");
         await node.AwaitAsync("customer", view => view.GetProperty("undelivered").GetInt32() == 0, "nothing waits");

@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.TestKit.Xunit2;
+using Microsoft.Extensions.Time.Testing;
+using Npgsql;
 using Webhook.Persistence.Journal;
 
 namespace Webhook.Tests.Persistence;
@@ -54,9 +56,31 @@ public sealed class WriteRequestTests : TestKit
     }
 
     [Fact]
+    public void Full_disk_is_a_persistent_failure_until_a_write_succeeds_or_a_minute_passes_without_another()
+    {
+        var clock = new FakeTimeProvider();
+        var writes = new InFlightWrites(clock);
+        for (var i = 0; i < 2; i++)
+        {
+            writes.RecordOutcome(DiskFull());
+            clock.Advance(TimeSpan.FromSeconds(59));
+            writes.RecordOutcome(new TimeoutException());
+            Assert.IsType<PostgresException>(writes.PersistentFailure);
+        }
+
+        clock.Advance(TimeSpan.FromSeconds(1));
+        Assert.Null(writes.PersistentFailure);
+        writes.RecordOutcome(DiskFull());
+        writes.RecordOutcome(null);
+        Assert.Null(writes.PersistentFailure);
+
+        static PostgresException DiskFull() => new("could not extend file", "ERROR", "ERROR", PostgresErrorCodes.DiskFull);
+    }
+
+    [Fact]
     public void Twenty_consecutive_failed_statements_are_a_persistent_failure()
     {
-        var writes = new InFlightWrites();
+        var writes = new InFlightWrites(TimeProvider.System);
         for (var failure = 1; failure <= InFlightWrites.FailureLimit; failure++)
         {
             Assert.Null(writes.PersistentFailure);
@@ -73,7 +97,7 @@ public sealed class WriteRequestTests : TestKit
     [Fact]
     public async Task Next_incarnation_waits_for_an_earlier_write_even_if_a_later_write_completed()
     {
-        var writes = new InFlightWrites();
+        var writes = new InFlightWrites(TimeProvider.System);
         var (given, next) = (Write(writes), Write(writes));
         writes.Begin(given);
         writes.Begin(next);

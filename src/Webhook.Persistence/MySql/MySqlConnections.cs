@@ -107,10 +107,10 @@ internal sealed class MySqlConnections : ConnectionInterceptor
                 await MySqlConnection.ClearPoolAsync((MySqlConnection)connection, CancellationToken.None);
                 throw;
             }
-            catch (MySqlException e) when (closed < MaxDeadConnections && DatabaseRetry.IsTransient(e))
+            catch (Exception e) when (closed < MaxDeadConnections && DatabaseRetry.IsTransient(e))
             {
-                // The server closed this idle connection, so take another from the pool. Akka.Persistence.Sql would not retry
-                // its own reads.
+                // The server or a proxy closed this idle connection, so take another from the pool. Akka.Persistence.Sql would
+                // not retry its own reads. If sending already fails, the driver does not wrap the I/O error.
                 await connection.CloseAsync();
                 await connection.OpenAsync(cancellationToken);
             }

@@ -63,7 +63,8 @@ public sealed class Database
 
         if (engine.ListHosts(connectionString) is { } hosts)
         {
-            _selector = main?._selector ?? new PrimarySelector(engine, connectionString, hosts, _timelines);
+            var probe = new PrimaryProbe(engine, connectionString, _timelines);
+            _selector = main?._selector ?? new PrimarySelector(hosts, probe.CheckAsync, TimeProvider.System, () => Log);
             _router = new PrimaryRouter(engine, connectionString, _selector);
             Options = Options.UseInterceptor(_router);
         }
@@ -117,7 +118,10 @@ public sealed class Database
     /// Whether <paramref name="failure"/> means that the database is unavailable: a driver exception, or a DNS, socket or
     /// timeout error that the driver did not wrap.
     /// </summary>
-    public static bool IsFault(Exception failure) => failure is DbException or SocketException or TimeoutException;
+    public static bool IsFault(Exception failure) =>
+        failure is DbException or SocketException or TimeoutException
+        // Not its subclasses, with which the web server reports a client's broken connection.
+        || (failure.GetType() == typeof(IOException) && failure.InnerException is SocketException);
 
     /// <summary>
     /// Whether a value in a single row caused <paramref name="failure"/>, so that the other rows can still be written.
@@ -166,7 +170,14 @@ public sealed class Database
 
     /// <summary>Says why the latest try to read or write failed, in the form of <see cref="DatabaseFault.Describe"/>.</summary>
     public string DescribeLatestFailure() =>
-        DatabaseFault.Describe(IsRefusingOlderTimeline ? new OlderTimelineException() : _latestFailure ?? new TimeoutException());
+        Describe(IsRefusingOlderTimeline ? new OlderTimelineException() : _latestFailure ?? new TimeoutException());
+
+    /// <summary>Like <see cref="DatabaseFault.Describe"/>, but adds every listed host's error if no host is usable.</summary>
+    public string Describe(Exception failure)
+    {
+        var fault = DatabaseFault.Describe(failure);
+        return string.Join(". A listed server is unusable: ", (_selector?.Faults ?? []).Prepend(fault).Distinct());
+    }
 
     /// <summary>
     /// Opens a pooled Npgsql connection, bypassing linq2db. Use it immediately and for one statement, because the guard runs

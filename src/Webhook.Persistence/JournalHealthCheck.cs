@@ -44,7 +44,7 @@ public sealed class JournalHealthCheck(Database database)
         var error =
             plugin.Status != PersistenceHealthStatus.Healthy ? "The journal's circuit breaker has tripped."
             : InFlightWrites.Get(system).PersistentFailure is { } failure
-                ? $"Journal writes are failing: {DatabaseFault.Describe(failure)}."
+                ? $"Journal writes are failing: {database.Describe(failure)}."
             : await GetProbeErrorAsync(((ExtendedActorSystem)system).Provider.DefaultAddress, cancellationToken);
         return error is null ? HealthCheckResult.Healthy() : HealthCheckResult.Unhealthy(error);
     }
@@ -55,9 +55,9 @@ public sealed class JournalHealthCheck(Database database)
         {
             return await GetOrStartProbe($"{node.Host}:{node.Port}").WaitAsync(Timeout, cancellationToken);
         }
-        catch (TimeoutException)
+        catch (TimeoutException e)
         {
-            return $"The database did not respond within {Timeout.TotalSeconds:0.#} s.";
+            return $"The database read/write check failed after {Timeout.TotalSeconds:0.#} s: {database.Describe(e)}.";
         }
     }
 
@@ -87,7 +87,7 @@ public sealed class JournalHealthCheck(Database database)
         }
         catch (Exception e)
         {
-            return $"The database read/write check failed: {DatabaseFault.Describe(e)}.";
+            return $"The database read/write check failed: {database.Describe(e)}.";
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Data.Common;
 using System.Runtime.CompilerServices;
 using Microsoft.Data.Sqlite;
+using Microsoft.Extensions.Logging.Abstractions;
 using Webhook.Persistence.Hosts;
 using Webhook.Persistence.MySql;
 
@@ -64,7 +65,9 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
         // Npgsql gets past a silent host by itself, but MySqlConnector does not.
         if (_engine is MySqlEngine && _connection.ConnectionString is var all && _engine.ListHosts(all) is { } hosts)
         {
-            var primary = await new PrimarySelector(_engine, all, hosts, timelines: null).GetAsync(cancellationToken);
+            var probe = new PrimaryProbe(_engine, all, timelines: null);
+            var primary = await new PrimarySelector(hosts, probe.CheckAsync, TimeProvider.System, () => NullLogger.Instance)
+                .GetAsync(cancellationToken);
             _connection.ConnectionString = _engine.UseHost(all, primary);
         }
 

@@ -1,7 +1,7 @@
+using System.Collections.Concurrent;
 using System.Data.Common;
-using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
-using System.Globalization;
+using Microsoft.Extensions.Logging;
 using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Hosts;
@@ -15,12 +15,12 @@ internal sealed record Primary(string Host, bool HasShortTimeout);
 /// Finds the writable server among several hosts, and stays with it until it fails. The drivers' own failover does not cope with
 /// a silent host: Npgsql waits its whole timeout for that host again and again, and MySqlConnector never gets past it.
 /// </summary>
-/// <param name="engine">The kind of database.</param>
-/// <param name="connectionString">The connection string with all hosts.</param>
-/// <param name="hosts">Its hosts.</param>
-/// <param name="timelines">Rules out former PostgreSQL primaries.</param>
+/// <param name="hosts">The connection string's hosts.</param>
+/// <param name="probe">Fails unless the host is the primary. Must not block.</param>
+/// <param name="clock">Measures the timeouts.</param>
+/// <param name="log">Gets each host's error while no host is usable.</param>
 [SuppressMessage("Design", "CA1001", Justification = "The token source has no timer, and others may still hold its token.")]
-internal sealed class PrimarySelector(DatabaseEngine engine, string connectionString, HostList hosts, TimelineGuard? timelines)
+internal sealed partial class PrimarySelector(HostList hosts, Func<string, Task> probe, TimeProvider clock, Func<ILogger> log)
 {
     /// <summary>How long to wait for a host before another one is used.</summary>
     public static readonly TimeSpan ShortTimeout = TimeSpan.FromSeconds(3);
@@ -32,6 +32,7 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     private static readonly TimeSpan SlowRecheckInterval = TimeSpan.FromSeconds(20);
 
     private readonly Lock _lock = new();
+    private readonly ConcurrentDictionary<string, string> _faults = new(StringComparer.Ordinal);
     private Task<Primary>? _search;
     private long _searchedAt;
     private string? _lastHost;
@@ -46,6 +47,9 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
 
     public bool HasExplicitTimeout => hosts.ExplicitTimeout is not null;
 
+    /// <summary>Why each host is unusable, in the order of the list. Empty once a host has passed its check.</summary>
+    public IEnumerable<string> Faults => hosts.Names.Select(host => _faults.GetValueOrDefault(host)).OfType<string>();
+
     /// <exception cref="DbException">No host is available and writable.</exception>
     public async ValueTask<Primary> GetAsync(CancellationToken cancellationToken)
     {
@@ -55,7 +59,7 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
         }
 
         if (!primary.HasShortTimeout && !HasExplicitTimeout
-            && Stopwatch.GetElapsedTime(Volatile.Read(ref _searchedAt)) > SlowRecheckInterval)
+            && clock.GetElapsedTime(Volatile.Read(ref _searchedAt)) > SlowRecheckInterval)
         {
             Recheck();
         }
@@ -67,7 +71,7 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     public void Recheck() => _ = GetOrStartSearch();
 
     /// <summary>Calls <see cref="Recheck"/> periodically until disposed, because a silent host is slow to fail.</summary>
-    public IDisposable RecheckWhileWaiting() => new Timer(_ => Recheck(), null, ShortTimeout, ShortTimeout);
+    public IDisposable RecheckWhileWaiting() => clock.CreateTimer(_ => Recheck(), null, ShortTimeout, ShortTimeout);
 
     /// <summary>
     /// Runs one try of an idempotent write, and stops waiting for it once another host is the primary. As after a broken
@@ -99,10 +103,10 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     {
         lock (_lock)
         {
-            if (_search is null || (_search.IsCompleted && Stopwatch.GetElapsedTime(_searchedAt) >= CheckInterval))
+            if (_search is null || (_search.IsCompleted && clock.GetElapsedTime(_searchedAt) >= CheckInterval))
             {
-                Volatile.Write(ref _searchedAt, Stopwatch.GetTimestamp());
-                _search = Task.Run(SearchAsync);
+                Volatile.Write(ref _searchedAt, clock.GetTimestamp());
+                _search = SearchAsync();
             }
 
             return _search;
@@ -110,15 +114,16 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
     }
 
     /// <summary>Checks all hosts concurrently, each with the full timeout. Within the short one, the order decides.</summary>
+    /// <remarks>All callers share the search, so it must not continue on the first caller's context.</remarks>
     private async Task<Primary> SearchAsync()
     {
         string[] names = [.. hosts.Names.OrderBy(name => name != _lastHost)];
         var checks = Array.ConvertAll(names, CheckAsync);
         var firstChecks = Task.WhenAll(checks);
-        var shortTimeout = Task.Delay(hosts.ExplicitTimeout ?? ShortTimeout);
+        var shortTimeout = Task.Delay(hosts.ExplicitTimeout ?? ShortTimeout, clock);
         foreach (var check in checks)
         {
-            await Task.WhenAny(check, shortTimeout);
+            await Task.WhenAny(check, shortTimeout).ConfigureAwait(false);
             if (HasPassed(check))
             {
                 return Select(await check);
@@ -141,19 +146,41 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
                 return Select(await passed);
             }
 
+            RecordFaults(checks);
             if (isLastRound)
             {
                 throw ChooseFailure(await firstChecks);
             }
 
             // A standby can be promoted while a silent host uses up its timeout.
-            await Task.WhenAny(firstChecks, Task.Delay(CheckInterval));
+            await Task.WhenAny(firstChecks, Task.Delay(CheckInterval, clock)).ConfigureAwait(false);
+            RecordFaults(checks);
             checks = [.. checks.Select((check, i) => check.IsCompleted && !HasPassed(check) ? CheckAsync(names[i]) : check)];
+        }
+    }
+
+    /// <summary>Statements report only the current host's error, which hides why no other host has replaced it.</summary>
+    private void RecordFaults(Task<Check>[] checks)
+    {
+        foreach (var check in checks)
+        {
+            if (check is not { IsCompleted: true, Result: { Host: var host, Failure: { } failure } })
+            {
+                continue;
+            }
+
+            var fault = failure is NoPrimaryException ? "the server is read-only" : DatabaseFault.Describe(failure);
+            if (_faults.GetValueOrDefault(host) != fault)
+            {
+                _faults[host] = fault;
+                LogUnusable(log(), host, fault);
+            }
         }
     }
 
     private Primary Select(Check check)
     {
+        _faults.Clear();
         var primary = new Primary(check.Host, HasShortTimeout: !HasExplicitTimeout && check.Duration < ShortTimeout);
         var isReplacement = _lastHost is not null && _lastHost != check.Host;
         _lastHost = check.Host;
@@ -171,27 +198,20 @@ internal sealed class PrimarySelector(DatabaseEngine engine, string connectionSt
 
     private async Task<Check> CheckAsync(string host)
     {
-        var startedAt = Stopwatch.GetTimestamp();
+        var startedAt = clock.GetTimestamp();
         try
         {
-            await using var connection = engine.CreateUnpooledConnection(
-                engine.UseHost(connectionString, new Primary(host, HasShortTimeout: false)));
-            await connection.OpenAsync();
-            await using var command = connection.CreateCommand();
-            command.CommandText = engine.IsWritableQuery;
-            if (!Convert.ToBoolean(await command.ExecuteScalarAsync(), CultureInfo.InvariantCulture))
-            {
-                throw new NoPrimaryException();
-            }
-
-            await (timelines?.ThrowIfOlderAsync(connection) ?? Task.CompletedTask);
-            return new Check(host, Stopwatch.GetElapsedTime(startedAt), Failure: null);
+            await probe(host).ConfigureAwait(false);
+            return new Check(host, clock.GetElapsedTime(startedAt), Failure: null);
         }
         catch (Exception e)
         {
-            return new Check(host, Stopwatch.GetElapsedTime(startedAt), e);
+            return new Check(host, clock.GetElapsedTime(startedAt), e);
         }
     }
+
+    [LoggerMessage(LogLevel.Warning, "Cannot use the database server {Host}: {Fault}. Still looking for a primary.")]
+    private static partial void LogUnusable(ILogger logger, string host, string fault);
 
     private sealed record Check(string Host, TimeSpan Duration, Exception? Failure)
     {

@@ -16,12 +16,16 @@ public sealed class WriteGate(TimeProvider clock, TimeSpan timeout)
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _openUntil = long.MinValue;
     private volatile bool _isClosed;
+    private volatile bool _wasPassed;
 
     /// <summary>Whether another node could take over. If none could, writes need no heartbeat.</summary>
     public Func<bool> HasPeers { get; set; } = static () => false;
 
     /// <summary>Whether a write may start now.</summary>
     public bool IsOpen => !_isClosed && (GetTimestamp() < Volatile.Read(ref _openUntil) || !HasPeers());
+
+    /// <summary>Whether any write has ever started.</summary>
+    public bool WasPassed => _wasPassed;
 
     public long GetTimestamp() => clock.GetTimestamp();
 
@@ -42,8 +46,11 @@ public sealed class WriteGate(TimeProvider clock, TimeSpan timeout)
 
     /// <summary>Completes when a write may start.</summary>
     /// <exception cref="DbException">The gate is closed, or no heartbeat was confirmed in time.</exception>
-    public Task PassAsync(CancellationToken cancellationToken = default) =>
-        IsOpen ? Task.CompletedTask : WaitAsync(cancellationToken);
+    public async Task PassAsync(CancellationToken cancellationToken = default)
+    {
+        await (IsOpen ? Task.CompletedTask : WaitAsync(cancellationToken));
+        _wasPassed = true;
+    }
 
     private async Task WaitAsync(CancellationToken cancellationToken)
     {

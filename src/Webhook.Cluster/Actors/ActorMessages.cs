@@ -31,7 +31,7 @@ internal sealed record DatabaseChecked(object Requester, SubscriptionState State
 /// <summary>A timer's request to repeat a database check.</summary>
 internal sealed record RepeatCheck(Lifecycle Check) : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
-/// <summary>Tells the actors on a node that the database has gone back in time, so that they restore their records.</summary>
+/// <summary>Tells the actors on a node that the database may have lost records, so that they restore their records.</summary>
 internal sealed record DatabaseLostRecords
     : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout, IDeadLetterSuppression
 {

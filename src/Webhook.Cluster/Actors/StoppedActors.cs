@@ -33,13 +33,20 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
         }
     }
 
+    internal RepairRounds Rounds { get; } = new();
+
+    /// <summary>Whether a suspected loss may still affect a state. Running actors come first, since they may stop.</summary>
+    internal bool IsRepairing => Rounds.HasUncheckedActors || States.Any(state => state.CheckedRound < Rounds.Current);
+
     /// <summary>Keeps a state until the database is known to have it. States never expire.</summary>
-    public void AddState(string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt)
+    public void AddState(
+        string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt, int checkedRound = 0)
     {
         lock (_lock)
         {
             _states.GetValueOrDefault(id)?.Memory.Release();
             _states[id] = Retain(id, snapshot, lineage, stoppedAt);
+            _states[id].CheckedRound = checkedRound;
         }
     }
 
@@ -152,6 +159,9 @@ public sealed class UnverifiedState(
     public Lineage Lineage => lineage;
 
     public DateTimeOffset StoppedAt => stoppedAt;
+
+    /// <summary>The last of the <see cref="RepairRounds"/> in which the database had this state; -1 if it is lost.</summary>
+    internal int CheckedRound { get; set; } = -1;
 
     internal MemoryBudget.Share Memory => memory;
 }

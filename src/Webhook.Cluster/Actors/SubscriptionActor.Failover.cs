@@ -22,6 +22,11 @@ public sealed partial class SubscriptionActor
     /// <summary>The requests that arrived during a repair; null if there are none.</summary>
     private List<(ISubscriptionMessage Request, IActorRef Sender)>? _buffered;
 
+    /// <summary>The round in which the latest database check started; null before the first check.</summary>
+    private int? _checkRound;
+
+    private RepairRounds Rounds => _services.Stopped.Rounds;
+
     private bool IsChecking =>
         _lifecycle is Lifecycle.Checking or Lifecycle.CheckingToPassivate or Lifecycle.CheckingToEvict
             or Lifecycle.CheckingToStop;
@@ -93,9 +98,10 @@ public sealed partial class SubscriptionActor
         _machine.Stopped();
         if (wasRunning && _machine.NeedsDatabaseCheck)
         {
-            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now);
+            _services.Stopped.AddState(_id, _machine.Snapshot, _lineage, Now, Rounds.GetChecked(this));
         }
 
+        Rounds.Remove(this);
         ReleaseBuffered(RejectTemporarily);
     }
 
@@ -151,6 +157,7 @@ public sealed partial class SubscriptionActor
         }
 
         (_lifecycle, _recoveredRecord) = (Lifecycle.Running, LastSequenceNr);
+        Rounds.SetChecked(this, _checkRound ?? Rounds.Current);
         _machine.Recovered(backoff, Now);
     }
 
@@ -220,7 +227,7 @@ public sealed partial class SubscriptionActor
                 break;
             case Repair.Restore:
                 // Keep the state until the next incarnation has recovered it.
-                _services.Stopped.AddState(_id, kept.Snapshot, RestoredLineage(), kept.StoppedAt);
+                _services.Stopped.AddState(_id, kept.Snapshot, RestoredLineage(), kept.StoppedAt, _checkRound!.Value);
                 break;
             case Repair.Resend:
                 var remaining = RepairRules.WithOnlyLostEvents(kept.Snapshot.State, kept.StoppedAt, _machine.Durable);
@@ -250,7 +257,11 @@ public sealed partial class SubscriptionActor
         {
             RepeatCheckLater(check);
         }
-        else if (_lifecycle == Lifecycle.Running && _machine.Durable.Generation > 0)
+        else if (_machine.Durable.Generation == 0)
+        {
+            Rounds.SetChecked(this, Rounds.Current);
+        }
+        else if (_lifecycle == Lifecycle.Running)
         {
             CheckDatabase(check);
         }
@@ -271,11 +282,14 @@ public sealed partial class SubscriptionActor
         _lifecycle = _lifecycle == Lifecycle.CheckingToStop ? Lifecycle.CheckingToStop : check;
     }
 
-    private void StartRepair(SubscriptionSnapshot known, Lineage lineage) =>
+    private void StartRepair(SubscriptionSnapshot known, Lineage lineage)
+    {
+        _checkRound = Rounds.Current;
         _services.LostRecords.RepairAsync(_id, known, lineage).PipeTo(
             Self,
             success: decision => new DatabaseChecked(this, known.State, decision, null),
             failure: e => new DatabaseChecked(this, known.State, null, e));
+    }
 
     private void OnDatabaseChecked(DatabaseChecked result)
     {
@@ -315,6 +329,7 @@ public sealed partial class SubscriptionActor
 
     private void OnDatabaseHasState(Lifecycle check, SubscriptionState state, RepairDecision decision)
     {
+        Rounds.SetChecked(this, _checkRound!.Value);
         // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
         if (check != Lifecycle.Checking)
         {

@@ -26,8 +26,10 @@ internal static class ClusteringSetup
             .AddSingleton(options.Remoting)
             .AddSingleton<MemberTable>()
             .AddSingleton<PeerTracker>()
+            .AddSingleton<HeartbeatEvidence>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<HeartbeatWatchdog>(
-                s, () => s.GetRequiredService<ClusterReports>().AskPeersAsync()))
+                s, () => s.GetRequiredService<ClusterReports>().AskPeersAsync(),
+                () => s.GetRequiredService<StoppedActors>().IsRepairing))
             .AddSingleton<JournalHealthCheck>()
             .AddSingleton<JoinStatus>()
             .AddSingleton<DatabaseLosses>()

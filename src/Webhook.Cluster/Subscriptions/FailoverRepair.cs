@@ -48,8 +48,12 @@ internal sealed partial class FailoverRepair(
 
     public override Task StartAsync(CancellationToken cancellationToken)
     {
-        // The children of the region's shards. Unlike a message through the region, this starts no actor.
-        losses.Found += _ => system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
+        losses.Suspected += () =>
+        {
+            stopped.Rounds.Begin();
+            // The children of the region's shards. Unlike a message through the region, this starts no actor.
+            system.ActorSelection(region.ActorRef.Path / "*" / "*").Tell(DatabaseLostRecords.Instance);
+        };
         return base.StartAsync(cancellationToken);
     }
 

@@ -28,6 +28,53 @@ public sealed class UnplannedStopTests : ActorSpec
     }
 
     [Fact]
+    public void Node_is_repairing_until_a_check_that_started_after_the_latest_loss_has_succeeded()
+    {
+        var actor = StartSubscription();
+        var check = new TaskCompletionSource<RepairDecision>();
+        var checks = 0;
+        Surroundings.OnRepair = _ => ++checks == 1 ? check.Task : Task.FromException<RepairDecision>(new TimeoutException());
+        SuspectLoss(actor);
+        SuspectLoss(actor);
+        check.SetResult(new RepairDecision(Repair.None, LastRecord: 1));
+        AdvanceUntil(() => checks > 2);
+        Assert.True(Services.Stopped.IsRepairing);
+
+        Surroundings.OnRepair = _ => check.Task;
+        AdvanceUntil(() => !Services.Stopped.IsRepairing);
+
+        void AdvanceUntil(Func<bool> condition) => AwaitAssert(() =>
+        {
+            Time.Advance(TimeSpan.FromSeconds(5));
+            Assert.True(condition());
+        });
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Stopped_state_needs_a_repair_only_if_a_loss_was_suspected_since_its_last_check(bool stopsFirst)
+    {
+        Services.Stopped.Rounds.Begin();
+        var actor = StartSubscription();
+        if (stopsFirst)
+        {
+            Stop(actor);
+        }
+
+        Assert.False(Services.Stopped.IsRepairing);
+        Services.Stopped.Rounds.Begin();
+        if (!stopsFirst)
+        {
+            Stop(actor);
+        }
+
+        Assert.True(Services.Stopped.IsRepairing);
+        View(StartActor());
+        Assert.False(Services.Stopped.IsRepairing);
+    }
+
+    [Fact]
     public void A_passivated_actor_leaves_nothing()
     {
         var actor = StartSubscription();
@@ -167,6 +214,13 @@ public sealed class UnplannedStopTests : ActorSpec
         Region.ExpectMsg<GetSubscription>();
         ExpectTerminated(actor);
         Assert.Single(Services.Stopped.States);
+    }
+
+    private void SuspectLoss(IActorRef actor)
+    {
+        Services.Stopped.Rounds.Begin();
+        actor.Tell(DatabaseLostRecords.Instance);
+        View(actor);
     }
 
     private void Stop(IActorRef actor)

@@ -143,6 +143,17 @@ public sealed class ClusterRecordTests : TestKit
     }
 
     [Fact]
+    public void Node_report_carries_its_heartbeat_in_optional_fields()
+    {
+        var report = new NodeReport(178_000_000, [], [], [], [], [], 0, 0, 0, [])
+        {
+            LastHeartbeat = new("Own", 2_000, new("1", 1_780_000_000), new Dictionary<string, long> { ["Peer"] = 1_000 }),
+            MembersWithoutDatabase = ["akka.tcp://webhook@node-1:4053"],
+        };
+        GoldenFile.Check(ClusterRecords.Table, "cluster", report, "heartbeat");
+    }
+
+    [Fact]
     public void Newer_optional_fields_are_serialized_when_set()
     {
         GoldenFile.Check(ClusterRecords.Table, "cluster", new GetHeldEvents(Id, false, 5, 10) { Deferred = true, Search = "ann", Since = At, Until = At.AddDays(1) }, "search");

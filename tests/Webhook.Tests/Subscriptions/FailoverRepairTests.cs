@@ -26,6 +26,8 @@ public sealed class FailoverRepairTests
         await database.WriteAsync(connection => connection.ExecuteAsync(
             $"DELETE FROM journal WHERE persistence_id = 'subscription-{Id}'; UPDATE webhook_members SET seen_at = seen_at - 60000"));
         await Eventually.TrueAsync(async () => await ReadAsync($"SELECT count(*) FROM journal WHERE persistence_id = 'subscription-{Id}'") > 0, "the records are back");
+        var stopped = node.Services.GetRequiredService<StoppedActors>();
+        await Eventually.TrueAsync(() => stopped is { Rounds.Current: 1, IsRepairing: false }, "the repair has ended");
 
         Task<long> ReadAsync(string query) => database.ReadAsync(connection => connection.ExecuteAsync<long>(query));
     }

@@ -24,6 +24,9 @@ internal sealed partial class DatabaseLosses
 
     public event Action<DatabaseLoss>? Found;
 
+    /// <summary>Raised when a loss was found, and when one is possible because the server has changed.</summary>
+    public event Action? Suspected;
+
     /// <summary>The earliest time from which records may be lost; null if no loss was found recently.</summary>
     public DateTimeOffset? Since =>
         _reported is { } reported && _clock.GetElapsedTime(reported.At) < ReportedFor ? reported.Since : null;
@@ -37,7 +40,10 @@ internal sealed partial class DatabaseLosses
         var since = loss.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
         LogLoss(since, loss.IsExact ? "" : " or earlier");
         Found?.Invoke(loss);
+        Suspect();
     }
+
+    public void Suspect() => Suspected?.Invoke();
 
     [LoggerMessage(
         LogLevel.Error,

@@ -34,9 +34,7 @@ internal static class EvictionRules
         outage.FailingFor >= DatabaseGracePeriod
         // Otherwise the database has failed, and no other node could work either.
         && outage.PeerCommittedFor >= DatabaseGracePeriod
-        // In these two cases, this node's memory may hold the only copy of accepted events.
-        && !outage.RefusesOlderTimeline
-        && !outage.HasPeerFoundLoss;
+        && !outage.MayHoldOnlyCopy;
 }
 
 /// <summary>
@@ -49,17 +47,30 @@ internal readonly record struct Silence(TimeSpan HeartbeatUnchangedFor, TimeSpan
 /// <param name="FailingFor">The time since its last confirmed heartbeat.</param>
 /// <param name="PeerCommittedFor">The longest time for which a reachable peer's heartbeats have kept committing.</param>
 /// <param name="RefusesOlderTimeline">Whether the node can reach only a former primary.</param>
-/// <param name="HasPeerFoundLoss">Whether a peer has found lost records since that last confirmed heartbeat.</param>
+/// <param name="IsRepairing">Whether its actors have yet to finish their checks after a loss or a change of server.</param>
+/// <param name="LacksProof">Whether the node has written records, and its peers cannot show that the database has them.</param>
 internal readonly record struct Outage(
-    TimeSpan FailingFor, TimeSpan PeerCommittedFor, bool RefusesOlderTimeline, bool HasPeerFoundLoss)
+    TimeSpan FailingFor, TimeSpan PeerCommittedFor, bool RefusesOlderTimeline, bool IsRepairing, bool LacksProof)
 {
-    public static Outage From(TimeSpan failingFor, bool refusesOlderTimeline, IReadOnlyList<NodeReport> peers) => new(
-        failingFor,
-        TimeSpan.FromSeconds(peers.Max(peer => peer.HeartbeatsCommittedFor) ?? 0),
-        refusesOlderTimeline,
-        // compat: 0.8
-        // An older node does not say when it found its loss.
-        peers.Any(peer => peer.LossFoundAgo is { } ago ? ago <= failingFor.TotalSeconds : peer.RecordsLostSince is not null));
+    /// <summary>Whether accepted events could be lost with this node's memory.</summary>
+    public bool MayHoldOnlyCopy => RefusesOlderTimeline || IsRepairing || LacksProof;
+
+    public static Outage From(
+        TimeSpan failingFor, bool refusesOlderTimeline, bool isRepairing, bool hasWritten, ConfirmedHeartbeat? own,
+        IEnumerable<NodeReport> peers)
+    {
+        var witnesses = peers.Where(peer => peer.HeartbeatsCommittedFor > 0).ToList();
+        var lacksProof = false;
+        if (hasWritten)
+        {
+            // All witnesses must agree. If they use two servers, the one with this node's records may be a former primary.
+            witnesses.RemoveAll(peer => peer.LastHeartbeat is null);
+            lacksProof = own is null || witnesses is [] || witnesses.Exists(peer => !peer.LastHeartbeat!.HasSeen(own));
+        }
+
+        var committedFor = TimeSpan.FromSeconds(witnesses.Max(peer => peer.HeartbeatsCommittedFor) ?? 0);
+        return new Outage(failingFor, committedFor, refusesOlderTimeline, isRepairing, lacksProof);
+    }
 }
 
 /// <summary>What a node finds when it is about to write a mark.</summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Clustering;
 
@@ -45,6 +46,7 @@ internal sealed partial class ClusterJoinService
             {
                 written = true;
                 heartbeats.Confirmed(seenAt);
+                evidence.Confirmed(process, seenAt, heartbeat.Server, heartbeat.Rows);
                 database.WriteGate.Renew(beganAt);
                 tracker.Observe(heartbeat.Rows);
                 if (!IsDown(cluster))
@@ -73,22 +75,29 @@ internal sealed partial class ClusterJoinService
         MemberId self, string process, bool written, OwnHeartbeats heartbeats, HashSet<string> peers, CancellationToken token)
     {
         IReadOnlyList<MemberHeartbeat> found = [];
+        ServerIdentity foundOn = default;
         try
         {
             var seenAt = await members.HeartbeatAsync(self.Address, process, Check, token);
-            return new Heartbeat(seenAt, found);
+            return new Heartbeat(seenAt, found, foundOn);
         }
         catch (NoLongerMemberException)
         {
-            return new Heartbeat(SeenAt: null, found);
+            return new Heartbeat(SeenAt: null, found, foundOn);
         }
 
-        void Check(long now, IReadOnlyList<MemberHeartbeat> rows)
+        void Check(long now, IReadOnlyList<MemberHeartbeat> rows, ServerIdentity server)
         {
             found = rows;
+            foundOn = server;
+            var hasServerChanged = evidence.Writing(server, database.PrimaryReplaced);
             if (heartbeats.Writing(now, rows, peers) is { } loss)
             {
                 losses.Report(loss);
+            }
+            else if (hasServerChanged)
+            {
+                losses.Suspect();
             }
 
             // A node that bootstraps a cluster deletes the rows of members that it considers dead.
@@ -202,7 +211,8 @@ internal sealed partial class ClusterJoinService
     [LoggerMessage(
         LogLevel.Error,
         "Member {Member} is reachable but is not writing heartbeats to this database. It cannot reach the database, or it is "
-            + "using a different one. Check its Webhook:Persistence:ConnectionString, and stop it if the setting is wrong."
+            + "using a different one. Check its Webhook:Persistence:ConnectionString, and read its /healthz/ready before you "
+            + "stop it."
     )]
     private partial void LogSilentMember(string member);
 
@@ -233,7 +243,8 @@ internal sealed partial class ClusterJoinService
 
     /// <param name="SeenAt">The heartbeat's time; null if it was rolled back because this process is no longer a member.</param>
     /// <param name="Rows">The member table before the heartbeat.</param>
-    private sealed record Heartbeat(long? SeenAt, IReadOnlyList<MemberHeartbeat> Rows);
+    /// <param name="Server">The server that ran the transaction.</param>
+    private sealed record Heartbeat(long? SeenAt, IReadOnlyList<MemberHeartbeat> Rows, ServerIdentity Server);
 
     private sealed class NoLongerMemberException : Exception;
 }

@@ -21,6 +21,7 @@ internal sealed partial class ClusterJoinService(
     IServiceProvider services,
     MemberTable members,
     PeerTracker tracker,
+    HeartbeatEvidence evidence,
     HeartbeatWatchdog watchdog,
     Database database,
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase,
@@ -93,9 +94,10 @@ internal sealed partial class ClusterJoinService(
             var contacts = hasOtherMode || claim.MayShareAddress ? [] : SeedNodePolicy.Contacts(self, seeds, live);
 
             // A node with a wrong connection string must neither bootstrap a cluster nor join one that it finds in that database.
-            var hasUnprovenCluster =
-                rows is not null && !claim.MayShareAddress && !contacts.Intersect(otherSeeds).Any()
-                && await MemberLookup.FindAsync(cluster, otherSeeds, stopping) is not null;
+            var unprovenSeed = rows is not null && !claim.MayShareAddress && !contacts.Intersect(otherSeeds).Any()
+                ? await MemberLookup.FindAsync(cluster, otherSeeds, stopping)
+                : null;
+            var hasUnprovenCluster = unprovenSeed is not null;
             unprovenSince = hasUnprovenCluster ? unprovenSince ?? clock.GetTimestamp() : null;
             // A predecessor's abandoned transaction can hold this node's row. Without heartbeats, the node could not write.
             var isRowLocked = contacts is not [] && !database.Engine.IsEmbedded
@@ -142,6 +144,11 @@ internal sealed partial class ClusterJoinService(
                 obstacle = hasOtherMode ? JoinObstacle.DifferentDeliveryMode : JoinObstacle.RowLocked;
             }
 
+            if (obstacle == JoinObstacle.DifferentDatabase)
+            {
+                obstacle = await AskWhyUnprovenAsync(cluster.System, $"{unprovenSeed}");
+            }
+
             status.Report(obstacle, $"{self}", options.SeedNodes, others ?? []);
 
             var isStuck = isAddressTaken
@@ -158,6 +165,17 @@ internal sealed partial class ClusterJoinService(
         }
 
         return written;
+    }
+
+    /// <summary>Only the seed node knows whether its heartbeats are failing or are going to another database.</summary>
+    private async Task<JoinObstacle> AskWhyUnprovenAsync(ActorSystem system, string seed)
+    {
+        if (await ClusterReports.AskAsync(system, seed, CancellationToken.None) is { } report)
+        {
+            status.MembersWithoutDatabase = report.HeartbeatsCommittedFor == 0 ? report.MembersWithoutDatabase ?? [seed] : [];
+        }
+
+        return status.MembersWithoutDatabase is [] ? JoinObstacle.DifferentDatabase : JoinObstacle.MembersWithoutDatabase;
     }
 
     private static bool Delivers(IEnumerable<string> roles) => !roles.Contains(NetworkSetup.DeliveryOffRole);
@@ -260,7 +278,7 @@ internal sealed partial class ClusterJoinService(
             if (_warnedAt is not { } last || clock.GetElapsedTime(last) >= WarningInterval)
             {
                 _warnedAt = clock.GetTimestamp();
-                LogFault(DatabaseFault.Describe(e));
+                LogFault(database.Describe(e));
             }
         }
         catch (Exception)

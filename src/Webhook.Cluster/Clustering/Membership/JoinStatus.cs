@@ -12,6 +12,9 @@ public enum JoinObstacle
     /// <summary>A seed node is a cluster member, but its heartbeats do not advance in this node's database.</summary>
     DifferentDatabase,
 
+    /// <summary>A seed node is a cluster member, and reports that it cannot write its heartbeats.</summary>
+    MembersWithoutDatabase,
+
     /// <summary>Other nodes share the database, but differ in whether they deliver.</summary>
     DifferentDeliveryMode,
 
@@ -51,7 +54,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
     /// <summary>A problem with the node's tables or encryption keys, which explains more than any obstacle; else null.</summary>
     internal string? Blocker { get; set; }
 
-    /// <summary>The problem and its fix. Contains no addresses, because the health check needs no API key.</summary>
+    internal IReadOnlyList<string> MembersWithoutDatabase { get; set; } = [];
+
+    /// <summary>The problem and its fix. The health check needs no API key, so this names only nodes that need action.</summary>
     public string Reason => Blocker ?? _obstacle switch
     {
         JoinObstacle.DatabaseUnusable =>
@@ -61,6 +66,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
             "A seed node belongs to a running cluster, but that cluster's heartbeats do not appear in this node's database. "
                 + "Either this node is using a copy or a different database, or the cluster cannot write to the database. "
                 + "Check Webhook:Persistence:ConnectionString and Webhook:Cluster:SeedNodes.",
+        JoinObstacle.MembersWithoutDatabase =>
+            "This node can use its database, but the running cluster cannot admit it. "
+                + HeartbeatWatchdog.DescribeMembersWithoutDatabase(MembersWithoutDatabase),
         JoinObstacle.DifferentDeliveryMode =>
             "Other nodes on this database have a different Webhook:Delivery:Enabled setting, or \"database recover\" is "
                 + "running. Nodes that deliver never form a cluster with nodes that do not. Check "

@@ -44,19 +44,20 @@ public sealed class MemberTable(Database database)
     /// <param name="address">The node's address.</param>
     /// <param name="process">The node's <see cref="ProcessIdentity"/>.</param>
     /// <param name="beforeCommit">
-    /// Gets the heartbeat's time and the rows that the transaction found, and can throw to roll it back. A separate query could
-    /// read the rows from a replica, or from the primary just before it fails. The node's marks cannot change before the commit.
+    /// Gets the heartbeat's time, the rows that the transaction found and its server, and can throw to roll it back. A separate
+    /// query could reach a replica, or the primary just before it fails. The node's marks cannot change before the commit.
     /// </param>
     /// <param name="cancellationToken">Cancels the write.</param>
     /// <exception cref="DbException">The database is unavailable.</exception>
     public async Task<long> HeartbeatAsync(
-        string address, string process, Action<long, IReadOnlyList<MemberHeartbeat>>? beforeCommit = null,
+        string address, string process, Action<long, IReadOnlyList<MemberHeartbeat>, ServerIdentity>? beforeCommit = null,
         CancellationToken cancellationToken = default)
     {
         await database.EnsureAsync(Definition, cancellationToken);
         var now = 0L;
         await database.Reserved.WriteAsync(async connection =>
         {
+            var server = await database.Engine.ReadServerIdentityAsync(connection, cancellationToken);
             now = await NowAsync(connection, cancellationToken);
             var rows = await RowsAsync(connection, cancellationToken);
             foreach (var expired in rows.Where(r => r.Address != address && HasExpired(r.SeenAt, now)))
@@ -80,7 +81,7 @@ public sealed class MemberTable(Database database)
                 rows.Add(new MemberRow { Address = address, SeenAt = now, MarkedUids = locked.MarkedUids });
             }
 
-            beforeCommit?.Invoke(now, rows.ConvertAll(r => r.ToHeartbeat(now, SeedNodePolicy.MemberWindow)));
+            beforeCommit?.Invoke(now, rows.ConvertAll(r => r.ToHeartbeat(now, SeedNodePolicy.MemberWindow)), server);
         }, cancellationToken);
         return now;
     }

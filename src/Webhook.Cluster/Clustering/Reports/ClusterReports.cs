@@ -16,11 +16,12 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
     }
 
     /// <summary>Returns the reports of the other members that are up and reachable, and that reply in time.</summary>
-    public async Task<IReadOnlyList<NodeReport>> AskPeersAsync()
+    public async Task<IReadOnlyDictionary<string, NodeReport>> AskPeersAsync()
     {
         var peers = Akka.Cluster.Cluster.Get(system).GetWorkingPeers();
-        var reports = await Task.WhenAll(peers.Select(peer => AskAsync($"{peer}", CancellationToken.None)));
-        return [.. reports.OfType<NodeReport>()];
+        var reports = await Task.WhenAll(
+            peers.Select(async peer => (Address: $"{peer}", Report: await AskAsync(system, $"{peer}", CancellationToken.None))));
+        return reports.Where(r => r.Report is not null).DistinctBy(r => r.Address).ToDictionary(r => r.Address, r => r.Report!);
     }
 
     private async Task<NodeReport?> AskAsync(MemberView member, string here, CancellationToken cancellation)
@@ -30,10 +31,10 @@ internal sealed class ClusterReports(ActorSystem system, NodeState self)
             return self.Report();
         }
 
-        return member.Reachable ? await AskAsync(member.Address, cancellation) : null;
+        return member.Reachable ? await AskAsync(system, member.Address, cancellation) : null;
     }
 
-    private async Task<NodeReport?> AskAsync(string address, CancellationToken cancellation)
+    public static async Task<NodeReport?> AskAsync(ActorSystem system, string address, CancellationToken cancellation)
     {
         try
         {

@@ -48,11 +48,18 @@ public sealed record NodeReport(
     /// <summary>The time from which the database may have lost records; null if the node has found no recent loss.</summary>
     public DateTimeOffset? RecordsLostSince { get; init; }
 
-    /// <summary>The seconds since the node last found a loss; null if it has found none, or is older than 0.9.0.</summary>
+    // compat: 0.9
+    /// <summary>The seconds since the node last found a loss, or null. Only 0.9.0 reads this, before it downs itself.</summary>
     public double? LossFoundAgo { get; init; }
 
     /// <summary>For how many seconds the node's heartbeats have kept committing; null from a node older than 0.9.0.</summary>
     public double? HeartbeatsCommittedFor { get; init; }
+
+    /// <summary>The node's last heartbeat; null if it has none on its current server, or is older than 0.10.0.</summary>
+    public ConfirmedHeartbeat? LastHeartbeat { get; init; }
+
+    /// <summary>If the node's heartbeats are failing, its address and those of peers in the same state; otherwise null.</summary>
+    public IReadOnlyList<string>? MembersWithoutDatabase { get; init; }
 }
 
 /// <summary>The wire formats of the report messages.</summary>

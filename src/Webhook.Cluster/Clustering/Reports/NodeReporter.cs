@@ -16,7 +16,8 @@ public sealed class NodeReporter : ReceiveActor
 /// <summary>Builds this node's <see cref="NodeReport"/>.</summary>
 internal sealed class NodeState(
     ActivityHistory history, DeliveryLimiter limiter, HealthGauges health, CertificateGauges certificates,
-    RejectionLog rejections, DatabaseLosses losses, PeerTracker tracker, Func<TimeSpan> listLag)
+    RejectionLog rejections, DatabaseLosses losses, PeerTracker tracker, HeartbeatEvidence evidence, HeartbeatWatchdog watchdog,
+    Func<TimeSpan> listLag)
 {
     public NodeReport Report()
     {
@@ -38,6 +39,8 @@ internal sealed class NodeState(
             RecordsLostSince = losses.Since,
             LossFoundAgo = losses.FoundAgo?.TotalSeconds,
             HeartbeatsCommittedFor = tracker.CommittedFor.TotalSeconds,
+            LastHeartbeat = evidence.Latest,
+            MembersWithoutDatabase = watchdog.MembersWithoutDatabase,
         };
     }
 }

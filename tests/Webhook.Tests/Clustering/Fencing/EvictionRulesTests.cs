@@ -9,6 +9,7 @@ public sealed class EvictionRulesTests
 
     private static readonly Dictionary<string, Action<SimulatedCluster, Random>> Scenarios = new()
     {
+        [nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks)] = FailOver,
         [nameof(Any_one_node_takes_over_from_dead_nodes)] = KillAllButSome,
         [nameof(Outages_slow_databases_short_pauses_and_partitions_evict_nobody)] = InjectHarmlessFault,
         [nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node)] = InjectAnyFaults,
@@ -52,10 +53,20 @@ public sealed class EvictionRulesTests
     }
 
     [Fact]
-    public void Loss_that_an_older_peer_reports_counts_as_recent()
+    public void No_node_downs_itself_with_a_record_that_the_live_primary_lacks() =>
+        Assert.Null(FindViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks)));
+
+    [Theory]
+    [InlineData("server", "own", 100, true)]
+    [InlineData("server", "own", 101, true)]
+    [InlineData("server", "own", 99, false)]
+    [InlineData("server", "predecessor", 100, false)]
+    [InlineData("restarted", "own", 100, false)]
+    public void Proof_is_the_last_heartbeat_or_a_later_one_on_the_same_server(string server, string process, long at, bool proves)
     {
-        var older = new NodeReport(0, [], [], [], [], [], 0, 0, 0, []) { RecordsLostSince = DateTimeOffset.UnixEpoch };
-        Assert.True(Outage.From(TimeSpan.FromMinutes(1), refusesOlderTimeline: false, [older]).HasPeerFoundLoss);
+        var own = new ConfirmedHeartbeat("own", 100, new("server"), new Dictionary<string, long>());
+        var peer = new ConfirmedHeartbeat("peer", 200, new(server), new Dictionary<string, long> { [process] = at });
+        Assert.Equal(proves, peer.HasSeen(own));
     }
 
     [Theory]
@@ -65,12 +76,26 @@ public sealed class EvictionRulesTests
     [InlineData(nameof(MarkCheck.IsSelfMarked))]
     [InlineData(nameof(MarkCheck.IsSelfDown))]
     [InlineData(nameof(MarkCheck.HasSuspectRenewed))]
+    public void Simulation_fails_without_any_one_clause_of_an_eviction(string clause) => Assert.Contains(
+        [
+            nameof(Whatever_fails_an_evicted_node_starts_no_write_and_marks_leave_a_node),
+            nameof(Outages_slow_databases_short_pauses_and_partitions_evict_nobody),
+        ],
+        scenario => FindViolation(scenario, clause) is not null);
+
+    [Theory]
     [InlineData(nameof(Outage.FailingFor))]
     [InlineData(nameof(Outage.PeerCommittedFor))]
     [InlineData(nameof(Outage.RefusesOlderTimeline))]
-    [InlineData(nameof(Outage.HasPeerFoundLoss))]
-    public void Simulation_fails_without_any_one_clause(string clause) =>
-        Assert.Contains(Scenarios.Keys.Reverse(), scenario => FindViolation(scenario, clause) is not null);
+    public void Simulation_fails_without_any_one_clause_of_leaving(string clause) => Assert.NotNull(
+        FindViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost), clause));
+
+    [Theory]
+    [InlineData(nameof(Outage.IsRepairing))]
+    [InlineData(nameof(Outage.LacksProof))]
+    public void Simulation_loses_a_record_without_the_proof_or_the_repair(string clause) => Assert.Contains(
+        "primary lacks", FindViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks), clause),
+        StringComparison.Ordinal);
 
     private static string? FindViolation(string scenario, string? withoutClause = null) => Enumerable.Range(0, Seeds)
         .Select(seed =>
@@ -130,9 +155,15 @@ public sealed class EvictionRulesTests
     private static void LoseDatabase(SimulatedCluster cluster, Random random)
     {
         var (node, peer) = (cluster.Nodes[0], cluster.Nodes[1]);
-        cluster.Run(Between(random, 0, 40));
-        // A loss that the node has already checked is no reason to stay.
-        peer.FoundLossAt = random.Next(2) == 0 ? 0 : null;
+        node.HasTraffic = random.Next(4) > 0;
+        if (random.Next(2) == 0)
+        {
+            // A loss that the node has already repaired is no reason to stay.
+            Promote(cluster, lag: 2, cluster.Nodes);
+            cluster.Run(SimulatedCluster.MaxRepairTime + 2);
+        }
+
+        cluster.Run(Between(random, 1, 30));
         node.HasDatabase = false;
         var fault = random.Next(5);
         switch (fault)
@@ -140,8 +171,11 @@ public sealed class EvictionRulesTests
             case 0:
                 node.RefusesOlderTimeline = true;
                 break;
+            case 1 when random.Next(2) == 0:
+                cluster.Nodes.ToList().ForEach(other => other.GivesProof = false);
+                break;
             case 1:
-                peer.FoundLossAt = cluster.Now + 1;
+                Promote(cluster, lag: 0, cluster.Nodes);
                 break;
             case 2:
                 // After a long outage for all, this node is the last to reconnect.
@@ -158,8 +192,47 @@ public sealed class EvictionRulesTests
         }
 
         cluster.Run(40);
-        var mustLeave = fault == 4 && !peer.IsOlder;
+        var mustLeave = (fault == 4 || (fault == 1 && !node.HasTraffic)) && !peer.IsOlder;
         cluster.Require(cluster.Nodes.All(n => n.HasExited == (mustLeave && n == node)), mustLeave ? "Only that node leaves" : "All nodes stay");
+    }
+
+    /// <summary>A lagging standby takes over, the old primary returns, and the first node finally loses both.</summary>
+    private static void FailOver(SimulatedCluster cluster, Random random)
+    {
+        var (node, former) = (cluster.Nodes[0], cluster.Primary);
+        node.HasTraffic = true;
+        // With a lag of under a second, the standby can have the last heartbeat and still lack records.
+        Promote(cluster, lag: Between(random, 0, random.Next(2) == 0 ? 1 : 8), cluster.Nodes.Skip(random.Next(2)));
+        var returned = random.Next(2) == 0 ? former : former.Copy("restarted");
+        var hasStrayPeer = cluster.Nodes.Count > 2 && random.Next(3) == 0;
+        if (hasStrayPeer)
+        {
+            cluster.Nodes[2].SelectHost(returned);
+        }
+
+        for (var moves = random.Next(4); moves > 0; moves--)
+        {
+            cluster.Run(Between(random, 0, 8));
+            node.SelectHost(random.Next(2) == 0 ? returned : cluster.Primary);
+        }
+
+        cluster.Run(Between(random, 0, random.Next(2) == 0 ? 1 : 8));
+        node.HasDatabase = false;
+        if (random.Next(2) == 0)
+        {
+            cluster.Run(Between(random, 0, 10));
+            cluster.Nodes.Skip(1).ToList().ForEach(cluster.StartProcess);
+        }
+
+        cluster.Run(35);
+    }
+
+    private static void Promote(SimulatedCluster cluster, double lag, IEnumerable<SimulatedCluster.Node> followers)
+    {
+        var standby = cluster.Primary.Copy($"standby at {cluster.Now}");
+        cluster.Run(lag);
+        cluster.Primary = standby;
+        followers.ToList().ForEach(node => node.Server = standby);
     }
 
     private static void InjectHarmlessFault(SimulatedCluster cluster, Random random)
@@ -273,7 +346,8 @@ public sealed class EvictionRulesTests
         nameof(Outage.FailingFor) => outage with { FailingFor = TimeSpan.MaxValue },
         nameof(Outage.PeerCommittedFor) => outage with { PeerCommittedFor = TimeSpan.MaxValue },
         nameof(Outage.RefusesOlderTimeline) => outage with { RefusesOlderTimeline = false },
-        nameof(Outage.HasPeerFoundLoss) => outage with { HasPeerFoundLoss = false },
+        nameof(Outage.IsRepairing) => outage with { IsRepairing = false },
+        nameof(Outage.LacksProof) => outage with { LacksProof = false },
         _ => outage,
     };
 

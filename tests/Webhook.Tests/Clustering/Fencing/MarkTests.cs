@@ -30,9 +30,9 @@ public sealed class MarkTests : IDisposable
         Assert.False(await MarkAsync(table, B, new Mark(A, IsEviction: false)));
 
         var successor = B with { Uid = 3 };
-        await table.HeartbeatAsync(B.Address, "successor", (_, rows) => Assert.False(successor.IsMarkedIn(rows)));
+        await table.HeartbeatAsync(B.Address, "successor", (_, rows, _) => Assert.False(successor.IsMarkedIn(rows)));
         Assert.True(await MarkAsync(table, A, new Mark(successor, IsEviction: false)));
-        await table.HeartbeatAsync(B.Address, "b", (_, rows) => Assert.True(B.IsMarkedIn(rows) && successor.IsMarkedIn(rows)));
+        await table.HeartbeatAsync(B.Address, "b", (_, rows, _) => Assert.True(B.IsMarkedIn(rows) && successor.IsMarkedIn(rows)));
     }
 
     [Theory]
@@ -44,7 +44,7 @@ public sealed class MarkTests : IDisposable
         var table = new MemberTable(await AnyDatabase.OpenAsync(provider, _folder));
         await table.HeartbeatAsync(A.Address, "a");
         Assert.True(await MarkAsync(table, A, new Mark(B, IsEviction: true, SeenAt: null)));
-        await table.HeartbeatAsync(B.Address, "b", (_, rows) => Assert.True(B.IsMarkedIn(rows) && !B.FindRow(rows)!.Recent));
+        await table.HeartbeatAsync(B.Address, "b", (_, rows, _) => Assert.True(B.IsMarkedIn(rows) && !B.FindRow(rows)!.Recent));
     }
 
     [Theory]

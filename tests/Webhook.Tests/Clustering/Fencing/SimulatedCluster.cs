@@ -9,6 +9,8 @@ namespace Webhook.Tests.Clustering;
 /// </summary>
 internal sealed class SimulatedCluster : TimeProvider
 {
+    public const double MaxRepairTime = 5;
+
     private const double Step = 0.25;
 
     /// <summary>How long a downed node keeps running.</summary>
@@ -16,11 +18,12 @@ internal sealed class SimulatedCluster : TimeProvider
 
     private static readonly TimeSpan StableAfter = PeerFailure.MinStableAfter;
 
-    private readonly Dictionary<string, MemberHeartbeat> _table = [];
     private readonly Random _random;
     private readonly Func<Silence, Silence> _observe;
     private readonly Func<MarkCheck, MarkCheck> _check;
     private readonly Func<Outage, Outage> _judge;
+    private readonly HashSet<string> _addresses;
+    private int _records;
 
     /// <param name="random">Chooses the timings.</param>
     /// <param name="size">The number of nodes.</param>
@@ -34,20 +37,17 @@ internal sealed class SimulatedCluster : TimeProvider
         (_random, _observe, _check, _judge) = (random, observe, check, judge);
         Nodes = [.. Enumerable.Range(0, size).Select(i => new Node(new MemberId($"node-{i}", i), this)
         {
+            Server = Primary,
             IsOlder = hasOlderNode && i == size - 1,
             DueAt = random.NextDouble(),
             DetectionTime = 4 + (1.5 * random.NextDouble()),
         })];
-        foreach (var node in Nodes)
-        {
-            node.Gate.HasPeers = () => node.Tracker.HasPeers;
-            foreach (var peer in Nodes.Where(peer => peer != node))
-            {
-                node.Tracker.Add(peer.Id, peer.IsOlder);
-                node.HeardAt[peer] = 0;
-            }
-        }
+        _addresses = [.. Nodes.Select(node => node.Id.Address)];
+        Nodes.ToList().ForEach(StartProcess);
     }
+
+    /// <summary>The live primary. Nodes can still be using another server.</summary>
+    public SimulatedServer Primary { get; set; } = new("first");
 
     public IReadOnlyList<Node> Nodes { get; }
 
@@ -84,6 +84,7 @@ internal sealed class SimulatedCluster : TimeProvider
                     Gossip(node);
                     Resolve(node);
                     UseDatabase(node);
+                    WriteRecords(node);
                     WatchHeartbeats(node);
                     Require(!node.WasEvicted || !(node.IsOlder || node.Gate.IsOpen), "An evicted node starts no write");
                 }
@@ -106,9 +107,40 @@ internal sealed class SimulatedCluster : TimeProvider
         }
     }
 
+    /// <summary>Gives the node a new process, which remembers nothing.</summary>
+    public void StartProcess(Node node)
+    {
+        node.Process = $"{node.Id.Address} since {Now}";
+        node.Tracker = new PeerTracker(this);
+        node.Evidence = new HeartbeatEvidence();
+        node.Heartbeats = new OwnHeartbeats(node.Process);
+        node.Records.Clear();
+        node.Gate.HasPeers = () => node.Tracker.HasPeers;
+        foreach (var peer in Nodes.Where(peer => peer != node))
+        {
+            node.Tracker.Add(peer.Id, peer.IsOlder);
+            node.HeardAt[peer] = Now;
+        }
+    }
+
+    private void WriteRecords(Node node)
+    {
+        if (node.HasDatabase && Now >= node.RepairedAt)
+        {
+            node.Server.Records.UnionWith(node.Records);
+            node.RepairedAt = null;
+        }
+
+        if (node.HasTraffic && node.HasDatabase && node.Gate.IsOpen)
+        {
+            node.Records.Add(++_records);
+            node.Server.Records.Add(_records);
+        }
+    }
+
     private bool IsActive(Node node) => !node.HasExited && Now >= node.PausedUntil;
 
-    private bool IsMarked(Node node) => node.Id.IsMarkedIn(_table.Values);
+    private static bool IsMarked(Node node) => node.Id.IsMarkedIn(node.Server.Members.Values);
 
     private void Gossip(Node node)
     {
@@ -185,11 +217,14 @@ internal sealed class SimulatedCluster : TimeProvider
             .Select(peer => new NodeReport(0, [], [], [], [], [], 0, 0, 0, [])
             {
                 HeartbeatsCommittedFor = peer.IsOlder ? null : peer.Tracker.CommittedFor.TotalSeconds,
-                LossFoundAgo = Now - peer.FoundLossAt,
+                LastHeartbeat = peer.GivesProof ? peer.Evidence.Latest : null,
             });
-        var outage = Outage.From(GetElapsedTime(node.Tracker.ConfirmedAt ?? 0), node.RefusesOlderTimeline, [.. reports]);
+        var outage = Outage.From(
+            GetElapsedTime(node.Tracker.ConfirmedAt ?? 0), node.RefusesOlderTimeline, isRepairing: node.RepairedAt is not null,
+            hasWritten: node.Records.Count > 0, node.Evidence.Latest, reports);
         if (EvictionRules.MustDownItself(_judge(outage)))
         {
+            Require(node.Records.IsSubsetOf(Primary.Records), "No node downs itself with a record that the live primary lacks");
             node.Gate.Close();
             Nodes.Where(peer => peer.Side == node.Side).ToList().ForEach(peer => Down(peer, node));
         }
@@ -204,27 +239,38 @@ internal sealed class SimulatedCluster : TimeProvider
             return;
         }
 
-        _table[node.Id.Address] = RowOf(node.Id) with { SeenAt = GetTimestamp() };
+        var seenAt = GetTimestamp();
+        MemberHeartbeat[] rows = [.. node.Server.Members.Values];
+        var hasServerChanged = node.Evidence.Writing(node.Server.Identity, node.HostReplaced.Token);
+        if (node.Heartbeats.Writing(seenAt, rows, _addresses) is not null || hasServerChanged)
+        {
+            node.RepairedAt = Now + (MaxRepairTime * _random.NextDouble());
+        }
+
+        node.Server.Members[node.Id.Address] = RowOf(node, node.Id) with { SeenAt = seenAt, Process = node.Process };
+        node.Heartbeats.Confirmed(seenAt);
+        node.Evidence.Confirmed(node.Process, seenAt, node.Server.Identity, rows);
         if (!node.IsOlder)
         {
             node.Gate.Renew(beganAt);
-            node.Tracker.Observe([.. _table.Values]);
+            node.Tracker.Observe(rows);
             node.Marks = new(node.Tracker.FindMarks(silence => EvictionRules.IsDead(_observe(silence), StableAfter)));
         }
     }
 
     private void Mark(Node node, Mark mark)
     {
-        if (EvictionRules.MayMark(_check(mark.Check(node.Id, node.DownAt is not null, [.. _table.Values]))))
+        if (EvictionRules.MayMark(_check(mark.Check(node.Id, node.DownAt is not null, [.. node.Server.Members.Values]))))
         {
-            _table[mark.Member.Address] = RowOf(mark.Member) with { MarkedUids = $"{mark.Member.Uid}" };
+            node.Server.Members[mark.Member.Address] = RowOf(node, mark.Member) with { MarkedUids = $"{mark.Member.Uid}" };
             node.Tracker.SetMarked(mark.Member);
             Nodes[(int)mark.Member.Uid].WasEvicted |= mark.IsEviction;
             Require(Nodes.Any(n => !IsMarked(n) && n.DownAt is null && !n.HasExited), "A mark leaves a node in the cluster");
         }
     }
 
-    private MemberHeartbeat RowOf(MemberId member) => member.FindRow(_table.Values) ?? new(member.Address, null, -1, Recent: true);
+    private static MemberHeartbeat RowOf(Node node, MemberId member) =>
+        member.FindRow(node.Server.Members.Values) ?? new(member.Address, null, -1, Recent: true);
 
     internal sealed class Node(MemberId id, TimeProvider clock)
     {
@@ -234,7 +280,25 @@ internal sealed class SimulatedCluster : TimeProvider
 
         public double DetectionTime { get; init; }
 
-        public PeerTracker Tracker { get; } = new(clock);
+        public string Process { get; set; } = "";
+
+        public PeerTracker Tracker { get; set; } = null!;
+
+        public HeartbeatEvidence Evidence { get; set; } = null!;
+
+        public OwnHeartbeats Heartbeats { get; set; } = null!;
+
+        public required SimulatedServer Server { get; set; }
+
+        public CancellationTokenSource HostReplaced { get; set; } = new();
+
+        /// <summary>False for a node of 0.9.0.</summary>
+        public bool GivesProof { get; set; } = true;
+
+        public bool HasTraffic { get; set; }
+
+        /// <summary>The confirmed records in the node's memory.</summary>
+        public HashSet<int> Records { get; } = [];
 
         public WriteGate Gate { get; } = new(clock, Timeout.InfiniteTimeSpan);
 
@@ -245,7 +309,8 @@ internal sealed class SimulatedCluster : TimeProvider
 
         public bool RefusesOlderTimeline { get; set; }
 
-        public double? FoundLossAt { get; set; }
+        /// <summary>When the actors will have restored their records; null if no repair is pending.</summary>
+        public double? RepairedAt { get; set; }
 
         public bool HasExited { get; set; }
 
@@ -270,5 +335,13 @@ internal sealed class SimulatedCluster : TimeProvider
         public double DueAt { get; set; }
 
         public Queue<Mark> Marks { get; set; } = [];
+
+        /// <summary>Moves to another of the listed hosts. To move as behind a single host name, set the server instead.</summary>
+        public void SelectHost(SimulatedServer server)
+        {
+            Server = server;
+            HostReplaced.Cancel();
+            HostReplaced = new();
+        }
     }
 }

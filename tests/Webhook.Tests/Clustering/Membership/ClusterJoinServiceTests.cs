@@ -160,8 +160,16 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         var options = new WebhookOptions { Cluster = new ClusterOptions { SeedNodes = [$"{Cluster.SelfAddress}"] } };
         var losses = new DatabaseLosses(new Measured().Meters, _clock, _logging.CreateLogger<DatabaseLosses>());
         var tracker = new PeerTracker(_clock);
-        var watchdog = new HeartbeatWatchdog(() => Task.FromResult<IReadOnlyList<NodeReport>>([]), _database, tracker, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
-        _join = new ClusterJoinService(options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table, tracker, watchdog, _database, CheckDatabaseAsync, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses, new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock, _logging.CreateLogger<ClusterJoinService>());
+        var evidence = new HeartbeatEvidence();
+        var watchdog = new HeartbeatWatchdog(
+            () => Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport>()), () => false,
+            options.Cluster, _database, tracker, evidence, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
+        _join = new ClusterJoinService(
+            options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table,
+            tracker, evidence, watchdog, _database, CheckDatabaseAsync,
+            new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses,
+            new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock,
+            _logging.CreateLogger<ClusterJoinService>());
         return _join.StartAsync(CancellationToken.None);
     }
 

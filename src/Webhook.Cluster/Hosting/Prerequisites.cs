@@ -108,6 +108,10 @@ internal sealed partial class Prerequisites(
             vault.Encrypt(new Secret("check"));
             return new Result(null);
         }
+        catch (UnfinishedCopyException e)
+        {
+            return new Result(e.Message);
+        }
         catch (Exception e) when (keys.Folder is not null && e is CryptographicException or UnauthorizedAccessException)
         {
             return new Result(FolderProblem);

@@ -66,12 +66,13 @@ internal static class CommandLine
     /// <param name="readListenUrl">Needed only to run <c>health</c> with a node's settings.</param>
     /// <param name="createRecoveryNode">Needed only to run <c>database recover</c>.</param>
     /// <param name="runRelay">Needed only to run <c>outbox relay</c>.</param>
+    /// <param name="createCopy">Needed only to run <c>database copy</c>.</param>
     public static async Task<int> RunAsync(
         string[] args, NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null)
+        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null, CopyFactory? createCopy = null)
     {
         TextLayout.Prepare();
-        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode, runRelay);
+        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode, runRelay, createCopy);
         if (args is [var group, "help", .. var rest] && root.Subcommands.Any(c => c.Name == group && c.Subcommands.Count > 0))
         {
             args = ["help", group, .. rest];
@@ -96,7 +97,7 @@ internal static class CommandLine
 
     public static RootCommand Create(
         NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null) =>
+        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null, CopyFactory? createCopy = null) =>
         new RootCommand("Webhook.Actors. Without a command, starts a node; pass settings as --Webhook:Section:Key=value")
         {
             Url,
@@ -110,7 +111,7 @@ internal static class CommandLine
             LearnerCommands.Create(),
             AuditCommands.Create(),
             OutboxCommands.Create(runRelay),
-            DatabaseCommands.Create(createNode, createVerifier, createRecoveryNode),
+            DatabaseCommands.Create(createNode, createVerifier, createRecoveryNode, createCopy),
             MailCommands.Create(),
             CertificateCommands.Create(),
             SampleCommands.Create(),

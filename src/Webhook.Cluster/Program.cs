@@ -19,4 +19,5 @@ if (Console.IsInputRedirected)
 
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
-    : await CommandLine.RunAsync(args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create, RelayHost.RunAsync);
+    : await CommandLine.RunAsync(
+        args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create, RelayHost.RunAsync, DatabaseCopy.Create);

@@ -27,6 +27,15 @@ public static class DatabaseSchema
         CancellationToken cancellationToken = default
     ) => CreateAsync(database, withJournal: true, tables, cancellationToken);
 
+    /// <summary>Retries transient errors. On a busy machine, a new process can exceed the idle transaction timeout.</summary>
+    public static Task RetryAsync(Database database, Func<Task> create, CancellationToken token) => database.RetryAsync(
+        async _ =>
+        {
+            await create();
+            return true;
+        },
+        database.Timeout, token);
+
     /// <summary>Creates one table if it is missing.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable or denied permission.</exception>
     internal static Task CreateAsync(Database database, TableDefinition table, CancellationToken cancellationToken) =>

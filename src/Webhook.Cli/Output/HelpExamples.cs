@@ -69,6 +69,7 @@ internal static class HelpExamples
         "webhook database verify --Webhook:Persistence:ConnectionString=\"Data Source=backup/webhook.db\"",
         "webhook database recover --import subscriptions.json --audit audit.json --erase learners.txt",
         "webhook database recover --keep-running",
+        "webhook database copy --from data/webhook.db",
         "webhook database repair",
         "webhook database remove customer-1",
         "webhook database add-key --Webhook:Secrets:CertificatePath=new/secrets.pfx",

@@ -66,7 +66,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         }
 
         using var schema = new SchemaCreationService(target, NullLogger<SchemaCreationService>.Instance);
-        await schema.CreateAsync(cancellation);
+        await DatabaseSchema.RetryAsync(target, () => schema.CreateAsync(cancellation), cancellation);
         await CopyTablesAsync(target, marker, onProgress, cancellation);
         await verify();
         await source.CheckUnchangedAsync(cancellation);

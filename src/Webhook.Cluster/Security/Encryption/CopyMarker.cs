@@ -32,7 +32,7 @@ internal sealed class CopyMarker(Database database)
                 await connection.InsertAsync(new KeyRecord { Name = Prefix, Xml = _text }, token: token);
             }
         });
-        await database.EnsureAsync(table, cancellation);
+        await DatabaseSchema.RetryAsync(database, () => database.EnsureAsync(table, cancellation), cancellation);
         return isSet;
     }
 

@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.CommandLine.Help;
+using System.CommandLine.Invocation;
 using Webhook.Bench.Processes;
 using Webhook.Bench.Running;
 using Webhook.Bench.Scenarios;
@@ -6,36 +8,95 @@ using Webhook.Harness.CommandLine;
 
 namespace Webhook.Bench.Commands;
 
-/// <summary>The command line.</summary>
 internal static class BenchCommand
 {
     public static RootCommand Create()
     {
-        var scenario = new Argument<string>("scenario") { Description = string.Join(Environment.NewLine, AllScenarios.List.Select(s => $"{s.Name}: {s.Description}")) };
+        var scenario = new Argument<string>("scenario") { Description = "One of the scenarios below", HelpName = "scenario" };
         scenario.AcceptOnlyFromAmong([.. AllScenarios.List.Select(s => s.Name)]);
-        var database = new Option<DatabaseKind>("--database") { Description = "Where events are kept", DefaultValueFactory = _ => DatabaseKind.PostgreSql };
-        var nodes = new Option<int>("--nodes") { Description = "How many nodes", DefaultValueFactory = _ => 1 }.Within(1);
-        var rounds = new Option<int>("--rounds") { Description = "How many rounds; medians are printed", DefaultValueFactory = _ => 5 }.Within(1);
-        var events = new Option<long?>("--events") { Description = "Events of a round" }.Within(1);
-        var subscriptions = new Option<long?>("--subscriptions") { Description = "How many subscriptions" }.Within(1);
-        var inFlight = new Option<int?>("--in-flight") { Description = "How many events wait for their receipt (many, few, late-database)" }.Within(1, SenderRole.InFlightAtMost);
-        var output = new Option<string?>("--output") { Description = "A JSON file for the figures of all rounds" };
-        var settings = new Option<string[]>("--setting") { Description = "Further settings of the nodes, as --Webhook:…=…", DefaultValueFactory = _ => [] };
-        var faults = new Option<string[]>("--fault") { Description = "The faults to measure (failover); all by default", AllowMultipleArgumentsPerToken = true };
+        var database = Option("--database", "name", "PostgreSql, Sqlite, or MariaDb (failover only)", DatabaseKind.PostgreSql);
+        var nodes = Option("--nodes", "count", "Cluster size", 1).Within(1);
+        var rounds = Option("--rounds", "count", "Rounds to measure", 5).Within(1);
+        var events = Option<long?>("--events", "count", "Events per round (steady: per warm-up load)").Within(1);
+        var subscriptions = Option<long?>("--subscriptions", "count", "Number of subscriptions").Within(1);
+        var inFlight = Option<int?>("--in-flight", "count", "Events awaiting a receipt (many and its variants)")
+            .Within(1, SenderRole.InFlightAtMost);
+        var rates = Option("--rate", "rates", "steady: events a second", BenchSettings.DefaultRates);
+        rates.Validators.Add(result =>
+        {
+            if (result.Tokens.Any(token => !int.TryParse(token.Value, out var rate) || rate < 1))
+            {
+                result.AddError("--rate: expected whole numbers of 1 or more, such as --rate 50 500.");
+            }
+        });
+        var transports = Option("--transport", "names", "steady: Remoting, Http or HttpSingle", BenchSettings.DefaultTransports);
+        var seconds = Option("--seconds", "seconds", "steady: duration per rate and transport", BenchSettings.DefaultSeconds)
+            .Within(1);
+        var faults = Option<string[]>("--fault", "names", "failover: the faults to measure; all by default");
         faults.AcceptOnlyFromAmong([.. Failover.FaultNames]);
-        var program = new Option<FileInfo>("--program") { Description = "Another build's Webhook.Cluster.dll, such as a precompiled one" }.AcceptExistingOnly();
-        var root = new RootCommand("Measures what an event costs, beside plain POSTs in the same run.") { scenario, database, nodes, rounds, events, subscriptions, inFlight, output, settings, faults, program };
+        var settings = Option<string[]>("--setting", "setting", "A node setting, as --Webhook:Name=value; repeatable");
+        settings.AllowMultipleArgumentsPerToken = false;
+        var program = Option<FileInfo>("--program", "file", "Another build's Webhook.Cluster.dll").AcceptExistingOnly();
+        var output = Option<string?>("--output", "file", "Save every round's figures as JSON");
+        var root = new RootCommand("Measures the throughput, latency and cost of a cluster on this machine.")
+        {
+            scenario, database, nodes, rounds, events, subscriptions, inFlight, rates, transports, seconds, faults, settings,
+            program, output,
+        };
+        var help = root.Options.OfType<HelpOption>().Single();
+        help.Action = new HelpWithScenarios((HelpAction)help.Action!);
         root.SetAction((parsed, cancellation) =>
         {
             var chosen = new BenchSettings(
-                parsed.GetRequiredValue(scenario), parsed.GetRequiredValue(database), parsed.GetRequiredValue(nodes), parsed.GetRequiredValue(rounds),
-                parsed.GetValue(events), parsed.GetValue(subscriptions), parsed.GetValue(inFlight), parsed.GetValue(output), parsed.GetRequiredValue(settings))
+                parsed.GetRequiredValue(scenario), parsed.GetValue(database), parsed.GetValue(nodes), parsed.GetValue(rounds),
+                parsed.GetValue(events), parsed.GetValue(subscriptions), parsed.GetValue(inFlight), parsed.GetValue(output),
+                parsed.GetValue(settings) ?? [])
             {
+                Rates = parsed.GetRequiredValue(rates),
+                Transports = parsed.GetRequiredValue(transports),
+                Seconds = parsed.GetValue(seconds),
                 Faults = parsed.GetValue(faults) ?? [],
                 Program = parsed.GetValue(program)?.FullName,
             };
             return BenchRun.RunAsync(AllScenarios.List.Single(s => s.Name == chosen.Scenario), chosen, cancellation);
         });
         return root;
+    }
+
+    /// <summary>Without a <paramref name="valueName"/>, the help would list all allowed values in its first column.</summary>
+    private static Option<T> Option<T>(string name, string valueName, string description) =>
+        new(name) { HelpName = valueName, Description = description, AllowMultipleArgumentsPerToken = typeof(T).IsArray };
+
+    private static Option<T> Option<T>(string name, string valueName, string description, T defaultValue)
+    {
+        var option = Option<T>(name, valueName, description);
+        option.DefaultValueFactory = _ => defaultValue;
+        return option;
+    }
+
+    private sealed class HelpWithScenarios(HelpAction standard) : SynchronousCommandLineAction
+    {
+        public override bool ClearsParseErrors => true;
+
+        public override int Invoke(ParseResult parseResult)
+        {
+            var exitCode = standard.Invoke(parseResult);
+            var output = parseResult.InvocationConfiguration.Output;
+            var width = AllScenarios.List.Max(scenario => scenario.Name.Length);
+            output.WriteLine("Scenarios:");
+            foreach (var scenario in AllScenarios.List)
+            {
+                output.WriteLine($"  {scenario.Name.PadRight(width)}  {scenario.Description}");
+            }
+
+            output.WriteLine();
+            output.WriteLine("Faults:");
+            foreach (var names in Failover.FaultNames.Chunk(3))
+            {
+                output.WriteLine($"  {string.Join(", ", names)}");
+            }
+
+            return exitCode;
+        }
     }
 }

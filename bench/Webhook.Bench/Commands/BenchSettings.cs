@@ -1,3 +1,5 @@
+using Webhook.Bench.Processes;
+
 namespace Webhook.Bench.Commands;
 
 /// <summary>Where events are kept.</summary>
@@ -28,6 +30,20 @@ internal sealed record BenchSettings(
     string Scenario, DatabaseKind Database, int Nodes, int Rounds, long? Events, long? Subscriptions, int? InFlight, string? Output, IReadOnlyList<string> Settings,
     double ReferenceSeconds = 3)
 {
+    public const double DefaultSeconds = 20;
+
+    public static readonly int[] DefaultRates = [50, 500, 2_000];
+
+    public static readonly Transport[] DefaultTransports = [Transport.Remoting, Transport.HttpSingle];
+
+    /// <summary>The rates of the <c>steady</c> scenario, in events a second.</summary>
+    public IReadOnlyList<int> Rates { get; init; } = DefaultRates;
+
+    public IReadOnlyList<Transport> Transports { get; init; } = DefaultTransports;
+
+    /// <summary>How long the <c>steady</c> scenario measures each rate with each transport.</summary>
+    public double Seconds { get; init; } = DefaultSeconds;
+
     /// <summary>The faults of the <c>failover</c> scenario; empty for all.</summary>
     public IReadOnlyList<string> Faults { get; init; } = [];
 

@@ -6,10 +6,13 @@ namespace Webhook.Bench.Measuring;
 /// <param name="Rows">Rows inserted, updated and deleted in all tables.</param>
 /// <param name="LogBytes">Bytes of its write-ahead log.</param>
 /// <param name="KeptBytes">Bytes of the database on disk, indexes included.</param>
-internal sealed record DatabaseWork(long Rows, long LogBytes, long KeptBytes)
+/// <param name="Commits">Completed write transactions, counted by their ids because the server's statistics lag.</param>
+internal sealed record DatabaseWork(long Rows, long LogBytes, long KeptBytes, long Commits)
 {
     private const string Query = """
-        SELECT (SELECT COALESCE(SUM(n_tup_ins + n_tup_upd + n_tup_del), 0)::bigint FROM pg_stat_user_tables), (pg_current_wal_lsn() - '0/0')::bigint, pg_database_size(current_database())
+        SELECT (SELECT COALESCE(SUM(n_tup_ins + n_tup_upd + n_tup_del), 0)::bigint FROM pg_stat_user_tables),
+          (pg_current_wal_lsn() - '0/0')::bigint, pg_database_size(current_database()),
+          pg_snapshot_xmax(pg_current_snapshot())::text::bigint
         """;
 
     public static async Task<DatabaseWork> NowAsync(string connectionString)
@@ -19,6 +22,6 @@ internal sealed record DatabaseWork(long Rows, long LogBytes, long KeptBytes)
         await using var command = new NpgsqlCommand(Query, connection);
         await using var reader = await command.ExecuteReaderAsync();
         await reader.ReadAsync();
-        return new DatabaseWork(reader.GetInt64(0), reader.GetInt64(1), reader.GetInt64(2));
+        return new DatabaseWork(reader.GetInt64(0), reader.GetInt64(1), reader.GetInt64(2), reader.GetInt64(3));
     }
 }

@@ -34,6 +34,9 @@ internal sealed record SendOrder(long First, long Count, long Subscriptions, int
     /// <summary>The events' numbers.</summary>
     [JsonIgnore]
     public IEnumerable<long> Numbers => Enumerable.Range(0, (int)Count).Select(i => First + i);
+
+    /// <summary>When an event of a paced load is due, counted from the start of the load.</summary>
+    public TimeSpan PlannedTime(long number) => TimeSpan.FromSeconds((number - First) / PerSecond);
 }
 
 /// <summary>What became of them.</summary>
@@ -52,6 +55,9 @@ internal static class SenderRole
     /// <summary>The most events that may wait for their receipt.</summary>
     public const int InFlightAtMost = 10_000;
 
+    /// <summary>A paced load would otherwise open a connection for each event that falls due during a stall.</summary>
+    private const int MaxConnections = 512;
+
     public static Command Create()
     {
         var contacts = new Option<string[]>("--contact") { AllowMultipleArgumentsPerToken = true, Required = true };
@@ -69,7 +75,8 @@ internal static class SenderRole
         await using var remoting = Connect(new LessonEventSenderOptions { ContactPoints = contacts });
         // Created on first use, so that its timers do not count in other scenarios.
         LessonEventSender? overHttp = null;
-        using var http = new HttpClient { BaseAddress = new Uri(url) };
+        using var handler = new SocketsHttpHandler { MaxConnectionsPerServer = MaxConnections };
+        using var http = new HttpClient(handler) { BaseAddress = new Uri(url) };
         try
         {
             return await RoleProcess.ServeAsync<SendOrder, SendAnswer>(order =>
@@ -113,22 +120,20 @@ internal static class SenderRole
             }
         })));
 
-        /// <summary>By the clock and not by receipts, so that a slow moment does not slow the senders that measure it.</summary>
-        private async Task PacedAsync(long begin)
-        {
-            var sent = new List<Task>();
-            while (sent.Count < order.Count)
+        /// <summary>Sends on schedule, without waiting for receipts, so that a slow node does not reduce its own load.</summary>
+        private Task PacedAsync(long begin) => Task.Factory.StartNew(
+            () =>
             {
-                for (var due = Stopwatch.GetElapsedTime(begin).TotalSeconds * order.PerSecond; sent.Count < Math.Min(due, order.Count);)
+                var sent = new List<Task>();
+                foreach (var number in order.Numbers)
                 {
-                    sent.Add(SendAsync(Next()!.Value));
+                    PreciseSleep.Until(begin, order.PlannedTime(number));
+                    sent.Add(SendAsync(number));
                 }
 
-                await Task.Delay(1);
-            }
-
-            await Task.WhenAll(sent);
-        }
+                return Task.WhenAll(sent);
+            },
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default).Unwrap();
 
         private long? Next() => Interlocked.Increment(ref _next) - 1 is var number && number < order.First + order.Count ? number : null;
 

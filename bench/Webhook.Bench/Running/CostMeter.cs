@@ -16,7 +16,7 @@ internal sealed class CostMeter
     {
         _cluster = cluster;
         _workBefore = work;
-        _before = Costs();
+        _before = Costs(cluster);
     }
 
     public static async Task<CostMeter> StartAsync(BenchCluster cluster) => new(cluster, await WorkAsync(cluster));
@@ -25,7 +25,7 @@ internal sealed class CostMeter
     public async Task ReadAsync(Figures figures, long events)
     {
         await Task.Delay(StatisticsDelay);
-        var after = Costs();
+        var after = Costs(_cluster);
         foreach (var (name, cost) in after)
         {
             figures[$"CPU s per 1,000 events, {name}"] = (cost.CpuSeconds - _before[name].CpuSeconds) / events * 1_000;
@@ -46,18 +46,18 @@ internal sealed class CostMeter
         }
     }
 
-    private static async Task<DatabaseWork?> WorkAsync(BenchCluster cluster) =>
+    public static async Task<DatabaseWork?> WorkAsync(BenchCluster cluster) =>
         cluster.Postgres is { } server ? await DatabaseWork.NowAsync(server.ConnectionString) : null;
 
-    private Dictionary<string, ProcessCost> Costs()
+    public static Dictionary<string, ProcessCost> Costs(BenchCluster cluster)
     {
         var costs = new Dictionary<string, ProcessCost>(StringComparer.Ordinal)
         {
-            ["sender"] = ProcessCost.Of(_cluster.Sender.Id),
-            ["endpoint"] = ProcessCost.Of(_cluster.Endpoint.Id),
-            ["nodes"] = Sum(_cluster.Nodes.Select(n => ProcessCost.Of(n.ProcessId))),
+            ["sender"] = ProcessCost.Of(cluster.Sender.Id),
+            ["endpoint"] = ProcessCost.Of(cluster.Endpoint.Id),
+            ["nodes"] = Sum(cluster.Nodes.Select(n => ProcessCost.Of(n.ProcessId))),
         };
-        if (_cluster.Postgres is { } server)
+        if (cluster.Postgres is { } server)
         {
             costs["database"] = ProcessCost.Of(server.ProcessId);
         }

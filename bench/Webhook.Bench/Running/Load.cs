@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
 using Webhook.Harness.Waiting;
 
@@ -34,20 +35,15 @@ internal static class Load
             : throw new InvalidOperationException($"{sent.Other} of {order.Count} events were not accepted.");
     }
 
-    /// <summary>From receipt to arrival, in milliseconds, of each of the events that <paramref name="which"/> names; 0 where the POST was there before the receipt.</summary>
-    public static List<double> Latencies(BenchCluster cluster, SendOrder order, Func<long, bool>? which = null)
-    {
-        var latencies = new List<double>();
-        foreach (var number in order.Numbers)
-        {
-            if (which?.Invoke(number) != false && cluster.Receipts.At(number) is > 0 and var receipt && cluster.Arrivals.At(number) is > 0 and var arrival)
-            {
-                latencies.Add(Math.Max(0, Stopwatch.GetElapsedTime(receipt, arrival).TotalMilliseconds));
-            }
-        }
-
-        return latencies;
-    }
+    /// <summary>
+    /// The milliseconds from each event's planned send time to its entry in <paramref name="times"/>. Counting from the actual
+    /// send or from the receipt would hide a stall that delays those too (coordinated omission).
+    /// </summary>
+    public static List<double> Latencies(TimesFile times, SendOrder order, SendAnswer sent) =>
+    [
+        .. order.Numbers.Select(number =>
+            (Stopwatch.GetElapsedTime(sent.Begin, times.At(number)) - order.PlannedTime(number)).TotalMilliseconds),
+    ];
 
     /// <summary>How many seconds after they were due the retries arrived, of those of the events that failed.</summary>
     public static List<double> Lateness(BenchCluster cluster, SendOrder order, TimeSpan interval)

@@ -18,7 +18,8 @@ internal sealed class Attack : Scenario
 
     public override string Name => "attack";
 
-    public override string Description => $"1,000 well endpoints at 2,000 events/s, without and with {OfEachWay} hostile ones of each of {Hostility.Ways.Count + 1} ways";
+    public override string Description =>
+        $"Latency at 2,000 events/s, next to {OfEachWay * (Hostility.Ways.Count + 1)} hostile endpoints";
 
     // Each failure is tried again after a second, so that they attack all the time.
     public override IReadOnlyList<string> NodeSettings => ["--Webhook:Delivery:Interval=00:00:01", "--Webhook:Delivery:Retries=20"];
@@ -63,8 +64,8 @@ internal sealed class Attack : Scenario
     {
         const long events = (long)(PerSecond * Seconds);
         var order = new SendOrder(cluster.TakeEvents(events), events, Well, 2_000, PerSecond);
-        var (_, seconds) = await Load.RunAsync(cluster, order, cancellation);
-        return (order.Count / seconds, Load.Latencies(cluster, order));
+        var (sent, seconds) = await Load.RunAsync(cluster, order, cancellation);
+        return (order.Count / seconds, Load.Latencies(cluster.Arrivals, order, sent));
     }
 
     private static Task SteerAsync(BenchCluster cluster, string call, CancellationToken cancellation) =>

@@ -14,7 +14,7 @@ internal sealed class Cold : Scenario
 
     public override string Name => "cold";
 
-    public override string Description => "100,000 sleeping subscriptions, each touched once, until all sleep again";
+    public override string Description => "One event each for 100,000 passivated subscriptions";
 
     public override IReadOnlyList<string> NodeSettings => ["--Webhook:Cluster:PassivateAfter=00:00:02", OneHostForAll];
 

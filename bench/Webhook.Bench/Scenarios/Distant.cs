@@ -15,7 +15,7 @@ internal sealed class Distant : Scenario
 
     public override string Name => "distant";
 
-    public override string Description => "3,000 customers by HTTPS, whose endpoints answer at once, and after 100 ms";
+    public override string Description => "Throughput to 3,000 HTTPS endpoints that respond in 100 ms";
 
     public override IReadOnlyList<string> NodeSettings => [LocalhostByIPv6];
 

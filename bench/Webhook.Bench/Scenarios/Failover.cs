@@ -72,7 +72,7 @@ internal sealed class Failover : Scenario
 
     public override string Name => "failover";
 
-    public override string Description => "the longest wait for a receipt while nodes or the database fail, by remoting and through nginx";
+    public override string Description => "The longest wait for a receipt while nodes or the database fail";
 
     /// <summary>The load is light, so optimizing code would only take processor time from the other nodes.</summary>
     public override IReadOnlyDictionary<string, string> NodeEnvironment => new Dictionary<string, string>

@@ -15,7 +15,7 @@ internal sealed class FromOutbox : Scenario
 
     public override string Name => "outbox";
 
-    public override string Description => "1,000 subscriptions, events from a service's outbox in PostgreSQL, beside SendAsync";
+    public override string Description => "Throughput of an outbox on PostgreSQL, compared with SendAsync";
 
     public override IReadOnlyList<string> NodeSettings => [OneHostForAll];
 

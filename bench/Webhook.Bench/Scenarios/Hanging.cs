@@ -17,7 +17,7 @@ internal sealed class Hanging(long hanging) : Scenario
 
     public override string Name => $"hanging-{hanging}";
 
-    public override string Description => $"1,000 well endpoints at 2,000 events/s, without and with {hanging} hanging ones";
+    public override string Description => $"Latency at 2,000 events/s, with {hanging} of the endpoints hanging";
 
     // A retry follows its time-out at once, so that they hang all the time.
     public override IReadOnlyList<string> NodeSettings => ["--Webhook:Delivery:Interval=00:00:05", "--Webhook:Delivery:Retries=20"];
@@ -53,8 +53,8 @@ internal sealed class Hanging(long hanging) : Scenario
     {
         const long events = (long)(PerSecond * Seconds);
         var order = new SendOrder(cluster.TakeEvents(events), events, Well, 2_000, PerSecond);
-        await Load.RunAsync(cluster, order, cancellation);
-        return Load.Latencies(cluster, order);
+        var (sent, _) = await Load.RunAsync(cluster, order, cancellation);
+        return Load.Latencies(cluster.Arrivals, order, sent);
     }
 
     private Task SteerAsync(BenchCluster cluster, string call, CancellationToken cancellation) => cluster.SteerAsync(Well, hanging, call, cancellation);

@@ -15,7 +15,7 @@ internal sealed class Idle : Scenario
 
     public override string Name => "idle";
 
-    public override string Description => "a node and a connected sender without events";
+    public override string Description => "The cost of an idle node with a connected sender";
 
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {

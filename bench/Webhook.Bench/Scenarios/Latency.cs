@@ -5,7 +5,7 @@ using Webhook.Bench.Running;
 
 namespace Webhook.Bench.Scenarios;
 
-/// <summary>From receipt to arrival at three tenths of the rate that the same run has just reached.</summary>
+/// <summary>The time from the planned send to the POST, at three tenths of the rate that the same run has just reached.</summary>
 internal sealed class Latency : Scenario
 {
     private const long Subscriptions = 1_000;
@@ -16,7 +16,7 @@ internal sealed class Latency : Scenario
 
     public override string Name => "latency";
 
-    public override string Description => "1,000 subscriptions, from receipt to arrival at 30 % of the rate just measured";
+    public override string Description => "Latency at 30 % of the maximum throughput";
 
     public override IReadOnlyList<string> NodeSettings => [OneHostForAll];
 
@@ -35,15 +35,15 @@ internal sealed class Latency : Scenario
         var most = fast.Count / (await Load.RunAsync(cluster, fast, cancellation)).Seconds;
         var events = (long)(most * Part * Seconds);
         var paced = new SendOrder(cluster.TakeEvents(events), events, Of(settings), InFlight, most * Part);
-        await Load.RunAsync(cluster, paced, cancellation);
-        var latencies = Load.Latencies(cluster, paced);
+        var (sent, _) = await Load.RunAsync(cluster, paced, cancellation);
+        var latencies = Load.Latencies(cluster.Arrivals, paced, sent);
         return new Figures
         {
             ["deliveries/s at most"] = most,
             ["deliveries/s while measured"] = most * Part,
-            ["receipt to arrival, p50 ms"] = Quantiles.Of(latencies, 0.5),
-            ["receipt to arrival, p99 ms"] = Quantiles.Of(latencies, 0.99),
-            ["receipt to arrival, most ms"] = Quantiles.Of(latencies, 1),
+            ["send to POST, p50 ms"] = Quantiles.Of(latencies, 0.5),
+            ["send to POST, p99 ms"] = Quantiles.Of(latencies, 0.99),
+            ["send to POST, max ms"] = Quantiles.Of(latencies, 1),
             ["no receipt at all for, ms"] = Gaps.LongestMs(paced.Numbers.Select(cluster.Receipts.At)),
             ["no arrival at all for, ms"] = Gaps.LongestMs(paced.Numbers.Select(cluster.Arrivals.At)),
         };

@@ -16,7 +16,7 @@ internal sealed class Memory : Scenario
 
     public override string Name => "memory";
 
-    public override string Description => "bytes of a node for a subscription that sleeps, that is awake, and that holds 10,000 events";
+    public override string Description => "Memory per passivated, active and full subscription";
 
     // No retry falls due while it is measured.
     public override IReadOnlyList<string> NodeSettings => ["--Webhook:Delivery:Interval=01:00:00", OneHostForAll];

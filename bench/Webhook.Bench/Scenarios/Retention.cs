@@ -27,7 +27,7 @@ internal sealed class Retention : Scenario
 
     public override string Name => "retention";
 
-    public override string Description => "the retention sweep deletes a million events of 1,000 subscriptions, alone and next to new events";
+    public override string Description => "Deleting a million expired events, with and without traffic";
 
     public override IReadOnlyList<string> NodeSettings => [OneHostForAll];
 

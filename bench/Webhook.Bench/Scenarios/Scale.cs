@@ -26,7 +26,7 @@ internal sealed class Scale : Scenario
 
     public override string Name => "scale";
 
-    public override string Description => "1,000,000 subscriptions, one in a hundred waits for a retry; the node is killed and started again";
+    public override string Description => "A node restart with a million subscriptions, 1 % of them waiting";
 
     public override IReadOnlyList<string> NodeSettings => [$"--Webhook:Delivery:Interval={Interval:c}", OneHostForAll];
 

@@ -33,7 +33,7 @@ internal sealed class ScaleOut : Scenario
 
     public override string Name => "scale-out";
 
-    public override string Description => "1, 2, 4, 8 and 16 nodes with 4 requests in flight each, and endpoints that take 200 ms";
+    public override string Description => "How evenly work spreads over 1 to 16 throttled nodes";
 
     public override IReadOnlyList<string> NodeSettings =>
     [

@@ -20,7 +20,7 @@ internal sealed class Sparse : Scenario
 
     public override string Name => "sparse";
 
-    public override string Description => "by HTTPS, each event on a new connection: what that adds, beside HttpClient";
+    public override string Description => "The cost of a new HTTPS connection for each event";
 
     public override IReadOnlyList<string> NodeSettings => [LocalhostByIPv6];
 

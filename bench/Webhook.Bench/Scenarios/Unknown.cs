@@ -17,7 +17,7 @@ internal sealed class Unknown : Scenario
 
     public override string Name => "unknown";
 
-    public override string Description => "nine of ten events are for customers without a subscription";
+    public override string Description => "Throughput when 90 % of events have no subscription";
 
     public override IReadOnlyList<string> NodeSettings => [OneHostForAll];
 

@@ -26,8 +26,16 @@ internal sealed class WriteBatcher
     /// <summary>A batch is closed at this size, so that 64 KiB payloads do not produce huge statements.</summary>
     internal const int ByteLimit = 4 * 1024 * 1024;
 
-    /// <summary>The batcher is busy once the previous batch's records plus the pending writes reach this number.</summary>
-    internal const int BusyThreshold = 16;
+    /// <summary>The batcher is busy only if the previous batch's records plus the pending writes reach this number.</summary>
+    internal const int BusyThreshold = 8;
+
+    /// <summary>
+    /// The batcher is busy only at this many records per <see cref="RateWindow"/>. One large batch does not show a high load,
+    /// because delivery records arrive in bursts, on the scheduler's tick.
+    /// </summary>
+    internal const int BusyRate = 300;
+
+    internal static readonly TimeSpan RateWindow = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
     /// How long a batch waits for the previous statement to finish. Statements overlap only when the database is slow.
@@ -47,14 +55,13 @@ internal sealed class WriteBatcher
     private readonly Func<Exception, bool> _isRecordError;
     private readonly Action<Exception> _onCallbackError;
     private readonly Channel<IBatchedWrite> _pending;
-    private readonly Task[] _writers;
+    private readonly Task _loop;
     private readonly TimeProvider _clock;
-    private readonly Lock _lock = new();
-
-    /// <summary>The outer task completes when the latest batch is collected, the inner task when it is written.</summary>
-    private Task<Task> _latest = Task.FromResult(Task.CompletedTask);
     private int _latestRecords;
     private long _latestAt;
+
+    /// <summary>An exponential moving average of the records per <see cref="RateWindow"/>, as of the latest batch.</summary>
+    private double _latestRate;
 
     /// <param name="insert">Inserts records atomically.</param>
     /// <param name="isRecordError">Whether a single record caused an error, so that the rest of its batch can be retried.</param>
@@ -71,7 +78,7 @@ internal sealed class WriteBatcher
         _onCallbackError = onCallbackError;
         _clock = clock;
         _pending = Channel.CreateBounded<IBatchedWrite>(capacity);
-        _writers = [.. Enumerable.Range(0, writers).Select(_ => Task.Run(RunAsync))];
+        _loop = Task.Run(() => RunAsync(writers));
     }
 
     /// <summary>
@@ -87,49 +94,48 @@ internal sealed class WriteBatcher
     public Task CloseAsync()
     {
         _pending.Writer.TryComplete();
-        return Task.WhenAll(_writers);
+        return _loop;
     }
 
-    private async Task RunAsync()
+    /// <summary>One loop starts all statements. With a loop for each writer, every write would wake them all.</summary>
+    private async Task RunAsync(int writers)
     {
+        var running = new List<Task>(writers);
+        var latest = Task.CompletedTask;
         while (await _pending.Reader.WaitToReadAsync())
         {
-            Task<Task> batch;
-            lock (_lock)
+            if (running.Count == writers)
             {
-                // Only one writer collects a batch at a time.
-                batch = _latest = StartBatchAsync(_latest);
+                await Task.WhenAny(running);
             }
 
-            await (await batch);
+            if (_pending.Reader.Count < RecordLimit)
+            {
+                await latest.WaitAsync(OverlapDelay, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            var pending = _pending.Reader.Count;
+            if (_latestRecords + pending >= BusyThreshold && pending < RecordLimit && CurrentRate() >= BusyRate)
+            {
+                var remaining = BatchInterval - _clock.GetElapsedTime(_latestAt);
+                await Task.Delay(remaining > LingerDelay ? remaining : LingerDelay, _clock);
+            }
+
+            latest = InsertAsync(CollectBatch());
+            running.RemoveAll(static statement => statement.IsCompleted);
+            running.Add(latest);
         }
+
+        await Task.WhenAll(running);
     }
 
-    /// <summary>Collects the batch that follows <paramref name="previous"/> and starts writing it.</summary>
-    /// <returns>A task whose result is the task of the batch's insert.</returns>
-    private async Task<Task> StartBatchAsync(Task<Task> previous)
-    {
-        var statement = await previous.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
-        if (_pending.Reader.Count < RecordLimit)
-        {
-            await statement.WaitAsync(OverlapDelay, _clock).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-
-        var pending = _pending.Reader.Count;
-        if (_latestRecords + pending >= BusyThreshold && pending < RecordLimit)
-        {
-            var remaining = BatchInterval - _clock.GetElapsedTime(_latestAt);
-            await Task.Delay(remaining > LingerDelay ? remaining : LingerDelay, _clock);
-        }
-
-        return InsertAsync(CollectBatch());
-    }
+    private double CurrentRate() => _latestRate * Math.Exp(-_clock.GetElapsedTime(_latestAt) / RateWindow);
 
     /// <summary>
     /// Takes pending writes up to the batch limits. All nodes sort them the same way, so that statements with common keys
     /// cannot deadlock.
     /// </summary>
-    private IBatchedWrite[] CollectBatch()
+    private List<IBatchedWrite> CollectBatch()
     {
         var (batch, records, bytes) = (new List<IBatchedWrite>(), 0, 0L);
         while (records < RecordLimit && bytes < ByteLimit && _pending.Reader.TryRead(out var write))
@@ -142,40 +148,48 @@ internal sealed class WriteBatcher
             }
         }
 
-        (_latestRecords, _latestAt) = (records, _clock.GetTimestamp());
-        return [.. batch.OrderBy(w => w.Records[0].PersistenceId, StringComparer.Ordinal)];
+        _latestRate = CurrentRate() + records;
+        _latestRecords = records;
+        _latestAt = _clock.GetTimestamp();
+        return batch.Count == 1 ? batch : [.. batch.OrderBy(w => w.Records[0].PersistenceId, StringComparer.Ordinal)];
     }
 
-    private Task InsertAsync(IBatchedWrite[] batch) =>
-        batch.Length == 0
-            ? Task.CompletedTask
-            // A key conflict in one actor's records must not fail the other actors' writes.
-            : BatchBisector.RunAsync(
-                batch,
-                async writes =>
-                {
-                    await _insert([.. writes.SelectMany(w => w.Records)]);
-                    Complete(writes, null);
-                },
-                _isRecordError,
-                Complete);
-
-    /// <summary>Completes the writes on the thread pool, so that the next statement is not delayed.</summary>
-    private void Complete(IReadOnlyList<IBatchedWrite> batch, Exception? failure) => ThreadPool.UnsafeQueueUserWorkItem(
-        _ =>
+    /// <summary>A key conflict in one actor's records must not fail the other actors' writes.</summary>
+    private Task InsertAsync(List<IBatchedWrite> batch) => BatchBisector.RunAsync(
+        batch,
+        async writes =>
         {
-            foreach (var write in batch)
-            {
-                try
-                {
-                    write.Complete(failure);
-                }
-                catch (Exception e)
-                {
-                    // An unhandled exception would crash the process and leave the rest of the batch without replies.
-                    _onCallbackError(e);
-                }
-            }
+            await _insert(writes is [var only] ? only.Records : [.. writes.SelectMany(w => w.Records)]);
+            Complete(writes, null);
         },
-        null);
+        _isRecordError,
+        Complete);
+
+    /// <summary>Completes a large batch on the thread pool, so that the next statement is not delayed.</summary>
+    private void Complete(IReadOnlyList<IBatchedWrite> batch, Exception? failure)
+    {
+        if (batch.Count < BusyThreshold)
+        {
+            CompleteEach(batch, failure);
+            return;
+        }
+
+        ThreadPool.UnsafeQueueUserWorkItem(_ => CompleteEach(batch, failure), null);
+    }
+
+    private void CompleteEach(IReadOnlyList<IBatchedWrite> batch, Exception? failure)
+    {
+        foreach (var write in batch)
+        {
+            try
+            {
+                write.Complete(failure);
+            }
+            catch (Exception e)
+            {
+                // An unhandled exception would leave the rest of the batch without replies.
+                _onCallbackError(e);
+            }
+        }
+    }
 }

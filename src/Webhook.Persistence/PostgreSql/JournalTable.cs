@@ -23,6 +23,13 @@ internal sealed class JournalTable(Database database)
           WHERE id IS NOT NULL AND (SELECT true FROM journal WHERE persistence_id = id AND sequence_number = number) IS NULL)
         """;
 
+    /// <summary>Below saturation most batches have one record, and arrays cost both sides more than plain values.</summary>
+    private const string InsertOne = """
+        INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
+        SELECT $1, $2, $3, $4, $5, $6, $7, false
+        WHERE EXISTS (SELECT FROM journal WHERE persistence_id = $8 AND sequence_number = $9)
+        """;
+
     /// <summary>
     /// Counts the records that the same writer has already inserted. This is an <c>UPDATE</c> because the records may exist
     /// only on the primary, and a write's commit waits for the standby.
@@ -112,6 +119,19 @@ internal sealed class JournalTable(Database database)
         NpgsqlBatchCommand Statement()
         {
             tries++;
+            if (records is [var only] && required is [var predecessor])
+            {
+                return new NpgsqlBatchCommand(InsertOne)
+                {
+                    Parameters =
+                    {
+                        Value(only.PersistenceId), Value(only.SequenceNumber), Value(only.Created), Value(only.Message),
+                        Value(only.Manifest), Value(only.Identifier), Value(only.Writer),
+                        Value(predecessor.PersistenceId), Value(predecessor.SequenceNumber),
+                    },
+                };
+            }
+
             return new NpgsqlBatchCommand(Insert)
             {
                 Parameters =

@@ -109,6 +109,22 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         Assert.Empty(await NumbersAsync("b"));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public async Task Single_records_and_batches_need_their_predecessor_and_are_read_back_unchanged(int count)
+    {
+        var records = Enumerable.Range(2, count).Select(number => Row("a", number)).ToList();
+        var predecessor = new RecordKey("a", 1);
+        await _table.InsertAsync([Row("b", 1)]);
+        await Assert.ThrowsAsync<MissingRecordException>(() => _table.InsertAsync(records, predecessor));
+        await _table.InsertAsync([Row("a", 1)]);
+        await _table.InsertAsync(records, predecessor);
+        var stored = new List<SerializedRecord>();
+        await _table.ReplayAsync("a", 2, long.MaxValue, long.MaxValue, stored.Add);
+        Assert.Equivalent(records, stored, strict: true);
+    }
+
     [Fact]
     public async Task Write_survives_a_server_restart()
     {

@@ -55,7 +55,7 @@ public sealed class WriteBatcherTests
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         var half = WriteBatcher.BusyThreshold / 2;
-        var first = WriteAsync(batches, Rows("a", half));
+        var first = WriteAsync(batches, Rows("a", WriteBatcher.BusyRate));
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         var second = Task.WhenAll(Enumerable.Range(0, half).Select(i => WriteAsync(batches, [Row($"b{i}", 1)])));
         _gate.SetResult();
@@ -66,7 +66,7 @@ public sealed class WriteBatcherTests
         Assert.False(second.IsCompleted);
         clock.Advance(TimeSpan.FromTicks(1));
         await Task.WhenAll(second, third).WaitAsync(TimeSpan.FromSeconds(10));
-        Assert.Equal([half, half + 1], _inserted.Select(b => b.Count));
+        Assert.Equal([WriteBatcher.BusyRate, half + 1], _inserted.Select(b => b.Count));
     }
 
     [Fact]
@@ -74,7 +74,7 @@ public sealed class WriteBatcherTests
     {
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
-        var first = WriteAsync(batches, Rows("a", WriteBatcher.BusyThreshold));
+        var first = WriteAsync(batches, Rows("a", 2 * WriteBatcher.BusyRate));
         await Eventually.TrueAsync(() => _inserted.Count == 1, "the first statement is in flight");
         clock.Advance(WriteBatcher.BatchInterval);
         var second = WriteAsync(batches, Rows("b", 1));
@@ -91,9 +91,25 @@ public sealed class WriteBatcherTests
         var clock = new CountingClock();
         var batches = new WriteBatcher(InsertAsync, e => e is PostgresException, _faults.Enqueue, writers: 1, capacity: 100, clock);
         _gate.SetResult();
-        for (var i = 1; i < 100; i++)
+        for (var i = 1; i < 2 * WriteBatcher.BusyRate; i++)
         {
             await WriteAsync(batches, [Row("a", i)]).WaitAsync(TimeSpan.FromSeconds(10));
+        }
+
+        Assert.Equal(0, clock.Timers);
+    }
+
+    [Fact]
+    public async Task Bursts_of_delivery_records_do_not_delay_the_next_write()
+    {
+        var clock = new CountingClock();
+        var batches = new WriteBatcher(InsertAsync, _ => false, _faults.Enqueue, writers: 1, capacity: 100, clock);
+        _gate.SetResult();
+        for (var tick = 1; tick <= 50; tick++)
+        {
+            await WriteAsync(batches, Rows("deliveries", WriteBatcher.BusyRate / 8)).WaitAsync(TimeSpan.FromSeconds(10));
+            await WriteAsync(batches, [Row("event", tick)]).WaitAsync(TimeSpan.FromSeconds(10));
+            clock.Advance(WriteBatcher.RateWindow / 5);
         }
 
         Assert.Equal(0, clock.Timers);

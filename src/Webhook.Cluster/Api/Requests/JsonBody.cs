@@ -33,17 +33,22 @@ internal static class JsonBody
 
         RequestErrors.DisableServerLimit(context);
         using var buffer = new MemoryStream((int)Math.Min(context.Request.ContentLength ?? 0, length));
-        var chunk = new byte[8 * 1024];
-        int read;
-        while ((
-                read = await context.Request.Body.ReadAsync(
-                    chunk.AsMemory(0, (int)Math.Min(chunk.Length, length - buffer.Length)), context.RequestAborted)
-            ) > 0)
+        var reader = context.Request.BodyReader;
+        while (true)
         {
-            buffer.Write(chunk, 0, read);
-        }
+            var read = await reader.ReadAsync(context.RequestAborted);
+            var taken = read.Buffer.Slice(0, Math.Min(read.Buffer.Length, length - buffer.Length));
+            foreach (var segment in taken)
+            {
+                buffer.Write(segment.Span);
+            }
 
-        return (buffer.ToArray(), null);
+            reader.AdvanceTo(taken.End);
+            if (read.IsCompleted || buffer.Length == length)
+            {
+                return (buffer.Length == buffer.Capacity ? buffer.GetBuffer() : buffer.ToArray(), null);
+            }
+        }
     }
 
     /// <summary>

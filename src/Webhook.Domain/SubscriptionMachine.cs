@@ -84,8 +84,12 @@ public sealed partial class SubscriptionMachine
         _verifiedRecord = 0;
         switch (message)
         {
+            case GetGenerationStart query when !InFlight.Unrecorded.IsEmpty:
+                // Replays and searches start with this query. A replay would skip an unrecorded delivery as "still queued".
+                _writes.QueryAfterDeliveries(query, replyTo, now);
+                break;
             case SubscriptionQuery query:
-                _effects.Reply(replyTo, SubscriptionViews.Query(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
+                ReplyToQuery(query, replyTo, now);
                 if (query is GetSubscription { RefreshList: true })
                 {
                     _list.Report(Durable, now, always: true);
@@ -454,12 +458,20 @@ public sealed partial class SubscriptionMachine
             }
         }
 
+        if (write.Query is { } query)
+        {
+            ReplyToQuery(query.Message, query.ReplyTo, now);
+        }
+
         if (write.Deliveries is { } deliveries)
         {
             InFlight = InFlight.Recorded(deliveries);
             _writes.DeliveriesPersisted(InFlight, now);
         }
     }
+
+    private void ReplyToQuery(SubscriptionQuery query, object replyTo, DateTimeOffset now) =>
+        _effects.Reply(replyTo, SubscriptionViews.Query(query, _policy, Durable, _node, InFlight.Attempts.Length, now));
 
     private object ToMessage(CommandReply reply, DateTimeOffset now) => reply switch
     {

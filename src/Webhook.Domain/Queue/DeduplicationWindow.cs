@@ -25,10 +25,6 @@ public sealed class DeduplicationWindow
 
     public int Count => _end - _first;
 
-    /// <summary>When the newest event was accepted, and the gap to its predecessor; null with fewer than two events.</summary>
-    public (DateTimeOffset At, TimeSpan Gap)? Latest =>
-        Count < 2 ? null : (_log![_end - 1].AcceptedAt, _log[_end - 1].AcceptedAt - _log[_end - 2].AcceptedAt);
-
     /// <summary>All ids in the window, oldest first.</summary>
     public IReadOnlyList<DeduplicationEntry> ByAge => _log is null ? [] : _log.Slice(_first, Count);
 

@@ -76,6 +76,13 @@ internal sealed class PendingWrites(
         Write(decision.Events, null, write, now);
     }
 
+    /// <summary>Holds back a query until all deliveries so far are durable.</summary>
+    public void QueryAfterDeliveries(SubscriptionQuery query, object replyTo, DateTimeOffset now)
+    {
+        FlushDeliveries(now);
+        Write([], null, new PendingWrite { Query = new PendingQuery(query, replyTo) }, now);
+    }
+
     /// <summary>Writes a record that no command caused.</summary>
     public void Append(SubscriptionEvent record, DateTimeOffset now) => Write([record], null, new PendingWrite(), now);
 
@@ -153,11 +160,15 @@ internal sealed class PendingWrites(
     }
 
     /// <summary>Replies to every pending and buffered request with <paramref name="rejection"/>.</summary>
-    public void RejectAll(Func<SubscriptionCommand, object> rejection)
+    public void RejectAll(Func<ISubscriptionMessage, object> rejection)
     {
         foreach (var write in _pending ?? [])
         {
             Reject(write.Requests, write.Replies.Count);
+            if (write.Query is { } query)
+            {
+                effects.Reply(query.ReplyTo, rejection(query.Message));
+            }
         }
 
         Reject(_bufferedEvents, _bufferedEvents?.Commands.Count ?? 0);
@@ -207,7 +218,7 @@ internal sealed class PendingWrites(
 
         // The elapsed time is negative if the clock was set back.
         var waited = now - _firstDeliveryAt;
-        if (!WriteCoalescing.MayWait(policy, Ahead, inFlight, now) || waited < TimeSpan.Zero || waited >= policy.CoalescingDelay)
+        if (!WriteCoalescing.MayWait(Ahead, inFlight) || waited < TimeSpan.Zero || waited >= policy.CoalescingDelay)
         {
             FlushDeliveries(now);
         }
@@ -264,6 +275,8 @@ internal sealed class PendingWrite
 
     public RequestBatch? Requests { get; init; }
 
+    public PendingQuery? Query { get; init; }
+
     /// <summary>
     /// The replies to <see cref="Requests"/>, in order. Requests beyond the last reply belong to a later write.
     /// </summary>
@@ -278,6 +291,8 @@ internal sealed class PendingWrite
     /// <summary>Whether the record holds the outcome of an attempt.</summary>
     public bool IsAttempt { get; init; }
 }
+
+internal sealed record PendingQuery(SubscriptionQuery Message, object ReplyTo);
 
 /// <summary>Commands in order of arrival, each with the recipient of its reply.</summary>
 internal sealed class RequestBatch

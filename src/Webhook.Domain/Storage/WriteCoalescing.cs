@@ -8,8 +8,8 @@ namespace Webhook.Domain;
 /// arrive during a write share the next record, and deliveries can join them.
 /// </summary>
 /// <remarks>
-/// An unrecorded delivery is repeated after a crash, so it is buffered only briefly, only if more events are likely, and only if
-/// it changes nothing else.
+/// An unrecorded delivery is repeated after a crash, so it is buffered only briefly, and only if it changes nothing else. Waiting
+/// pays even if no event follows: timers fire together on the scheduler's tick, so many subscriptions' deliveries share a commit.
 /// </remarks>
 public static class WriteCoalescing
 {
@@ -22,18 +22,9 @@ public static class WriteCoalescing
     /// <summary>The maximum payload size of one record, unless it contains a single larger event.</summary>
     public const int MaxEventBytes = 64 * 1024;
 
-    /// <summary>
-    /// Events that arrive at most this far apart form a burst, in which the next event is expected within about
-    /// <see cref="DeliveryPolicy.CoalescingDelay"/> of a delivery.
-    /// </summary>
-    private static readonly TimeSpan MaxBurstGap = TimeSpan.FromMilliseconds(150);
-
     /// <summary>Whether deliveries may stay buffered. <paramref name="inFlight"/> must already include them.</summary>
-    public static bool MayWait(DeliveryPolicy policy, SubscriptionState ahead, InFlightAttempts inFlight, DateTimeOffset now) =>
-        !inFlight.IsStopping
-        && inFlight.Unrecorded.Length < MaxDeliveries
-        && ChangesNothingElse(ahead)
-        && (HasMoreToSend(ahead, inFlight) || IsBurst(policy, ahead.Deduplication, now));
+    public static bool MayWait(SubscriptionState ahead, InFlightAttempts inFlight) =>
+        !inFlight.IsStopping && inFlight.Unrecorded.Length < MaxDeliveries && ChangesNothingElse(ahead);
 
     /// <summary>
     /// Accepts or rejects a batch of events, and combines the accepted events and the buffered deliveries into one record. Stops
@@ -85,15 +76,6 @@ public static class WriteCoalescing
                 [delivered is null && accepted is [var only] ? only : new EventsAccepted(delivered, accepted)], replies, next,
                 delivered is not null);
     }
-
-    private static bool HasMoreToSend(SubscriptionState ahead, InFlightAttempts inFlight) =>
-        ahead.Held.Queued.Count - ahead.Held.Deferred.Count > inFlight.Unrecorded.Length;
-
-    /// <summary>Whether another event is likely soon: the last two arrived close together, and recently.</summary>
-    private static bool IsBurst(DeliveryPolicy policy, DeduplicationWindow window, DateTimeOffset now) =>
-        window.Latest is { Gap: var gap, At: var at }
-        && gap <= MaxBurstGap
-        && now - at <= MaxBurstGap + policy.CoalescingDelay;
 
     /// <summary>
     /// Whether a delivery would affect only its own event, without ending a retry wait or triggering a notification.

@@ -1,3 +1,4 @@
+using System.CommandLine;
 using System.Text.Json;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Running;
@@ -22,4 +23,44 @@ public sealed class BenchRunTests
             figure => Assert.True(round.GetProperty(figure).GetDouble() > 0, figure)));
         Assert.All(rounds, round => Assert.Equal(0, round.GetProperty("POSTs beyond one per event").GetDouble()));
     }
+
+    [Fact]
+    public async Task Steady_reports_both_transports_and_quiet_subscriptions_share_commits()
+    {
+        using var folder = new TempFolder();
+        var output = Path.Combine(folder.Path, "figures.json");
+        var arguments = "steady --rounds 1 --rate 300 --seconds 1 --events 10 --subscriptions 150 --output".Split(' ');
+        var configuration = new InvocationConfiguration { ProcessTerminationTimeout = null };
+        Assert.Equal(0, await BenchCommand.Create().Parse([.. arguments, output]).InvokeAsync(configuration));
+        using var result = JsonDocument.Parse(await File.ReadAllTextAsync(output));
+        var round = result.RootElement.GetProperty("Rounds")[0];
+        foreach (var transport in BenchSettings.DefaultTransports)
+        {
+            Assert.All(
+                ["POST p50 ms", "POST max ms", "node CPU µs/event", "allocated KB/event", "largest node, MiB"],
+                name => Assert.True(Figure(name) > 0, name));
+            Assert.InRange(Figure("commits/event"), 0.001, 1.7);
+
+            double Figure(string name) => round.GetProperty($"300/s {transport}: {name}").GetDouble();
+        }
+    }
+
+    [Fact]
+    public void Help_lists_every_scenario_within_100_columns()
+    {
+        using var output = new StringWriter();
+        Assert.Equal(0, BenchCommand.Create().Parse("--help").Invoke(new InvocationConfiguration { Output = output }));
+        var help = output.ToString();
+        Assert.All(AllScenarios.List, scenario => Assert.Contains($"\n  {scenario.Name} ", help, StringComparison.Ordinal));
+        Assert.All(help.Split('\n'), line => Assert.True(line.Length <= 100, line));
+    }
+
+    [Theory]
+    [InlineData("--rate", "0")]
+    [InlineData("--rate", "50,500")]
+    [InlineData("--seconds", "0")]
+    [InlineData("--transport", "smtp")]
+    public void An_invalid_value_is_reported_with_its_option(string option, string value) => Assert.Contains(
+        BenchCommand.Create().Parse(["steady", option, value]).Errors,
+        error => error.Message.Contains(option, StringComparison.Ordinal));
 }

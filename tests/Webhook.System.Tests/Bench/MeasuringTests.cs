@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
+using Webhook.Bench.Running;
 
 namespace Webhook.Tests.Bench;
 
@@ -70,5 +71,20 @@ public sealed class MeasuringTests
         var cost = ProcessCost.Of(Environment.ProcessId);
         Assert.True(cost.CpuSeconds > 0, $"{cost}");
         Assert.True(cost.PeakBytes > 1024 * 1024, $"{cost}");
+    }
+
+    [Fact]
+    public void A_stall_adds_to_the_latency_of_every_event_that_was_due_during_it()
+    {
+        using var folder = new TempFolder();
+        using var arrivals = TimesFile.Create(Path.Combine(folder.Path, "times"), 10);
+        var order = new SendOrder(First: 5, Count: 4, Subscriptions: 1, InFlight: 1, PerSecond: 4);
+        var sent = new SendAnswer(Begin: Stopwatch.Frequency, Seconds: 1, Accepted: 4, NoSubscription: 0, Other: 0);
+        foreach (var number in order.Numbers)
+        {
+            arrivals.Note(number, sent.Begin + Stopwatch.Frequency);
+        }
+
+        Assert.Equal([1_000, 750, 500, 250], Load.Latencies(arrivals, order, sent));
     }
 }

@@ -140,7 +140,14 @@ public abstract class ActorSpec : TestKit
         return view;
     }
 
-    /// <summary>Waits until the actor has nothing to send; moments pass, in which successes wait for company.</summary>
+    /// <summary>Makes the actor write its buffered deliveries. The query ensures that it has set the timer.</summary>
+    protected void EndCoalescingWindow(IActorRef actor)
+    {
+        View(actor);
+        Time.Advance(Services.Policy.CoalescingDelay);
+    }
+
+    /// <summary>Waits until the actor has nothing to send. Advances the clock, so that deliveries are recorded.</summary>
     protected SubscriptionView AwaitIdle(IActorRef actor)
     {
         SubscriptionView view = View(actor);

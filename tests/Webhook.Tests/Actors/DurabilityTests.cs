@@ -20,7 +20,7 @@ public sealed class DurabilityTests : ActorSpec
         ExpectMsg<Duplicate>();
         Assert.Equal(RejectReason.Conflict, ExpectMsg<Rejected>().Reason);
         Posts.Next().Answer(200);
-        AwaitPhase(actor, Phase.Idle);
+        AwaitIdle(actor);
         actor.Tell(Event(1), TestActor);
         ExpectMsg<Duplicate>();
         actor = Restart(actor);
@@ -70,6 +70,30 @@ public sealed class DurabilityTests : ActorSpec
     }
 
     [Fact]
+    public void A_replay_or_search_starts_only_once_buffered_deliveries_are_in_the_journal()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        actor.Tell(new GetGenerationStart(Id), TestActor);
+        var before = ExpectMsg<GenerationStart>().Latest;
+        Posts.Next().Answer(200);
+        actor.Tell(new GetGenerationStart(Id), TestActor);
+        Assert.Equal(before + 1, ExpectMsg<GenerationStart>().Latest);
+        Assert.Equal(0, View(actor).Undelivered);
+    }
+
+    [Fact]
+    public async Task A_query_that_waits_for_a_failing_write_is_rejected_as_unavailable()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        await Journal.OnWrite.Fail();
+        Posts.Next().Answer(200);
+        actor.Tell(new GetGenerationStart(Id), TestActor);
+        Assert.Equal(CommandError.Unavailable, ExpectMsg<CommandRejected>().Reason);
+    }
+
+    [Fact]
     public void A_buffered_delivery_survives_a_rejected_event()
     {
         var actor = StartSubscription();
@@ -110,6 +134,7 @@ public sealed class DurabilityTests : ActorSpec
         var held = new HeldJournal(gate.Task);
         await Journal.OnWrite.SetInterceptorAsync(held);
         Posts.Next().Answer(200);
+        EndCoalescingWindow(actor);
         AwaitAssert(() => Assert.Equal(1, held.Count));
         actor.Tell(Event(1), TestActor);
         View(actor);

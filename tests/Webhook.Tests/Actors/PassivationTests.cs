@@ -92,7 +92,7 @@ public sealed class PassivationTests : ActorSpec
         actor.Tell(Region.ExpectMsg<Rerouted>(), TestActor);
         ExpectMsg<Accepted>();
         Posts.Next().Answer(200);
-        AwaitPhase(actor, Phase.Idle);
+        AwaitIdle(actor);
         Passivated(actor);
     }
 

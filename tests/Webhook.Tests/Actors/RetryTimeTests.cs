@@ -77,7 +77,7 @@ public sealed class RetryTimeTests : ActorSpec
         var second = Posts.Next();
         Assert.Equal("event-2", second.Request.WebhookId);
         second.Answer(200);
-        Assert.Equal(2, AwaitPhase(actor, Phase.Idle).Delivered);
+        Assert.Equal(2, AwaitIdle(actor).Delivered);
     }
 
     [Fact]
@@ -119,7 +119,7 @@ public sealed class RetryTimeTests : ActorSpec
         actor.Tell(new ResumeSubscription(Id), TestActor);
         ExpectMsg<SubscriptionView>();
         Posts.Next().Answer(200);
-        AwaitPhase(actor, Phase.Idle);
+        AwaitIdle(actor);
     }
 
     [Fact]

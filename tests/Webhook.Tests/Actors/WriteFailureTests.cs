@@ -15,6 +15,7 @@ public sealed class WriteFailureTests : ActorSpec
         var post = Posts.Next();
         await Journal.OnWrite.Fail();
         post.Answer(200);
+        EndCoalescingWindow(actor);
         ExpectTerminated(actor);
         await Journal.OnWrite.Pass();
         var actorAfter = StartActor();

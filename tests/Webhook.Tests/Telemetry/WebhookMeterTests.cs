@@ -44,7 +44,7 @@ public sealed class WebhookMeterTests : ActorSpec
         AwaitPhase(actor, Phase.Waiting);
         Time.Advance(Interval);
         Posts.Next().Answer(200);
-        AwaitPhase(actor, Phase.Idle);
+        AwaitIdle(actor);
         Assert.Equal((1, 1, 0), (
             Measured.Count("webhook.attempts", "failed"), Measured.Count("webhook.attempts", "delivered"), Measured.Count("webhook.attempts", "refused")));
         Assert.Equal([300.0], Measured.Seconds("webhook.delivery.latency"));
@@ -64,7 +64,7 @@ public sealed class WebhookMeterTests : ActorSpec
         post.Answer(200);
         Accept(actor, 2);
         Posts.Next().Answer(200);
-        AwaitPhase(actor, Phase.Idle);
+        AwaitIdle(actor);
         AwaitAssert(() => Assert.Equal((1, 1), (Measured.Count("webhook.attempts", "delivered"), Measured.Seconds("webhook.delivery.latency").Count)));
     }
 

@@ -99,55 +99,22 @@ public class RecordingTests
         Assert.Empty(subscription.OutboxIds);
     }
 
-    [Theory]
-    [InlineData(0.150, 0)]
-    [InlineData(0.151, 1)]
-    public void A_delivery_is_recorded_immediately_when_traffic_is_slow(double secondsBetween, int records)
-    {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
-        subscription.Accept("a");
-        subscription.Finish("a", End.Ok);
-        Assert.Single(subscription.Recorded<EventsDelivered>());
-        subscription.Seconds(secondsBetween);
-        subscription.Accept("b");
-        subscription.Finish("b", End.Ok);
-        Assert.Equal(1 + records, subscription.Recorded<EventsDelivered>().Count);
-    }
-
     [Fact]
-    public void A_delivery_is_buffered_while_more_events_are_queued()
+    public void At_every_spacing_receipts_and_POSTs_are_immediate_and_deliveries_are_recorded_within_the_window()
     {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
-        subscription.Accept("a");
-        subscription.Seconds(60);
-        subscription.Accept("b");
-        subscription.Finish("a", End.Ok);
-        Assert.Empty(subscription.Recorded<EventsDelivered>());
-        subscription.Finish("b", End.Ok);
-        Assert.Equal(2, Assert.Single(subscription.Recorded<EventsDelivered>()).Deliveries.Count);
-    }
-
-    [Fact]
-    public void A_delivery_is_recorded_immediately_if_the_last_event_is_old()
-    {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
-        subscription.AcceptAll("a", "b");
-        subscription.Finish("a", End.Ok);
-        subscription.Seconds(1);
-        subscription.Finish("b", End.Ok);
-        Assert.Equal([1, 1], subscription.Recorded<EventsDelivered>().Select(e => e.Deliveries.Count));
-    }
-
-    [Fact]
-    public void Deferred_events_do_not_delay_recording_a_delivery()
-    {
-        var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
-        subscription.Accept("a");
-        subscription.Finish("a", End.Refused);
-        subscription.Minutes(1);
-        subscription.Accept("b");
-        subscription.Finish("b", End.Ok);
-        Assert.Single(subscription.Recorded<EventsDelivered>());
+        var window = TestSubscription.Coalescing.CoalescingDelay;
+        for (var gap = TimeSpan.Zero; gap <= 3 * window; gap += window / 8)
+        {
+            var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
+            for (var sent = 0; sent < 4; sent++)
+            {
+                Assert.IsType<Accepted>(subscription.Accept($"e{sent}"));
+                subscription.Finish($"e{sent}", End.Ok);
+                Assert.Equal(sent, subscription.Durable.Delivered);
+                subscription.Pass(gap);
+                Assert.Equal(gap < window ? sent : sent + 1, subscription.Durable.Delivered);
+            }
+        }
     }
 
     [Fact]

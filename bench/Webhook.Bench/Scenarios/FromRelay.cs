@@ -25,7 +25,7 @@ internal sealed class FromRelay : Scenario
 
     public override string Name => "relay";
 
-    public override string Description => "1,000 subscriptions, events from a relay, in turn with an embedded outbox over HTTP";
+    public override string Description => "Throughput of a relay, compared with an embedded outbox over HTTP";
 
     public override IReadOnlyList<string> NodeSettings => [OneHostForAll];
 

@@ -28,13 +28,14 @@ internal sealed class Steady : Scenario
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
         await cluster.SubscribeAsync(0, settings.Subscriptions ?? Subscriptions, EndpointPaths.Well, 1, cancellation);
+        var fastEvents = settings.Events ?? WarmUpEvents;
         var pacedEvents = (long)(WarmUpRate * Math.Min(settings.Seconds, MaxWarmUpSeconds));
         for (var load = 0; load < WarmUpLoads * settings.Nodes; load++)
         {
             foreach (var transport in settings.Transports)
             {
                 // The fast load fills the heap. The paced load runs the code for single events, and leaves time for the JIT.
-                await Load.RunAsync(cluster, Order(cluster, settings, transport, settings.Events ?? WarmUpEvents, 0), cancellation);
+                await Load.RunAsync(cluster, Order(cluster, settings, transport, fastEvents, rate: 0), cancellation);
                 await Load.RunAsync(cluster, Order(cluster, settings, transport, pacedEvents, WarmUpRate), cancellation);
             }
         }

@@ -86,10 +86,8 @@ internal sealed class ChangeHistory
         change.Change == AuditChange.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;
 
     // compat: 0.9
-    /// <summary>
-    /// An export cannot be later than the latest audited export that is large enough, whatever the CLI's clock said. A smaller
-    /// one has failed, and the operator has fallen back on an earlier file.
-    /// </summary>
+    /// <summary>Limits the CLI's time to that of the latest audited export that is large enough.</summary>
+    /// <remarks>A smaller export has failed, and the operator has fallen back on an earlier file.</remarks>
     private DateTimeOffset? FindExportTime(ImportFile export)
     {
         var count = 0;

@@ -15,7 +15,6 @@ internal sealed class RestoreRules(
     private readonly List<AuditChange> _lost = history.FindLost(id);
     private readonly List<string> _differences = restored is null || row is null ? [] : restored.FindDifferences(row, read);
 
-    /// <summary>The source that has the later state.</summary>
     private enum Newer
     {
         Export,

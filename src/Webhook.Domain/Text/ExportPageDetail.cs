@@ -3,8 +3,7 @@ using System.Globalization;
 namespace Webhook.Domain;
 
 /// <summary>The audit log's detail for one page of an export. A recovery reads it back, so the text must not change.</summary>
-/// <param name="Subscriptions">The number of subscriptions on the page.</param>
-/// <param name="After">The page's cursor; empty for the first page.</param>
+/// <remarks>The cursor <paramref name="After"/> is empty for the first page.</remarks>
 internal sealed record ExportPageDetail(int Subscriptions, string After)
 {
     private const string CountLabel = "subscriptions: ";

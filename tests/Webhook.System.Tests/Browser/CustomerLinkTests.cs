@@ -66,6 +66,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.By(AriaRole.Region, "Result")).ToContainTextAsync("\"who\": \"Sample Sampleson\"");
         await Window.AssertAccessibleAsync();
         await Window.LeaveDialogAsync("Save");
+        await Window.Page.GetByText("Credentials and details").ClickAsync();
         await Window.SaysAsync("{who: user.name}");
         var view = await Customers.ViewAsync("linked-4");
         Assert.True(view.GetProperty("secret_set").GetBoolean());

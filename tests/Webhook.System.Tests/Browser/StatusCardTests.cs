@@ -50,7 +50,6 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
 
         var issued = await node.OkAsync(HttpMethod.Post, $"{Route}/link", "{}");
         await window.Page.GotoAsync(issued.GetProperty("link").GetString()!);
-        await window.By(AriaRole.Button, "Open portal").ClickAsync();
         await window.SaysAsync("no API keys");
     }
 }

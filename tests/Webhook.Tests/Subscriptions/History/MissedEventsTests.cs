@@ -1,9 +1,11 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.History;
@@ -53,21 +55,23 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
     {
         using var folder = new TempFolder();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using (var first = await StartAsync(day: 0))
+        await using (var first = await StartAsync(day: -5))
         {
             await first.CreateAsync(Id, endpoint.Url);
             await LeaveOutAsync(first, "lost-1", "lost-2", "rescued");
+            await AgeRecordsAsync(first);
         }
 
-        await using (var second = await StartAsync(day: 2.5))
+        await using (var second = await StartAsync(day: -2.5))
         {
             await LeaveOutAsync(second, "kept");
             await second.OkAsync(HttpMethod.Post, $"{Route}/replay", """{"events":["rescued"]}""");
             await second.AwaitAsync(Id, view => view.GetProperty("delivered").GetInt32() == 1, "the replay is delivered");
+            await AgeRecordsAsync(second);
         }
 
-        await using var node = await StartAsync(day: 5);
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await using var node = await StartAsync(day: 0);
+        await RetentionTests.SweepAsync(node, TimeSpan.Zero);
         var oldest = (await node.GetAsync($"{Route}/events/kept")).GetProperty("accepted_at").GetDateTimeOffset();
         var warning = await SetFilterAsync(node, "");
         Assert.Matches($"1 event .*{TimeText.Utc(oldest.AddDays(3))}.* 2 older .*expired", warning);
@@ -75,6 +79,10 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Matches("^2 older .*expired", await SetFilterAsync(node, ""));
 
         Task<ApiNode> StartAsync(double day) => ApiNode.StartAsync(folder, new LaterClock(TimeSpan.FromDays(day)).AddTo);
+
+        // The journal stamps its rows with the real time.
+        static Task AgeRecordsAsync(ApiNode node) => node.Services.GetRequiredService<Database>().WriteAsync(
+            connection => connection.ExecuteAsync($"UPDATE journal SET created = created - {TimeSpan.FromDays(2.5).Ticks}"));
     }
 
     private static async Task LeaveOutAsync(ApiNode node, params string[] eventIds)

@@ -1,12 +1,14 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Akka.Actor;
+using Akka.Hosting;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Persistence;
-using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.History;
 
@@ -71,7 +73,8 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         }
 
         await using var node = await StartAsync(day: 0);
-        await RetentionTests.SweepAsync(node, TimeSpan.Zero);
+        await node.Services.GetRequiredService<IRequiredActor<SubscriptionActor>>().ActorRef
+            .Ask<ExpiredDeleted>(new DeleteExpired(Id, DateTimeOffset.UtcNow.AddDays(-3)), TimeSpan.FromMinutes(1));
         var oldest = (await node.GetAsync($"{Route}/events/kept")).GetProperty("accepted_at").GetDateTimeOffset();
         var warning = await SetFilterAsync(node, "");
         Assert.Matches($"1 event .*{TimeText.Utc(oldest.AddDays(3))}.* 2 older .*expired", warning);

@@ -42,7 +42,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
     /// <inheritdoc cref="CopyFactory"/>
     public static IDatabaseCopy Create(string[] settings, string file)
     {
-        var options = Node.ReadCopyOptions(settings);
+        var options = Node.ReadCommandOptions(settings, Node.IgnoreNetwork, leavesSqlite: true);
         if (DatabaseEngine.Get(options.Persistence.Provider).IsEmbedded)
         {
             throw new InvalidSettingsException(

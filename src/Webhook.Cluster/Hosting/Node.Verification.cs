@@ -15,22 +15,26 @@ public static partial class Node
     /// create the SQLite file and the key folder.
     /// </summary>
     /// <exception cref="InvalidSettingsException">A setting is invalid, or a settings file cannot be read.</exception>
-    internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, static options =>
+    internal static IDatabaseVerifier CreateVerifier(string[] args) => CreateVerifier(args, IgnoreNetwork);
+
+    /// <summary>A command that joins no cluster needs no address.</summary>
+    internal static void IgnoreNetwork(WebhookOptions options)
     {
-        // A verification joins no cluster, so it needs no address.
         options.Remoting = new RemotingOptions();
         options.Cluster = new ClusterOptions();
-    });
+    }
 
     /// <inheritdoc cref="CreateVerifier(string[])"/>
-    internal static IDatabaseVerifier CreateVerifier(string[] args, Action<WebhookOptions>? adjust)
+    internal static IDatabaseVerifier CreateVerifier(string[] args, Action<WebhookOptions>? adjust) =>
+        CreateVerifier(ReadCommandOptions(args, adjust, leavesSqlite: false));
+
+    internal static WebhookOptions ReadCommandOptions(string[] args, Action<WebhookOptions>? adjust, bool leavesSqlite)
     {
         try
         {
             var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
             using var configuration = WebApplication.CreateBuilder(host).Configuration;
-            var (options, _) = ReadOptions(args, configuration, argumentsOnly: false, adjust);
-            return CreateVerifier(options);
+            return ReadOptions(args, configuration, argumentsOnly: false, adjust, leavesSqlite).Options;
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)
         {
@@ -38,10 +42,11 @@ public static partial class Node
         }
     }
 
-    internal static DatabaseVerifier CreateVerifier(WebhookOptions options) => new(
+    internal static DatabaseVerifier CreateVerifier(WebhookOptions options, string? dataFolder = null) => new(
         DatabaseEngine.Get(options.Persistence.Provider).DescribeLocation(ConnectionStrings.Resolve(options.Persistence)),
         () => OpenReadOnly(options.Persistence),
-        database => new ReadOnlyKeyRing(options.Secrets, ConnectionStrings.FolderPath(options.Persistence), database),
+        database => new ReadOnlyKeyRing(
+            options.Secrets, dataFolder ?? ConnectionStrings.FolderPath(options.Persistence), database),
         SchemaCreationService.AllTables,
         options.Persistence.Statement,
         TimeProvider.System);

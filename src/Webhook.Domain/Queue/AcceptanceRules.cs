@@ -71,7 +71,7 @@ internal static class AcceptanceRules
     /// <summary>An event that the backlog leaves no room for still ends a suspension, so that the backlog can drain.</summary>
     public static IReadOnlyList<SubscriptionEvent> ResumeAfterRejection(
         SubscriptionState state, string cause, DateTimeOffset now) =>
-        state.IsSuspended && !state.IsPaused
+        state.IsSuspended
             ? [new SubscriptionResumed($"new event, rejected because {cause}", now) { IsNewData = true }]
             : [];
 

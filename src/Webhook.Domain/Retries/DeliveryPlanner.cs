@@ -134,11 +134,6 @@ public static class DeliveryPlanner
     private static List<Attempt>? Outdated(SubscriptionState ahead, InFlightAttempts inFlight)
     {
         // Hot path: this runs after every change, usually for zero or one attempt, so it avoids LINQ.
-        if (inFlight.Attempts.IsEmpty)
-        {
-            return null;
-        }
-
         List<Attempt>? outdated = null;
         foreach (var attempt in inFlight.Attempts)
         {

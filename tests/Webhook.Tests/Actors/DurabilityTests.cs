@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
 using Webhook.Cluster.Actors;
-using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
 

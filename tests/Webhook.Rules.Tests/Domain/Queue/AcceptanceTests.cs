@@ -155,5 +155,34 @@ public class AcceptanceTests
         AssertRejected(RejectReason.OutboxFull, subscription.Accept("c"));
     }
 
+    [Fact]
+    public void A_held_event_is_a_duplicate_even_after_it_has_left_the_deduplication_window()
+    {
+        var state = TestSubscription.Suspended().Durable with { Deduplication = DeduplicationWindow.None };
+        Assert.True(AcceptanceRules.IsKnown(state, "a"));
+    }
+
+    [Fact]
+    public void A_rejection_for_a_full_queue_does_not_restart_a_paused_subscription()
+    {
+        var subscription = TestSubscription.Suspended(policy: TestSubscription.Standard with { EventLimit = 1 });
+        subscription.Pause();
+        var changes = subscription.Changes.Count;
+        Assert.IsType<Rejected>(subscription.Accept("b"));
+        Assert.Equal((Phase.Paused, changes), (subscription.Phase, subscription.Changes.Count));
+    }
+
+    [Theory]
+    [InlineData(300, true)]
+    [InlineData(301, false)]
+    public void A_full_queue_is_worth_retrying_for_one_interval_after_a_delivery(int seconds, bool isRetryable)
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1 });
+        subscription.Endpoint = post => post.EventId == "a" ? End.Ok : End.Broken;
+        subscription.AcceptAll("a", "b");
+        subscription.Seconds(seconds);
+        Assert.Equal(isRetryable, Assert.IsType<Rejected>(subscription.Accept("c")).RetryAfter is not null);
+    }
+
     private static void AssertRejected(RejectReason reason, Receipt? receipt) => Assert.Equal(reason, Assert.IsType<Rejected>(receipt).Reason);
 }

@@ -55,6 +55,11 @@ public sealed class ErrorSummaryTests
     [InlineData(ErrorKind.NoResponse)]
     [InlineData(ErrorKind.Transformation)]
     [InlineData(ErrorKind.NodeFault)]
+    [InlineData(ErrorKind.PlainHttp)]
+    [InlineData(ErrorKind.ReservedAddress)]
+    [InlineData(ErrorKind.UndecryptableSecret)]
+    [InlineData(ErrorKind.UnknownHost)]
+    [InlineData(ErrorKind.NoNameServer)]
     public void Errors_in_our_own_words_keep_their_advice(ErrorKind kind) =>
         Assert.Equal("Problem. Advice.", ErrorSummary.From("Problem. Advice.", kind));
 

@@ -118,4 +118,49 @@ public class RateLimitTests
 
         Assert.Equal(Phase.Suspended, timeline.LiveUntil(TimeSpan.FromMinutes(30)).Phase);
     }
+
+    [Theory]
+    [InlineData(1, 5)]
+    [InlineData(7, 7)]
+    public void A_concurrent_Retry_After_can_lengthen_the_wait_but_never_shorten_it(int requestedMinutes, int minutes)
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 2);
+        subscription.AcceptAll("a", "b");
+        subscription.Finish("a", End.Unreached);
+        subscription.Finish("b", End.Busy(TimeSpan.FromMinutes(requestedMinutes), 503));
+        Assert.Equal(TimeSpan.FromMinutes(minutes), subscription.FiresAt);
+    }
+
+    [Fact]
+    public void A_late_concurrent_failure_does_not_keep_the_retry_from_ending_the_wait()
+    {
+        var subscription = TestSubscription.Active(maxInFlight: 2);
+        subscription.AcceptAll("a", "b");
+        subscription.Finish("a", End.Busy(null));
+        subscription.Seconds(2);
+        subscription.Finish("b", End.Broken);
+        subscription.Finish("a", End.Ok);
+        Assert.Null(subscription.Durable.Retry);
+    }
+
+    [Fact]
+    public void A_failure_after_a_429_waits_a_whole_interval()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Accept("a");
+        subscription.Finish("a", End.Busy(TimeSpan.FromMinutes(1)));
+        subscription.Minutes(1);
+        subscription.Finish("a", End.Broken);
+        Assert.Equal(TimeSpan.FromMinutes(6), subscription.FiresAt);
+    }
+
+    [Fact]
+    public void A_429_is_a_failure_as_soon_as_an_interval_has_passed()
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Endpoint = _ => End.Busy(TimeSpan.FromMinutes(5));
+        subscription.Accept("a");
+        subscription.Minutes(5);
+        Assert.Equal(1, subscription.Durable.Retry?.Number);
+    }
 }

@@ -85,6 +85,22 @@ public class RetryBudgetTests
         AssertNextErrorWaits(subscription, BadGateway);
     }
 
+    [Theory]
+    [InlineData(500)]
+    [InlineData(599)]
+    public void Each_of_two_concurrent_events_gets_only_one_immediate_retry(int status)
+    {
+        var subscription = AfterDeliveries(30);
+        subscription.Put(maxInFlight: 2);
+        subscription.AcceptAll("a", "b");
+        subscription.Finish("a", End.Busy(null, status));
+        subscription.Finish("b", End.Busy(null, status));
+        Assert.Equal(["a", "b"], subscription.OpenIds);
+
+        subscription.Finish("a", End.Busy(null, status));
+        Assert.Equal(["b"], subscription.OpenIds);
+    }
+
     private static void AssertNextErrorWaits(TestSubscription subscription, End error)
     {
         subscription.Accept("last");

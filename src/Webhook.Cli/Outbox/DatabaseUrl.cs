@@ -30,7 +30,7 @@ internal sealed partial class DatabaseUrl
     /// <summary>Returns null unless the text starts with the scheme of a supported database.</summary>
     public static string? FindProvider(string text) => Scheme().Match(text).Groups[1].Value.ToLowerInvariant() switch
     {
-        "postgres" or "postgresql" => DatabaseProvider.PostgreSql,
+        "postgres" or "postgresql" or "pgsql" or "postgis" => DatabaseProvider.PostgreSql,
         "mysql" or "mysql2" or "mariadb" or "trilogy" => DatabaseProvider.MySql,
         "sqlite" or "sqlite3" => DatabaseProvider.Sqlite,
         _ => null,
@@ -181,6 +181,10 @@ internal sealed partial class DatabaseUrl
         {
             Set(SslMode, "VerifyCA");
         }
+        else if (Get(SslMode) == "Require" && File.Exists($"{environment("HOME")}/.postgresql/root.crt"))
+        {
+            Set(SslMode, "VerifyCA");
+        }
     }
 
     private string? Get(string keyword) => _settings.TryGetValue(keyword, out var value) ? (string)value : null;
@@ -194,6 +198,6 @@ internal sealed partial class DatabaseUrl
     /// <summary>No @ may follow the host, or part of an unescaped password would be logged as a host or a database.</summary>
     [GeneratedRegex(
         @"^//((?<Username>[^:/?]*)(:(?<Password>[^/?]*))?@)?(\[(?<Host>[^\]@]+)\]|(?<Host>[^:/?@]*))(:(?<Port>[0-9]{1,5}))?"
-            + @"(/(?<Database>[^?@&#]*))?(\?(?<query>[^@]*))?$")]
+            + @"(/(?<Database>[^?@&#]*))?(\?(?<query>[^@?]*))?$")]
     private static partial Regex ServerUrl();
 }

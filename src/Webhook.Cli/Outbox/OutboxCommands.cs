@@ -35,7 +35,8 @@ internal static class OutboxCommands
             var hint = DatabaseFault.IsSchemaError(e)
                 ? "Check that this is your service's database, and that its outbox has run with a keep period."
                 : "Check the database, and run the command again.";
-            error = $"Cannot use the outbox: {e.Message.Split('\n')[0].TrimEnd('.', '\r')}. {hint}";
+            var causes = new[] { e, e.GetBaseException() }.Select(cause => cause.Message.Split('\n')[0].TrimEnd('.', '\r'));
+            error = $"Cannot use the outbox: {string.Join(". ", causes.Distinct())}. {hint}";
         }
         catch (Exception e) when (e is InvalidSettingsException or ApiException or DeclinedException or ArgumentException
             or InvalidOperationException or NotSupportedException)

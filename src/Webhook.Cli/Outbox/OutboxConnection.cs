@@ -13,6 +13,9 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
 {
     private const string Variable = "WEBHOOK_OUTBOX_DATABASE";
 
+    /// <summary>Polling would otherwise keep reusing a read-only connection, such as one to a former primary.</summary>
+    private const string Lifetime = "Connection Lifetime=15";
+
     private const string Forms =
         "a URL such as postgres://user:password@host/database, mysql://user:password@host/database or sqlite:path, or a "
         + "connection string with Host= (PostgreSQL), Server= (MySQL) or Data Source= (SQLite)";
@@ -41,7 +44,7 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
             var settings = new DbConnectionStringBuilder { ConnectionString = url?.ConnectionString ?? text };
             if (url?.Provider == DatabaseProvider.MySql || settings.ContainsKey("Server"))
             {
-                var mySql = new MySqlConnectionStringBuilder(settings.ConnectionString).ConnectionString;
+                var mySql = new MySqlConnectionStringBuilder($"{Lifetime};{settings.ConnectionString}").ConnectionString;
                 return new(() => new MySqlConnection(mySql), SqlDialect.MySql);
             }
 
@@ -57,7 +60,7 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
     private static OutboxConnection ForPostgreSql(string connectionString)
     {
         // Npgsql would try Kerberos first, and print an error where that library is missing.
-        var settings = new NpgsqlConnectionStringBuilder($"GSS Encryption Mode=Disable;{connectionString}");
+        var settings = new NpgsqlConnectionStringBuilder($"GSS Encryption Mode=Disable;{Lifetime};{connectionString}");
         if (settings.Host!.Contains(',', StringComparison.Ordinal))
         {
             settings.TargetSessionAttributes ??= "primary";

@@ -12,6 +12,8 @@ public sealed class DatabaseUrlTests
     [InlineData("postgresql:///d?host=/run/postgresql&user=u", "Host=/run/postgresql;Database=d;Username=u")]
     [InlineData("postgres://h/d?channel_binding=require&schema=s", "Host=h;Database=d;Channel Binding=Require;Search Path=s")]
     [InlineData("postgres://h/d?sslcert=c&sslkey=k", "Host=h;Database=d;SSL Certificate=c;SSL Key=k")]
+    [InlineData("pgsql://h/d", "Host=h;Database=d")]
+    [InlineData("postgis://h/d", "Host=h;Database=d")]
     public void PostgreSQL_URL_means_what_its_connection_string_means(string url, string expected) =>
         Assert.Equal(Pairs($"{new NpgsqlConnectionStringBuilder(expected)}"), Pairs($"{PostgreSql(url)}"));
 
@@ -49,7 +51,34 @@ public sealed class DatabaseUrlTests
         "VerifyFull", DatabaseUrl.Parse("postgres://h/d", name => name == "PGSSLMODE" ? "verify-full" : null)!.ConnectionString,
         StringComparison.Ordinal);
 
+    [Fact]
+    public void Require_verifies_the_server_once_the_default_CA_file_exists()
+    {
+        using var folder = new TempFolder();
+        var home = folder.File;
+        Assert.Equal(SslMode.Require, Mode());
+
+        Directory.CreateDirectory($"{home}/.postgresql");
+        File.WriteAllText($"{home}/.postgresql/root.crt", "");
+        Assert.Equal(SslMode.VerifyCA, Mode());
+
+        SslMode Mode() => new NpgsqlConnectionStringBuilder(
+            DatabaseUrl.Parse("postgres://h/d?sslmode=require", name => name == "HOME" ? home : null)!.ConnectionString).SslMode;
+    }
+
     [Theory]
+    [InlineData("postgres://h/d", 15)]
+    [InlineData("mysql://h/d", 15)]
+    [InlineData("Host=h;ConnectionLifetime=99", 99)]
+    [InlineData("Server=h;ConnectionLifeTime=99", 99)]
+    public void Pooled_connections_expire_so_that_the_relay_leaves_a_former_primary(string text, int seconds)
+    {
+        using var connection = OutboxConnection.Parse(text).Create();
+        Assert.Contains($"Connection Lifetime={seconds}", Pairs(connection.ConnectionString));
+    }
+
+    [Theory]
+    [InlineData("postgres://u:hush@h/d?pool=5?sslmode=verify-full", "malformed")]
     [InlineData("postgres://u:hush@h/d?sslcrl=list.pem", "sslcrl")]
     [InlineData("mysql://u:hush@h/d?sslcipher=x", "sslcipher")]
     [InlineData("postgres://u:hush@h/d?sslmode=", "sslmode")]

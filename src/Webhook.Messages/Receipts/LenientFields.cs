@@ -26,6 +26,12 @@ internal static class LenientFields
             payload = payload[..Math.Min(payload.Length, maxBytes)];
             var json = PayloadText.TryDecode(payload, out var decoded) is null ? decoded : payload;
             var reader = new Utf8JsonReader(json.Span, Lenient);
+            if (reader.Read() && reader.TokenType == JsonTokenType.String)
+            {
+                // The JSON was encoded twice.
+                reader = new Utf8JsonReader(Encoding.UTF8.GetBytes(reader.GetString()!), Lenient);
+            }
+
             var isInParent = false;
             while ((first is null || second is null) && reader.Read())
             {

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Webhook.Domain;
 using Webhook.Messages;
 
@@ -52,6 +53,12 @@ public sealed class LearnerFilterTests
     [InlineData("ann@example.com, bob@example.com", null)]
     public void Text_that_does_not_name_one_learner_is_rejected(string? email, string? id) =>
         Assert.Throws<ArgumentException>(nameof(email), () => new LearnerFilter(email, id));
+
+    [Theory]
+    [InlineData("7", true)]
+    [InlineData("8", false)]
+    public void Learner_is_found_in_JSON_that_was_encoded_twice(string id, bool isMatch) =>
+        Assert.Equal(isMatch, new LearnerFilter(null, id).Matches(JsonSerializer.SerializeToUtf8Bytes("""{"user":{"id":7}}""")));
 
     private static byte[] PayloadOf(User user) =>
         LessonPayload.Render(new LessonCompleted("customer-1", "event-1", user, new Lesson("lesson-1", "A lesson"), DateTimeOffset.UnixEpoch));

@@ -36,7 +36,7 @@ internal sealed class LongestFirst(
         nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Subscriptions.History.StatementPropertyTests),
         nameof(Outbox.ClusterDataLossTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
-        nameof(Clustering.NoDatabaseTests),
+        nameof(Clustering.NoDatabaseTests), nameof(Documentation.MoveFromSqliteTests), nameof(Outbox.RelayTests),
         nameof(Clustering.EvictionTests), nameof(Clustering.SilentFaultTests), nameof(Persistence.SilentHostTests),
         nameof(Telemetry.NodeLogTests),
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),

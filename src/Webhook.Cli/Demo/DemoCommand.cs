@@ -70,7 +70,7 @@ internal static class DemoCommand
         // The customer portal needs a second node.
         var size = isCluster ? 3 : keepsRunning ? 2 : 1;
         log.Print($"Starting {(size == 1 ? "a node on a" : $"{size} nodes on one")} temporary SQLite file.", "bold");
-        log.Print($"In this demo, {interval.TotalSeconds} seconds stand for the retry interval of 5 minutes.");
+        log.Print($"The 5-minute retry interval is shortened to {interval.TotalSeconds} seconds.");
         await using var endpoint = await DemoEndpoint.StartAsync(ledger);
         await using var cluster = new DemoCluster(size, interval);
         await using var sender = new DemoSender(cluster.Nodes.Select(node => node.Address), ledger);

@@ -53,7 +53,7 @@ internal sealed class RetryScript(DemoStage stage) : IDemoScript
             request = await RequestText.ReadAsync(context.Request, context.RequestAborted);
             return 200;
         });
-        stage.Log.Print("A service sends the event over Akka remoting.");
+        stage.Log.Print($"A service sends the event {FirstLesson} for the customer \"{Healthy}\".");
         await SendAsync(Healthy, 1, cancellation);
         await stage.Cluster.WaitUntilAsync(() => stage.Ledger.IsSettled, cancellation);
         stage.Log.Print("The customer's endpoint received this request:");
@@ -81,7 +81,7 @@ internal sealed class RetryScript(DemoStage stage) : IDemoScript
             _problems.Add($"{Down} got {posts} POSTs instead of {1 + Retries}.");
         }
 
-        stage.Log.Print("The endpoint is fixed, and a new lesson restarts delivery.");
+        stage.Log.Print("The endpoint is fixed, and a new event restarts delivery.");
         RespondWith(Down, _ => 200, cancellation);
         await SendAsync(Down, 2, cancellation);
         await stage.Cluster.WaitUntilAsync(() => stage.Ledger.IsSettled, cancellation);
@@ -89,7 +89,7 @@ internal sealed class RetryScript(DemoStage stage) : IDemoScript
 
     private async Task ShowRefusalAsync(CancellationToken cancellation)
     {
-        stage.Log.PrintHeading("3. A refused event holds up no other");
+        stage.Log.PrintHeading("3. A refused event does not block the queue");
         // The story can end only if the second lesson overtakes the first.
         RespondWith(Picky, id => id != FirstLesson || HasPicky(e => e.Deliveries > 0) ? 200 : 422, cancellation);
         await SendAsync(Picky, 1, cancellation);
@@ -109,7 +109,7 @@ internal sealed class RetryScript(DemoStage stage) : IDemoScript
         return entry switch
         {
             { Subscription: Down, Deliveries: 0, Posts: 1 } => "first attempt",
-            { Subscription: Down, Deliveries: 0 } => $"retry {retry} of {Retries}, after {retry * IntervalMinutes} minutes",
+            { Subscription: Down, Deliveries: 0 } => $"retry {retry} of {Retries}, at minute {retry * IntervalMinutes}",
             { Subscription: Picky, Deliveries: 0 } => $"refused, deferred for {IntervalMinutes} minutes",
             { Subscription: Picky, EventId: FirstLesson } => $"retried after {IntervalMinutes} minutes",
             { Subscription: Picky } => $"did not wait for {FirstLesson}",

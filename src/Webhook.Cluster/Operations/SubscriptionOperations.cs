@@ -64,8 +64,8 @@ internal sealed class SubscriptionOperations(
             var email = !stored.IsRejected && change.ContactEmail.IsGiven
                 ? await OnContactSetAsync(caller, stored.Value.View, cancellation)
                 : null;
-            // The dashboard offers the replay itself.
-            if (caller.Via == Via.Api && change.Filter.IsGiven && stored.Value is { View: var view } saved
+            // The dashboard offers the replay itself. Reactivating a subscription without a filter removes its old filter.
+            if (caller.Via == Via.Api && stored.Value is { View: var view } saved && (change.Filter.IsGiven || saved.Created)
                 && await missed.GetWarningAsync(view) is { } warning)
             {
                 stored = saved with { View = view with { Warning = $"{view.Warning} {warning}".TrimStart() } };

@@ -57,8 +57,8 @@ internal sealed class MissedEvents(Replayer replayer, DeliveryPolicy policy, Tim
         };
 
         string HowToReplay(DateTimeOffset since) =>
-            $"Run `webhook subscription replay {saved.Id} --since {since.UtcDateTime:s}Z --only-filtered`, or POST since and "
-            + $"only_filtered to /v1/subscriptions/{saved.Id}/replay.";
+            $"To replay the stored events, run `webhook subscription replay {saved.Id} --since {since.UtcDateTime:s}Z "
+            + $"--only-filtered`, or POST since and only_filtered to /v1/subscriptions/{saved.Id}/replay.";
     }
 
     private static string? DescribeExpired(Replayed counted) => counted switch

@@ -47,6 +47,7 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
         var maxInFlight = Math.Clamp(policy.EventLimit / 8, 1, MaxInFlight);
         var checkInterval = Math.Clamp(policy.EventLimit / 8, 1, 500);
         var count = 0;
+        var hasQueued = false;
         var skipped = new List<long>();
         var idWait = new Stopwatch();
         await foreach (var delivered in events)
@@ -112,9 +113,10 @@ internal sealed class ReplaySender(SubscriptionClient client, DeliveryPolicy pol
 
             if (reply.Rejection is { } rejected)
             {
-                return rejected;
+                return hasQueued ? rejected with { Detail = $"Only some events were queued. {rejected.Detail}" } : rejected;
             }
 
+            hasQueued = true;
             queued(request.Command);
             return null;
         }

@@ -34,6 +34,43 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Null(await SetFilterAsync(node, "event_id() != 'unwanted'"));
     }
 
+    [Fact]
+    public async Task Reactivating_without_the_old_filter_warns_about_the_events_that_it_left_out()
+    {
+        const string route = "/v1/subscriptions/missed-2";
+        var node = shared.Node;
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.CreateAsync("missed-2", endpoint.Url);
+        await node.OkAsync(HttpMethod.Put, route, """{"filter":"lesson.id == 'wrong'"}""");
+        await node.SendAsync("missed-2", "a");
+        await node.OkAsync(HttpMethod.Delete, route);
+
+        var view = await node.OkAsync(HttpMethod.Put, route, JsonSerializer.Serialize(new { callback_url = endpoint.Url }));
+        Assert.Contains("--only-filtered", view.GetProperty("warning").GetString(), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_replay_that_fills_the_queue_says_that_it_queued_only_some_events()
+    {
+        const string route = "/v1/subscriptions/missed-3";
+        var node = shared.Node;
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.CreateAsync("missed-3", endpoint.Url);
+        await node.OkAsync(HttpMethod.Put, route, """{"filter":"lesson.id == 'wrong'"}""");
+        await node.OkAsync(HttpMethod.Post, $"{route}/pause");
+        string[] events = ["a", "b", "c", "d", "e", "f"];
+        foreach (var eventId in events)
+        {
+            await node.SendAsync("missed-3", eventId);
+        }
+
+        var (_, partial) = await node.CallAsync(HttpMethod.Post, $"{route}/replay", JsonSerializer.Serialize(new { events }));
+        Assert.Matches("^Only some .*full", partial.GetProperty("detail").GetString());
+        var (_, none) = await node.CallAsync(HttpMethod.Post, $"{route}/replay", """{"events":["f"]}""");
+        Assert.Matches("^The queue is full", none.GetProperty("detail").GetString());
+        await node.OkAsync(HttpMethod.Delete, route);
+    }
+
     [Theory]
     [InlineData(null, 0, false, "^Nothing is left")]
     [InlineData(null, 4, false, "^4 .*expired")]

@@ -35,6 +35,15 @@ public sealed class JournalHealthCheck(Database database)
     private Task<string?>? _latest;
     private long _startedAt;
 
+    /// <summary>Records the outcome of a repair, which writes records without the journal actor.</summary>
+    public static void RecordRepair(ActorSystem system, Exception? failure)
+    {
+        if (failure is null || DatabaseFault.IsDiskFull(failure))
+        {
+            InFlightWrites.Get(system).RecordOutcome(failure);
+        }
+    }
+
     /// <summary>Reports healthy if records can be written. Failure descriptions contain no connection details.</summary>
     public async Task<HealthCheckResult> CheckAsync(ActorSystem system, CancellationToken cancellationToken)
     {

@@ -4,6 +4,7 @@ using Akka.Event;
 using Akka.Persistence;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Persistence;
 
 namespace Webhook.Cluster.Actors;
 
@@ -187,7 +188,7 @@ public sealed partial class SubscriptionActor
         if (result.Decision is not { } decision)
         {
             // The state stays in StoppedActors, so the shard or FailoverRepair starts another incarnation.
-            LogFailure(result);
+            ReportFailure(result);
             Context.Stop(Self);
             return;
         }
@@ -200,7 +201,7 @@ public sealed partial class SubscriptionActor
 
         if (decision.Repair == Repair.Restore)
         {
-            LogRestored(result.State, decision);
+            ReportRestored(result.State, decision);
             RestartThroughShard();
             ReleaseBuffered((request, sender) => _services.Region.ActorRef.Tell(new Rerouted(request), sender));
             Context.Stop(Self);
@@ -301,7 +302,7 @@ public sealed partial class SubscriptionActor
         (var check, _lifecycle) = (_lifecycle, Lifecycle.Running);
         if (result.Decision is not { } decision)
         {
-            LogFailure(result);
+            ReportFailure(result);
             // An idle actor retries on its next receive timeout, which keeps the log quiet during a database outage.
             if (check is Lifecycle.Checking or Lifecycle.CheckingToEvict)
             {
@@ -338,7 +339,7 @@ public sealed partial class SubscriptionActor
 
         if (decision.Repair == Repair.Restore)
         {
-            LogRestored(state, decision);
+            ReportRestored(state, decision);
             (_lifecycle, _lineage) = (Lifecycle.Passivating, RestoredLineage());
             RestartThroughShard();
         }
@@ -369,11 +370,18 @@ public sealed partial class SubscriptionActor
         _services.Region.ActorRef.Tell(new GetSubscription(_id), ActorRefs.Nobody);
     }
 
-    private void LogFailure(DatabaseChecked result) =>
+    private void ReportFailure(DatabaseChecked result)
+    {
+        JournalHealthCheck.RecordRepair(Context.System, result.Failure);
         Log.Warning(result.Failure, "Subscription {0}: failed to check the database for lost records; will retry", _id);
+    }
 
-    private void LogRestored(SubscriptionState state, RepairDecision decision) => Log.Warning(
-        "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a failover to a "
-            + "lagging standby",
-        _id, state.Sequence - decision.LastRecord);
+    private void ReportRestored(SubscriptionState state, RepairDecision decision)
+    {
+        JournalHealthCheck.RecordRepair(Context.System, failure: null);
+        Log.Warning(
+            "Subscription {0}: restored the last {1} records from memory. The database had lost them, probably in a failover to "
+                + "a lagging standby",
+            _id, state.Sequence - decision.LastRecord);
+    }
 }

@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
+using Npgsql;
 using Webhook.Cluster.Actors;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
+using Webhook.Persistence.Journal;
 
 namespace Webhook.Tests.Actors;
 
@@ -72,6 +74,20 @@ public sealed class UnplannedStopTests : ActorSpec
         Assert.True(Services.Stopped.IsRepairing);
         View(StartActor());
         Assert.False(Services.Stopped.IsRepairing);
+    }
+
+    [Fact]
+    public void Full_disk_during_a_repair_is_reported_until_the_repair_succeeds()
+    {
+        var actor = StartSubscription();
+        var full = new PostgresException("could not extend file", "ERROR", "ERROR", PostgresErrorCodes.DiskFull);
+        Surroundings.OnRepair = _ => Task.FromException<RepairDecision>(full);
+        SuspectLoss(actor);
+        AwaitAssert(() => Assert.Same(full, InFlightWrites.Get(Sys).PersistentFailure));
+
+        Surroundings.OnRepair = _ => Task.FromResult(Restored);
+        actor.Tell(DatabaseLostRecords.Instance);
+        AwaitAssert(() => Assert.Null(InFlightWrites.Get(Sys).PersistentFailure));
     }
 
     [Fact]

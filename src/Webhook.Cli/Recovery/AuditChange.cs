@@ -15,6 +15,7 @@ internal sealed record AuditChange(
     public const string Create = "create";
     public const string EraseLearner = "erase a learner";
     public const string ExportSecrets = "export with secrets";
+    public const string Import = "import an export";
     public const string Pause = "pause";
     public const string Remove = "remove";
     public const string Resume = "resume";

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
 
@@ -37,6 +38,9 @@ internal sealed class ChangeHistory
         var hasNodeTime = export?.HasNodeTime == true || saved.Concat(backup).Any(IsExportEntry);
         Tolerance = hasNodeTime ? NodeClockTolerance : CliClockTolerance;
         IsExportOlderThanLog = backup.LastOrDefault()?.At > ExportedAt + Tolerance;
+        NewerImport = stored.Where(change => change.Change == AuditChange.Import && change.At > export?.ExportedAt)
+            .Select(change => (DateTimeOffset?)DateTimeOffset.Parse(change.Detail!, CultureInfo.InvariantCulture))
+            .FirstOrDefault(time => time > export?.ExportedAt);
 
         // An entry in common proves that the saved log reaches back to the backup.
         DateTimeOffset? logEnd = Lost.Count < saved.Count ? saved.Max(change => change.At) : null;
@@ -74,6 +78,9 @@ internal sealed class ChangeHistory
 
     /// <summary>Whether the database's entries for changes after the export may have expired.</summary>
     public bool IsExportOlderThanLog { get; }
+
+    /// <summary>The time of a newer export that an earlier run has imported; null if there is none.</summary>
+    public DateTimeOffset? NewerImport { get; }
 
     /// <summary>A subscription's entries in the database, oldest first, including those of recoveries.</summary>
     public IEnumerable<AuditChange> FindStored(string id) => _stored[id];

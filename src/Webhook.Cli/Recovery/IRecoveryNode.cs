@@ -17,6 +17,9 @@ internal interface IRecoveryNode : IAsyncDisposable
 
     /// <inheritdoc cref="SecretReader"/>
     Secret? ReadSecret(string id, string field, string encrypted);
+
+    /// <summary>Records the export's time in the audit log, so that a later run can recognize an older export.</summary>
+    void AuditImport(DateTimeOffset exportedAt);
 }
 
 /// <summary>Creates the node without starting it, and without touching the database.</summary>

@@ -114,7 +114,7 @@ internal static class RecoverCommand
         async Task<RecoveryReport> WorkAsync()
         {
             var changeTimes = await Task.Run(() => VerifyAsync(node.Verifier, shared, hasLostKeys));
-            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes).RunAsync();
+            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes, node.AuditImport).RunAsync();
         }
     }
 

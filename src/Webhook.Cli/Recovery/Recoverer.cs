@@ -10,7 +10,7 @@ namespace Webhook.Cli.Recovery;
 /// <summary>Repeats the changes since a backup through a node's API. Every step is safe to repeat.</summary>
 internal sealed class Recoverer(
     ApiConnection api, RequestThrottle throttle, RecoveryInput input, SecretReader readSecret,
-    Dictionary<string, DateTimeOffset?> changeTimes)
+    Dictionary<string, DateTimeOffset?> changeTimes, Action<DateTimeOffset> auditImport)
 {
     private const int MaxEventsPerRequest = 1_000;
 
@@ -22,6 +22,13 @@ internal sealed class Recoverer(
     public async Task<RecoveryReport> RunAsync()
     {
         var history = await ReadHistoryAsync();
+        if (history.NewerImport is { } newer)
+        {
+            throw new RecoveryException(
+                $"--import: An earlier run imported a newer export, from {RecoveryReport.Format(newer)}. Use that file, or omit "
+                    + "--import if that run finished. To use this file instead, restore the backup again.");
+        }
+
         _report.History = history;
         var restored = await ReadSubscriptionsAsync();
         var rows = (input.Export?.Rows ?? []).ToLookup(row => $"{row.Fields["id"]}");
@@ -47,6 +54,11 @@ internal sealed class Recoverer(
         foreach (var id in restored.Keys.Where(id => _decisions[id].RevokesLinks))
         {
             await RevokeLinksAsync(id);
+        }
+
+        if (input.Export is { ExportedAt: { } exportedAt, Rows.Count: > 0 })
+        {
+            auditImport(exportedAt);
         }
 
         await importer.ApplyAsync(_report.Plans);

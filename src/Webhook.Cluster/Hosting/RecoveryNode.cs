@@ -71,6 +71,9 @@ internal sealed class RecoveryNode : IRecoveryNode
     public Secret? ReadSecret(string id, string field, string encrypted) =>
         _node!.Services.GetRequiredService<SecretVault>().TryImport(id, field, encrypted);
 
+    public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()
+        .Add(AuditChange.RecoveryName, AuditChange.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
+
     public async ValueTask DisposeAsync()
     {
         if (_node is not null)

@@ -90,6 +90,30 @@ public sealed class RecoverCommandTests : IDisposable
     }
 
     [Fact]
+    public async Task A_repeated_run_refuses_only_an_export_that_is_older_than_an_imported_export()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("a", "http://127.0.0.1:1/hook");
+        await node.StopAsync();
+        var now = DateTimeOffset.UtcNow;
+
+        await RecoverAsync(0, hoursAgo: 2);
+        await RecoverAsync(0, hoursAgo: 1);
+        Assert.Contains("newer export", await RecoverAsync(1, hoursAgo: 2), StringComparison.Ordinal);
+        await RecoverAsync(0, hoursAgo: 1);
+
+        async Task<string> RecoverAsync(int code, int hoursAgo)
+        {
+            var file = Path.Combine(_folder.Path, "export.json");
+            await File.WriteAllTextAsync(file, $$"""
+                {"exported_at":"{{now.AddHours(-hoursAgo):O}}","subscriptions":[{"id":"b","callback_url":"http://127.0.0.1:1/"}]}
+                """);
+            return await node.RunAsync(code, "recover", "--import", file);
+        }
+    }
+
+    [Fact]
     public async Task A_missing_database_is_not_created()
     {
         var (code, _, error) = await CommandRunner.RunAsync("database", "recover", $"--Webhook:Persistence:ConnectionString=Data Source={_folder.File}");

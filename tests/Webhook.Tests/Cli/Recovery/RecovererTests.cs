@@ -117,7 +117,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var input = new RecoveryInput(
             export is null ? null : ImportFile.Parse(export), auditLog, learners is null ? null : LearnerList.Parse(learners));
         var vault = node.Services.GetRequiredService<SecretVault>();
-        var report = await new Recoverer(api, throttle, input, vault.TryImport, []).RunAsync();
+        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }).RunAsync();
         report.Print();
         return (report, console.Output);
     }

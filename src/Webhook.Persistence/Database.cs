@@ -296,6 +296,10 @@ public sealed class Database
     /// <exception cref="DbException">The database is unavailable.</exception>
     public Task WipeDeletedAsync() => _sqliteWipe?.RunAsync() ?? Task.CompletedTask;
 
+    /// <summary>Moves SQLite's WAL into the main file, unless a long read is blocking that.</summary>
+    public Task CheckpointWalAsync(CancellationToken cancellationToken) =>
+        _sqliteWrites?.RunAsync(writer => writer.TruncateWal(), cancellationToken) ?? Task.CompletedTask;
+
     /// <summary>
     /// Returns a server setting that lets a crash lose committed data and that a session cannot override, as <c>name=value</c>;
     /// null if there is none.

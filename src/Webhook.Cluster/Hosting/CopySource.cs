@@ -48,6 +48,14 @@ internal sealed class CopySource(string file)
 
         _activity = await QueryAsync(ActivityQuery, cancellation);
         HasMembers = await QueryAsync("SELECT address FROM webhook_members", cancellation) is not [];
+        var wal = $"{File.ResolveLinkTarget(file, returnFinalTarget: true)?.FullName ?? file}-wal";
+        if (HasMembers && !File.Exists(wal))
+        {
+            throw new InvalidDataException(
+                $"The source shows no graceful shutdown, and {wal} is missing, so the latest events could be lost. Copy that "
+                    + "file from the node's data folder. If the node has none, or this is a backup, create it as an empty file.");
+        }
+
         if (HasMembers)
         {
             // A crashed node leaves its row too, so wait for a heartbeat.

@@ -143,6 +143,24 @@ public sealed class DatabaseCopyTests : IDisposable
     }
 
     [Fact]
+    public async Task Killed_nodes_file_without_its_WAL_is_refused_until_the_operator_accepts_the_loss()
+    {
+        using var node = new NodeProcess(
+            new NodeSetup { Database = NodeDatabase.Sqlite(_source.File), Settings = ["--Webhook:Delivery:Enabled=false"] });
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("only-in-the-wal", "http://127.0.0.1:1/hook");
+        node.Kill();
+        await node.ExitedAsync();
+        File.Delete($"{_source.File}-wal");
+        await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);
+
+        await AssertRefusedAsync("-wal is missing", CopyAsync(target));
+
+        await File.WriteAllTextAsync($"{_source.File}-wal", "");
+        Assert.True((await CopyAsync(target)).SourceHadMembers);
+    }
+
+    [Fact]
     public async Task Corrupt_or_missing_keys_are_refused()
     {
         await using var target = await StoredNode.CreateAsync(DatabaseProvider.PostgreSql);

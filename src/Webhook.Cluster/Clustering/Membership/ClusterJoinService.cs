@@ -133,6 +133,8 @@ internal sealed partial class ClusterJoinService(
             {
                 status.Report(JoinObstacle.Searching, $"{self}", options.SeedNodes, []);
                 await BootstrapAsync(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)), stopping);
+                // With this node's row in SQLite's main file, "database copy" can tell that a WAL is missing.
+                await TryAsync(database.CheckpointWalAsync, stopping);
                 break;
             }
 

@@ -49,20 +49,20 @@ public static class ProblemQuery
         return rows.Select(r => new MaskedRow
         {
             Row = r.Row,
-            Mask = r.Row.Phase == nameof(Phase.Cancelled) ? 0 : Active
-                + (r.Row.Phase == nameof(Phase.Paused) ? Paused : 0)
-                + (r.HasFacts ? 0 : Incomplete)
-                + (r.Row.Phase == nameof(Phase.Suspended) ? BitOf(ProblemKind.Suspended) : 0)
-                + (r.Row.Phase == nameof(Phase.Waiting) || (r.Row.Phase == nameof(Phase.Idle) && r.IsEndpointFailing)
-                    ? BitOf(ProblemKind.Failing) : 0)
-                + (r.IsFull ? BitOf(ProblemKind.QueueFull) : 0)
-                + (rejected.Contains(r.Row.Id) ? BitOf(ProblemKind.Rejected) : 0)
-                + (r.Row.Parked > 0 ? BitOf(ProblemKind.Parked) : 0)
-                + (r.HasFacts && r.Row.Deferred > 0 ? BitOf(ProblemKind.Deferred) : 0)
-                + (r.IsBehind ? BitOf(ProblemKind.Behind) : 0)
-                + (r.HasFacts && r.Row.FilterLeftOut >= StatusRules.MinLeftOut ? BitOf(ProblemKind.FilterPassesNothing) : 0)
-                + (r.HasFacts && r.Row.FilterFailingSince != null ? BitOf(ProblemKind.FilterFails) : 0)
-                + (r.HasFacts && (r.Row.ClientCertificateExpiresAt <= expiresBefore || r.Row.TrustedCaExpiresAt <= expiresBefore)
+            Mask = r.Row.Phase == nameof(Phase.Cancelled) ? 0 : Sum(
+                r.Row.Phase == nameof(Phase.Paused) ? Active + Paused : Active,
+                r.HasFacts ? 0 : Incomplete,
+                r.Row.Phase == nameof(Phase.Suspended) ? BitOf(ProblemKind.Suspended) : 0,
+                r.Row.Phase == nameof(Phase.Waiting) || (r.Row.Phase == nameof(Phase.Idle) && r.IsEndpointFailing)
+                    ? BitOf(ProblemKind.Failing) : 0,
+                r.IsFull ? BitOf(ProblemKind.QueueFull) : 0,
+                rejected.Contains(r.Row.Id) ? BitOf(ProblemKind.Rejected) : 0,
+                r.Row.Parked > 0 ? BitOf(ProblemKind.Parked) : 0,
+                r.HasFacts && r.Row.Deferred > 0 ? BitOf(ProblemKind.Deferred) : 0,
+                r.IsBehind ? BitOf(ProblemKind.Behind) : 0,
+                r.HasFacts && r.Row.FilterLeftOut >= StatusRules.MinLeftOut ? BitOf(ProblemKind.FilterPassesNothing) : 0,
+                r.HasFacts && r.Row.FilterFailingSince != null ? BitOf(ProblemKind.FilterFails) : 0,
+                r.HasFacts && (r.Row.ClientCertificateExpiresAt <= expiresBefore || r.Row.TrustedCaExpiresAt <= expiresBefore)
                     ? BitOf(ProblemKind.CertificateExpiring) : 0),
         }).AsSubQuery();
     }
@@ -80,6 +80,10 @@ public static class ProblemQuery
     }
 
     private static int BitOf(ProblemKind kind) => Worst >> (int)kind;
+
+    /// <summary>A flat sum. In a chain of <c>+</c>, linq2db translates each term many times, which slows startup.</summary>
+    [Sql.Extension("({terms, ' + '})", ServerSideOnly = true, CanBeNull = false)]
+    private static int Sum([ExprParameter] params int[] terms) => terms.Sum();
 }
 
 internal sealed class MaskedRow

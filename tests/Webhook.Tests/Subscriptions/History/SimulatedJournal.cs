@@ -147,13 +147,8 @@ internal sealed class SimulatedJournal : IDisposable
     {
         if (_unwritten.Count > 0)
         {
-            await _database.WriteAsync(async connection =>
-            {
-                foreach (var record in _unwritten)
-                {
-                    await connection.InsertAsync(record);
-                }
-            });
+            var options = new BulkCopyOptions(MaxBatchSize: 100, BulkCopyType: BulkCopyType.MultipleRows);
+            await _database.WriteAsync(connection => connection.BulkCopyAsync(options, _unwritten));
             _unwritten.Clear();
         }
     }

@@ -10,9 +10,16 @@ internal static class AllScenarios
         new Steady(),
         new Throughput("many", "Throughput for 1,000 subscriptions, each in order", 1_000, maxInFlight: 1, inFlight: 4_000),
         new Throughput("few", "Throughput for 10 subscriptions, each with concurrency 8", 10, maxInFlight: 8, inFlight: 1_000),
-        new Throughput("late-database", "Like many, with 20 ms of database latency", 1_000, 1, 4_000, TimeSpan.FromMilliseconds(20)),
-        new Throughput("http", "Like many, with LessonEventSender over HTTP", 1_000, maxInFlight: 1, inFlight: 4_000) { Transport = Transport.Http },
-        new Throughput("http-single", "Like many, with one HTTP request for each event", 1_000, maxInFlight: 1, inFlight: 512) { Transport = Transport.HttpSingle },
+        new Throughput(
+            "late-database", "Like many, with 20 ms of database latency", 1_000, 1, 4_000, TimeSpan.FromMilliseconds(20)),
+        new Throughput("http", "Like many, with LessonEventSender over HTTP", 1_000, maxInFlight: 1, inFlight: 4_000)
+        {
+            Transport = Transport.Http,
+        },
+        new Throughput("http-single", "Like many, with one HTTP request for each event", 1_000, maxInFlight: 1, inFlight: 512)
+        {
+            Transport = Transport.HttpSingle,
+        },
         new Cold(),
         new Sparse(),
         new Distant(),

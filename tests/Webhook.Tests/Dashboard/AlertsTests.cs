@@ -93,7 +93,12 @@ public sealed class AlertsTests
             Problems = new Dictionary<string, int> { ["suspended"] = 2, ["parked"] = 1 },
         };
         var alerts = In(Overview(bad));
-        Assert.Equal(["subscriptions?problem=suspended", "subscriptions?nearly_full=true", "subscriptions?problem=parked", "subscriptions?phase=Waiting"], alerts.Select(t => t.Href));
+        Assert.Equal(
+            [
+                "subscriptions?problem=suspended", "subscriptions?nearly_full=true", "subscriptions?problem=parked",
+                "subscriptions?phase=Waiting",
+            ],
+            alerts.Select(t => t.Href));
         Assert.Contains("4 parked events", alerts[2].Text, StringComparison.Ordinal);
         Assert.Contains("3 retries overdue", alerts[3].Text, StringComparison.Ordinal);
         var blind = Assert.Single(In(Overview() with { Table = null }));

@@ -66,7 +66,8 @@ public sealed class ProblemQueryTests : IDisposable
 
     private static SubscriptionListRow RandomRow(string id, Random random)
     {
-        return new(id, "example.com", Pick("Idle", "Waiting", "Suspended", "Paused", "Cancelled"), Pick(0, 3, 7_999, Delivery.OutboxLimit), Pick(0, 2), null, 1, 1)
+        var phase = Pick("Idle", "Waiting", "Suspended", "Paused", "Cancelled");
+        return new(id, "example.com", phase, Pick(0, 3, 7_999, Delivery.OutboxLimit), Pick(0, 2), null, 1, 1)
         {
             FailingSince = Pick<DateTimeOffset?>(null, Now.AddSeconds(-3), Now.AddHours(-3)),
             OldestQueuedAt = Pick(Now, Now.AddHours(-4), Now.AddHours(-5)),

@@ -132,9 +132,9 @@ internal sealed partial class ClusterJoinService(
             if (claimed && bootstraps && await TryAsync(epoch.ReplaceAsync, stopping))
             {
                 status.Report(JoinObstacle.Searching, $"{self}", options.SeedNodes, []);
-                await BootstrapAsync(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)), stopping);
                 // With this node's row in SQLite's main file, "database copy" can tell that a WAL is missing.
                 await TryAsync(database.CheckpointWalAsync, stopping);
+                await BootstrapAsync(cluster, claim.Dead.Where(row => !process.Replaces(row.Process)), stopping);
                 break;
             }
 

@@ -31,6 +31,7 @@ public sealed class Database
     private readonly PostgreSqlStatements? _postgreSql;
     private readonly TimelineGuard? _timelines;
     private readonly SqliteWipe? _sqliteWipe;
+    private readonly DataOptions? _sqliteOptions;
     private readonly PrimarySelector? _selector;
     private readonly PrimaryRouter? _router;
     private readonly ConnectionOpener _opener;
@@ -53,6 +54,14 @@ public sealed class Database
             _writeThrottle = new WriteThrottle();
             _sqliteWrites = new SqliteWriteQueue(this, WriterIdleTimeout);
             _sqliteWipe = new SqliteWipe(_sqliteWrites, () => Log);
+            // linq2db compiles each query once per connection string. With a factory, all instances share the compiled queries.
+            _sqliteOptions = options.WithOptions(options.ConnectionOptions with
+            {
+                ConnectionString = null,
+                DataProvider = DataConnection.GetDataProvider(engine.Provider, connectionString),
+                ConnectionFactory = _ => new SqliteConnection(connectionString),
+                DisposeConnection = true,
+            });
         }
         else if (engine is PostgreSqlEngine)
         {
@@ -156,7 +165,7 @@ public sealed class Database
     /// Creates a connection for one unit of work. The first statement opens it. Write only in a transaction: on PostgreSQL, a
     /// statement outside of one is not necessarily durable.
     /// </summary>
-    public DataConnection Connect() => Engine.Connect(Options);
+    public DataConnection Connect() => Engine.Connect(_sqliteOptions ?? Options);
 
     /// <summary>Like <see cref="Connect"/>, but opens the connection.</summary>
     /// <exception cref="DbException">The database is unavailable.</exception>

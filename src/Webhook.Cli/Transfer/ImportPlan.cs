@@ -122,7 +122,7 @@ internal sealed class ImportPlan
 
     public bool HasEventsForAnotherUrl { get; }
 
-    public string? Warning { get; set; }
+    public string? Warning { get; private set; }
 
     public string? Error { get; set; }
 
@@ -151,12 +151,20 @@ internal sealed class ImportPlan
         }
     }
 
-    public void AddWarning(string? text)
+    private void AddWarning(string? text)
     {
         if (text is not null)
         {
             Warning = Warning is null ? text : $"{Warning} {text}";
         }
+    }
+
+    /// <summary>Adds only the sentences that are new, because each request repeats the dry run's warning.</summary>
+    public void AddNodeWarning(string? text)
+    {
+        var known = Warning ?? "";
+        var added = (text ?? "").Split(". ").Where(sentence => !known.Contains(sentence, StringComparison.Ordinal)).ToList();
+        AddWarning(added is [] ? null : string.Join(". ", added));
     }
 
     private void AddSteps(bool isPaused, bool? paused, bool cancels)

@@ -61,7 +61,7 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
             foreach (var step in plans[i].Steps)
             {
                 var response = await throttle.SendAsync(() => RunAsync(plans[i], step));
-                plans[i].Warning ??= response.TryGetProperty("warning", out var warning) ? warning.GetString() : null;
+                plans[i].AddNodeWarning(response.TryGetProperty("warning", out var warning) ? warning.GetString() : null);
             }
         }
         catch (Exception e) when (e is ApiException or HttpRequestException or TaskCanceledException)
@@ -116,7 +116,7 @@ internal sealed class Importer(ApiConnection api, RequestThrottle throttle, bool
             return await PlanAsync(row, current, [.. undecryptable, .. names]);
         }
 
-        plan.AddWarning(result?.GetProperty("warning").GetString());
+        plan.AddNodeWarning(result?.GetProperty("warning").GetString());
         return plan;
     }
 

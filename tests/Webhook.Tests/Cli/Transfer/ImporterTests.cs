@@ -61,6 +61,21 @@ public sealed class ImporterTests : IClassFixture<KeyedNode>, IDisposable
         }
     }
 
+    [Fact]
+    public async Task Changing_a_filter_warns_of_events_to_replay_without_repeating_the_dry_runs_warning()
+    {
+        await PutAsync("warn-replay", new { callback_url = Url, filter = "lesson.id == 'none'" });
+        await _node.SendAsync("warn-replay", "left-out");
+        const string Csv = "id;authorization;filter\nwarn-replay;Bearer <token>;lesson.id != 'none'";
+        var dryRun = Assert.Single(await PlanAsync(Csv)).Warning;
+
+        var warning = Assert.Single(await ImportAsync(Csv)).Warning;
+
+        Assert.NotNull(dryRun);
+        Assert.Equal(2, warning!.Split(dryRun).Length);
+        Assert.Contains("--only-filtered", warning, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("reactivated", "true,false", "Paused")]
     [InlineData("created", "true,false", "Paused")]

@@ -21,6 +21,11 @@ public sealed class EventCounterTests
             foreach (var eventId in period)
             {
                 await node.SendAsync(Id, eventId);
+                if (!eventId.StartsWith("bad", StringComparison.Ordinal))
+                {
+                    // Parking needs a delivery after the refusal, so later good events must not be used up as probes.
+                    await node.AwaitAsync(Id, v => v.GetProperty("undelivered").GetInt32() == 0, $"{eventId} is delivered");
+                }
             }
 
             // Summaries keep whole milliseconds.

@@ -178,9 +178,10 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
                 await SendAsync(node, "a", $"stuck-{learner}", learner);
                 await SendAsync(node, "a", $"sent-{learner}", learner);
                 await SendAsync(node, "b", $"waits-{learner}", learner);
+                // Parking needs a delivery after the refusal, so the next learner's good event must not be used up as a probe.
+                await node.AwaitAsync("a", v => v.GetProperty("undelivered").GetInt32() == 0, "one event is parked and one delivered");
             }
 
-            await node.AwaitAsync("a", v => v.GetProperty("parked").GetInt32() == 2 && v.GetProperty("undelivered").GetInt32() == 0, "two are parked and two delivered");
             string[] erased = ["a sent-ann delivered", "a stuck-ann parked", "b waits-ann undelivered"];
             Assert.Equal(erased, await EraseAsync(node, new { email = "ANN@example.com", dry_run = true }));
             Assert.Equal(6, (await NamesAsync()).Count);

@@ -102,7 +102,7 @@ public sealed class BrowserWindow : IAsyncDisposable
     }
 
     /// <summary>Fails when the browser complained of anything so far.</summary>
-    public void AssertQuiet() => Assert.Empty(_faults);
+    public void AssertQuiet() => Assert.True(_faults.IsEmpty, string.Join('\n', _faults));
 
     /// <summary>Fails when the page stays wider than the window, to which it may have to fit itself first.</summary>
     public Task AssertNoSidewaysScrollAsync(int seconds = 5) => Eventually.TrueAsync(

@@ -110,7 +110,8 @@ public sealed class ApiNode : IAsyncDisposable
     public async Task<JsonElement> AwaitAsync(string id, Func<JsonElement, bool> condition, string what)
     {
         JsonElement view = default;
-        await Eventually.TrueAsync(async () => condition(view = await GetAsync($"/v1/subscriptions/{id}")), () => $"{what}: {view}");
+        await Eventually.TrueAsync(
+            async () => condition(view = await GetAsync($"/v1/subscriptions/{id}")), () => $"{what}: {view}");
         return view;
     }
 

@@ -179,7 +179,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
                 await SendAsync(node, "a", $"sent-{learner}", learner);
                 await SendAsync(node, "b", $"waits-{learner}", learner);
                 // Parking needs a delivery after the refusal, so the next learner's good event must not be used up as a probe.
-                await node.AwaitAsync("a", v => v.GetProperty("undelivered").GetInt32() == 0, "one event is parked and one delivered");
+                await node.AwaitAsync("a", v => v.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
             }
 
             string[] erased = ["a sent-ann delivered", "a stuck-ann parked", "b waits-ann undelivered"];

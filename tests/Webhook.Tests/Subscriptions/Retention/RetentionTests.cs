@@ -182,6 +182,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
                 await node.AwaitAsync("a", v => v.GetProperty("undelivered").GetInt32() == 0, "the queue is empty");
             }
 
+            await node.AwaitAsync("a", v => v.GetProperty("parked").GetInt32() == 2, "two events are parked");
             string[] erased = ["a sent-ann delivered", "a stuck-ann parked", "b waits-ann undelivered"];
             Assert.Equal(erased, await EraseAsync(node, new { email = "ANN@example.com", dry_run = true }));
             Assert.Equal(6, (await NamesAsync()).Count);

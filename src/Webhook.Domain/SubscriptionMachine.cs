@@ -84,8 +84,9 @@ public sealed partial class SubscriptionMachine
         _verifiedRecord = 0;
         switch (message)
         {
-            case GetGenerationStart query when !InFlight.Unrecorded.IsEmpty:
-                // Replays and searches start with this query. A replay would skip an unrecorded delivery as "still queued".
+            case SubscriptionQuery query and (GetGenerationStart or GetHeldEvents { Learner: not null })
+                when !InFlight.Unrecorded.IsEmpty:
+                // Replays, searches and erasures rely on these queries, and would take an unrecorded delivery for a queued event.
                 _writes.QueryAfterDeliveries(query, replyTo, now);
                 break;
             case SubscriptionQuery query:

@@ -1,4 +1,5 @@
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 using Webhook.Messages;
 
@@ -97,6 +98,23 @@ public class RecordingTests
         subscription.Pass(TimeSpan.FromMilliseconds(1));
         Assert.Equal(2, Assert.Single(subscription.Recorded<EventsDelivered>()).Deliveries.Count);
         Assert.Empty(subscription.OutboxIds);
+    }
+
+    [Fact]
+    public void A_search_for_a_learner_does_not_report_a_buffered_delivery_as_queued()
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Coalescing);
+        var search = new GetHeldEvents(TestSubscription.Id, Parked: false, After: 0, 10)
+        {
+            Learner = new LearnerKey("ann@example.com", null),
+        };
+        subscription.Accept("a", """{"user":{"email":"ann@example.com"}}""");
+        Assert.Single(Assert.IsType<EventList>(subscription.Do(search)).Events);
+
+        subscription.Finish("a", End.Ok);
+
+        Assert.Empty(Assert.IsType<EventList>(subscription.Do(search)).Events);
+        Assert.Equal(1, subscription.Durable.Delivered);
     }
 
     [Fact]

@@ -22,7 +22,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
 
     public Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
+        PostgresPools.ClearUnlessKept();
         return Task.CompletedTask;
     }
 
@@ -56,7 +56,7 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
         await ExecuteAsync($"GRANT CREATE ON SCHEMA public TO {_role}");
         var database = Database.Open(DatabaseProvider.PostgreSql, $"{_own};Command Timeout=3");
         await DatabaseSchema.CreateAsync(database, []);
-        NpgsqlConnection.ClearAllPools();
+        PostgreSqlConnections.ClearPool(database.Options.ConnectionOptions.ConnectionString!);
         await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 2");
         var journal = new JournalTable(database);
         // Demand twenty connections concurrently, for longer than the command timeout.

@@ -21,7 +21,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
 
     public Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
+        PostgresPools.ClearUnlessKept();
         return Task.CompletedTask;
     }
 
@@ -76,8 +76,7 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
             await ExecuteAsync($"CREATE CONSTRAINT TRIGGER note AFTER INSERT ON {table} INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note()");
         }
 
-        // Also for new sessions, because other tests clear all pools.
-        await ExecuteAsync($"ALTER DATABASE {Name} SET synchronous_commit = {setting}");
+        using var pools = PostgresPools.Keep();
         await ExecuteAsync($"SET synchronous_commit = {setting}");
         await new JournalTable(database).InsertAsync([new SerializedRecord("a", 2, 1, [1], "m", 1, "writer")]);
         new DatabaseKeyRepository(database, _ => null).Add("key-1", new XElement("key"));
@@ -155,6 +154,5 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
     {
         await using var connection = Open().Connect();
         await connection.ExecuteAsync($"ALTER DATABASE {Name} SET {setting}");
-        NpgsqlConnection.ClearAllPools();
     }
 }

@@ -26,7 +26,7 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
 
     public Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
+        PostgresPools.ClearUnlessKept();
         return Task.CompletedTask;
     }
 

@@ -11,7 +11,7 @@ namespace Webhook.Tests.Persistence;
 /// <summary>The tables on PostgreSQL, against a real server.</summary>
 public sealed class PostgreSqlSchemaTests(SharedPostgres postgres) : IDisposable, IClassFixture<SharedPostgres>
 {
-    public void Dispose() => NpgsqlConnection.ClearAllPools();
+    public void Dispose() => PostgresPools.ClearUnlessKept();
 
     [Fact]
     public async Task Concurrent_table_creation_succeeds_on_every_node()

@@ -27,7 +27,6 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
         await _server.DisposeAsync();
     }
 

@@ -23,7 +23,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
 
     public Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
+        PostgresPools.ClearUnlessKept();
         return Task.CompletedTask;
     }
 
@@ -162,6 +162,7 @@ public sealed class RecoveryPrefetcherTests(SharedPostgres postgres) : IAsyncLif
     [Fact]
     public async Task Server_reuses_query_plans_for_small_batches()
     {
+        using var pools = PostgresPools.Keep();
         var one = Database.Open(_database.Provider, $"{_database.Options.ConnectionOptions.ConnectionString};Maximum Pool Size=1");
         for (var i = 0; i < 12; i++)
         {

@@ -1,4 +1,3 @@
-using Npgsql;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Persistence;
@@ -6,7 +5,7 @@ namespace Webhook.Tests.Persistence;
 /// <summary>The plugins on a PostgreSQL server.</summary>
 public sealed class PostgreSqlPluginTests(SharedPostgres postgres) : LibraryTablesSpec, IDisposable, IClassFixture<SharedPostgres>
 {
-    public void Dispose() => NpgsqlConnection.ClearAllPools();
+    public void Dispose() => PostgresPools.ClearUnlessKept();
 
     protected override async Task<Database> NewDatabaseAsync()
     {

@@ -83,6 +83,7 @@ public sealed class SilentHostTests
     [InlineData(DatabaseProvider.MySql)]
     public async Task One_timeout_discards_all_pooled_connections(string provider)
     {
+        using var pools = PostgresPools.Keep();
         using var links = new DatabaseLinks(await CreateAsync(provider));
         var database = Open(links.SingleHost, "Command Timeout=1", connectTimeout: 2);
         foreach (var connection in await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => OpenPatientlyAsync(database))))
@@ -122,6 +123,7 @@ public sealed class SilentHostTests
     [InlineData(DatabaseProvider.MySql)]
     public async Task Reserved_connection_falls_back_to_the_pool_if_new_connections_get_no_response(string provider)
     {
+        using var pools = PostgresPools.Keep();
         using var links = new DatabaseLinks(await CreateAsync(provider));
         var database = Open(links.SingleHost, connectTimeout: 600);
         await InsertAsync(database, 1);
@@ -136,6 +138,7 @@ public sealed class SilentHostTests
     [InlineData(DatabaseProvider.MySql)]
     public async Task Open_connections_stay_in_use_if_no_host_accepts_new_ones(string provider)
     {
+        using var pools = PostgresPools.Keep();
         using var links = new DatabaseLinks(await CreateAsync(provider));
         var database = Open(links.BothHosts, connectTimeout: 10);
         await InsertAsync(database, 1);

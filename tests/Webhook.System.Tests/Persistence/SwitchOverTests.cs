@@ -21,7 +21,6 @@ public sealed class SwitchOverTests : IAsyncLifetime
 
     public async Task DisposeAsync()
     {
-        NpgsqlConnection.ClearAllPools();
         await _second.DisposeAsync();
         await _first.DisposeAsync();
     }

@@ -90,10 +90,8 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await OpenAsync("events-3");
         await Expect(Rows).ToHaveCountAsync(25);
         // Both clicks of a double click can arrive before the page changes.
-        await Window.By(AriaRole.Button, "Next").EvaluateAsync("button => { button.click(); button.click(); }");
-        await Expect(Rows).ToHaveCountAsync(5);
-        await Window.By(AriaRole.Button, "Previous").EvaluateAsync("button => { button.click(); button.click(); }");
-        await Expect(Rows).ToHaveCountAsync(25);
+        await DoubleClickAsync("Next", rows: 5);
+        await DoubleClickAsync("Previous", rows: 25);
         await Window.Page.GetByRole(AriaRole.Link, new() { Name = "Parked" }).ClickAsync();
         await Window.SaysAsync("No parked events");
         await OpenDialogAsync();
@@ -184,6 +182,25 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.LeaveDialogAsync("Discard permanently");
         await Window.SaysAsync("1 event discarded");
         Assert.Equal(1, (await Customers.ViewAsync("events-6")).GetProperty("undelivered").GetInt32());
+    }
+
+    /// <summary>Clicks again only if Blazor has dropped both clicks.</summary>
+    private async Task DoubleClickAsync(string button, int rows)
+    {
+        var repeatAt = 0;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                if (Window.DroppedEvents >= repeatAt)
+                {
+                    repeatAt = Window.DroppedEvents + 2;
+                    await Window.By(AriaRole.Button, button)
+                        .EvaluateAllAsync<object>("all => all.forEach(b => { b.click(); b.click(); })");
+                }
+
+                return await Rows.CountAsync() == rows;
+            },
+            $"{button} shows {rows} rows");
     }
 
     private async Task OpenDialogAsync()

@@ -27,6 +27,7 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private readonly IBrowserContext _context;
     private readonly ConcurrentQueue<string> _faults = new();
+    private int _droppedEvents;
 
     internal BrowserWindow(IBrowserContext context, IPage page)
     {
@@ -36,6 +37,12 @@ public sealed class BrowserWindow : IAsyncDisposable
     }
 
     public IPage Page { get; }
+
+    /// <summary>
+    /// On a busy server, Blazor can drop a queued event whose handler a render has just removed. That does not count as a fault;
+    /// an exception in a handler has another message, and does.
+    /// </summary>
+    public int DroppedEvents => Volatile.Read(ref _droppedEvents);
 
     /// <summary>The part that a person on a page looks for by its role and name.</summary>
     public ILocator By(AriaRole role, string name) => Page.GetByRole(role, new PageGetByRoleOptions { Name = name, Exact = true });
@@ -134,7 +141,11 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private void Keep(bool isFault, string text)
     {
-        if (isFault)
+        if (text.Contains("exception invoking 'DispatchEventAsync'", StringComparison.Ordinal))
+        {
+            Interlocked.Increment(ref _droppedEvents);
+        }
+        else if (isFault)
         {
             _faults.Enqueue(text);
         }

@@ -20,8 +20,10 @@ internal sealed class FromRelay : Scenario
     private const long Subscriptions = 1_000;
     private const long Events = 25_000;
 
-    /// <summary>Each round starts a new relay, so all but the last load are its warm-up.</summary>
-    private const int Loads = 4;
+    /// <summary>Each round starts a new relay, which is slower until the JIT has finished.</summary>
+    private const int WarmUpLoads = 5;
+
+    private const int MeasuredLoads = 5;
 
     public override string Name => "relay";
 
@@ -46,14 +48,15 @@ internal sealed class FromRelay : Scenario
         await service.StartAsync(cancellation);
         await relay.UntilReadinessAsync(HttpStatusCode.OK);
 
-        var (embedded, relayed) = (0.0, 0.0);
-        for (var load = 0; load < Loads; load++)
+        List<double> embeddedRates = [], relayRates = [];
+        for (var load = 0; load < WarmUpLoads + MeasuredLoads; load++)
         {
-            embedded = await MeasureAsync(serviceDatabase, cluster, settings, cancellation);
-            relayed = await MeasureAsync(relayDatabase, cluster, settings, cancellation);
+            embeddedRates.Add(await MeasureAsync(serviceDatabase, cluster, settings, cancellation));
+            relayRates.Add(await MeasureAsync(relayDatabase, cluster, settings, cancellation));
         }
 
         await service.StopAsync(cancellation);
+        var (embedded, relayed) = (embeddedRates.Skip(WarmUpLoads).Average(), relayRates.Skip(WarmUpLoads).Average());
         return new Figures
         {
             ["events/s from the embedded outbox"] = embedded,

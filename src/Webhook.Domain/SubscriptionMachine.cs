@@ -253,7 +253,12 @@ public sealed partial class SubscriptionMachine
             OnAttemptFailed(outcome, now);
         }
 
-        InFlight = InFlight.With(InFlight.Throttle.BeginPause(now));
+        // An endpoint that has only refused for an interval is not busy. With pauses, a long queue would take hours to end.
+        if (result.Outcome != Outcome.Refused || RetryRules.HasDeliveredRecently(_policy, Ahead, now))
+        {
+            InFlight = InFlight.With(InFlight.Throttle.BeginPause(now));
+        }
+
         _readySince = InFlight.Throttle.CurrentPause?.Until ?? now;
         Drive(now);
     }

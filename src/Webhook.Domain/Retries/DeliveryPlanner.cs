@@ -99,9 +99,10 @@ public static class DeliveryPlanner
             inFlight.IsAwaitingProbe(queued.Position) || queued.EventId == inFlight.FailureAwaitingProbe?.Attempt.EventId);
         var untried = Prefer(all, queued => !inFlight.Throttle.FailedProbes.Contains(queued.Position));
         var candidates = Prefer(untried, queued => queued.Refusals == 0);
-        if (isLast && candidates is [.., { Refusals: 0 } newest])
+        if (isLast && candidates is [{ Refusals: 0 }, ..])
         {
-            return newest;
+            // A replay puts older events at the end of the queue.
+            return candidates.MaxBy(queued => (queued.Number, queued.Position));
         }
 
         var overtaking = OvertakingPositions(ahead, inFlight);

@@ -129,8 +129,11 @@ internal static class RetryRules
             return since is null || now - since < policy.Interval;
         }
 
-        return state.Retry is null or { Number: 0 } && state.DeliveredAt is { } delivered && now - delivered < policy.Interval;
+        return state.Retry is null or { Number: 0 } && HasDeliveredRecently(policy, state, now);
     }
+
+    public static bool HasDeliveredRecently(DeliveryPolicy policy, SubscriptionState state, DateTimeOffset now) =>
+        state.DeliveredAt is { } delivered && now - delivered < policy.Interval;
 
     /// <summary>
     /// Extends the current wait if a concurrent attempt's <c>Retry-After</c> ends later. Returns null if there is no wait or it

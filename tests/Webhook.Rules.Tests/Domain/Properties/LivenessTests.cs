@@ -31,6 +31,52 @@ public class LivenessTests
     public void Sending_ends_and_the_newest_event_is_tried_in_random_timelines() =>
         AssertNoViolation(1_000, Enumerable.Range(0, 1_000).Select(seed => ($"seed {seed}", RunRandom(seed))));
 
+    [Fact]
+    public void Replayed_events_do_not_keep_the_newest_event_from_being_tried() => AssertNoViolation(
+        14,
+        from replayed in Enumerable.Range(1, 7)
+        from maxInFlight in Concurrency
+        select ($"{replayed} replayed, {maxInFlight} in flight", RunReplay(replayed, maxInFlight)));
+
+    [Fact]
+    public void Throttling_does_not_keep_a_long_queue_of_refused_events_from_falling_silent()
+    {
+        // Three of four events are refused. The last four are good, but each finds the endpoint busy once.
+        var seen = new HashSet<string>();
+        var timeline = new Timeline(Arrivals(1_004, 0), Respond);
+
+        var subscription = timeline.LiveUntil(TimeSpan.FromHours(4));
+
+        Assert.NotEqual(TimeSpan.Zero, subscription.InFlight.Throttle.Pause);
+        Assert.Null(Liveness.CheckSilence(subscription));
+        Assert.Null(Liveness.CheckDeadline(subscription, timeline.LastDelivery, timeline.AnswerTime));
+
+        int Respond(string id, TimeSpan now)
+        {
+            if (Index(id) >= 1_000)
+            {
+                return seen.Add(id) ? 429 : 200;
+            }
+
+            return Index(id) % 4 == 0 ? 200 : 404;
+        }
+    }
+
+    private static string? RunReplay(int replayed, int maxInFlight)
+    {
+        var subscription = TestSubscription.Active(maxInFlight);
+        var old = Arrivals(replayed, 0).ConvertAll(e => e.EventId);
+        subscription.Endpoint = _ => End.Ok;
+        subscription.AcceptAll([.. old]);
+        subscription.Minutes(60);
+
+        subscription.Endpoint = _ => End.Broken;
+        subscription.AcceptAll("failing", "newest");
+        old.ForEach(id => subscription.ReplayDelivered(id));
+        subscription.Minutes(60);
+        return Liveness.CheckSilence(subscription) ?? Liveness.CheckNewestEvent(subscription);
+    }
+
     private static string? RunQueue(int[] responses, int gap, int maxInFlight)
     {
         var events = Arrivals(responses.Length, gap);

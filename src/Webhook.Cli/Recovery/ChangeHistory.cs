@@ -21,6 +21,9 @@ internal sealed class ChangeHistory
     private readonly ILookup<string?, AuditChange> _lost;
     private readonly ILookup<string?, AuditChange> _stored;
 
+    /// <summary>When an earlier run first imported this export; null if none has.</summary>
+    private readonly DateTimeOffset? _importedAt;
+
     /// <summary>Both logs are newest first. The database's log reaches back to an entry that precedes both files.</summary>
     public ChangeHistory(
         IReadOnlyList<AuditChange> saved, IReadOnlyList<AuditChange> stored, ImportFile? export, DateTimeOffset now)
@@ -38,9 +41,11 @@ internal sealed class ChangeHistory
         var hasNodeTime = export?.HasNodeTime == true || saved.Concat(backup).Any(IsExportEntry);
         Tolerance = hasNodeTime ? NodeClockTolerance : CliClockTolerance;
         IsExportOlderThanLog = backup.LastOrDefault()?.At > ExportedAt + Tolerance;
-        NewerImport = stored.Where(change => change.Change == AuditChange.Import && change.At > export?.ExportedAt)
-            .Select(change => (DateTimeOffset?)DateTimeOffset.Parse(change.Detail!, CultureInfo.InvariantCulture))
-            .FirstOrDefault(time => time > export?.ExportedAt);
+        var imports = stored.Where(change => change.Change == AuditChange.Import && change.At > export?.ExportedAt)
+            .Select(change => new { change.At, ExportedAt = DateTimeOffset.Parse(change.Detail!, CultureInfo.InvariantCulture) })
+            .ToList();
+        NewerImport = imports.Find(import => import.ExportedAt > export?.ExportedAt)?.ExportedAt;
+        _importedAt = imports.FindLast(import => import.ExportedAt == export?.ExportedAt)?.At;
 
         // An entry in common proves that the saved log reaches back to the backup.
         DateTimeOffset? logEnd = Lost.Count < saved.Count ? saved.Max(change => change.At) : null;
@@ -88,6 +93,10 @@ internal sealed class ChangeHistory
     /// <summary>A subscription's lost changes that the operator has not replaced with a correction, oldest first.</summary>
     public List<AuditChange> FindLost(string id) =>
         [.. _lost[id].Where(lost => !_stored[id].Any(stored => !stored.IsByRecovery && stored.Replaces(lost)))];
+
+    /// <summary>Whether the operator made the change during the recovery, to settings that may lack the export's.</summary>
+    public bool IsCorrectionBeforeImport(AuditChange change) =>
+        change.At > RecoveryStartedAt && (_importedAt is null || change.At < _importedAt);
 
     private bool IsExportEntry(AuditChange change) =>
         change.Change == AuditChange.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;

@@ -37,7 +37,8 @@ internal sealed class RestoreRules(
         var newer = CompareSettings();
         var isRowOutdated = row is not null && restored is not null && newer == Newer.Database;
         var imports = row is not null && !isRowOutdated && (newer == Newer.Export || _differences.Count == 0);
-        var newOwner = FindAuditedNewOwner() ?? (isRowOutdated ? null : FindExportedNewOwner());
+        var isUrlCurrent = isRowOutdated && !FindUnexplainedDifferences().Contains("callback_url");
+        var newOwner = FindAuditedNewOwner() ?? (isUrlCurrent ? null : FindExportedNewOwner());
         PauseReason?[] found = [newOwner, FindConflict(newer), FindUnexportedChanges(), FindUnexportedSecrets()];
         List<PauseReason> reasons = [.. found.OfType<PauseReason>()];
         if (reasons.Count == 0 && FindPauseConflict(imports) is { } conflict)
@@ -129,7 +130,12 @@ internal sealed class RestoreRules(
     {
         var later = _stored.FindAll(change => !change.IsByRecovery && change.At > history.ExportedAt - history.Tolerance);
         var fields = later.SelectMany(change => change.Fields).ToHashSet();
-        if (fields.Overlaps(SettingsTable.Credentials))
+        if (later.Exists(history.IsCorrectionBeforeImport))
+        {
+            // The audit log does not say which of the headers or OAuth's values were set.
+            fields.ExceptWith(["headers", "oauth"]);
+        }
+        else if (fields.Overlaps(SettingsTable.Credentials))
         {
             // Setting one credential can remove another.
             fields.UnionWith(SettingsTable.Credentials);
@@ -223,10 +229,15 @@ internal sealed class RestoreRules(
             return null;
         }
 
+        var text = (isOwnPause, isPausedInExport) switch
+        {
+            (true, true) => "An earlier run of this command paused it. The export has it paused too, which may be deliberate.",
+            (true, false) => "An earlier run of this command paused it.",
+            _ => "It is paused in the database, but not in the export.",
+        };
+
         // Only an import can have hidden a new owner.
-        return new PauseReason(
-            isOwnPause ? "An earlier run of this command paused it." : "It is paused in the database, but not in the export.",
-            DoubtsOwner: row is not null && !isDatabaseNewer && !history.IsComplete);
+        return new PauseReason(text, DoubtsOwner: row is not null && !isDatabaseNewer && !history.IsComplete);
     }
 
     private bool IsExported(string flag, JsonValueKind value) => row?[flag]?.GetValueKind() == value;

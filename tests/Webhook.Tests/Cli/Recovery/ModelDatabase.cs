@@ -7,20 +7,22 @@ using Webhook.Domain;
 
 namespace Webhook.Tests.Cli.Recovery;
 
-internal sealed record ModelSubscription(string Url, string Token, string Filter, bool Paused = false, bool Cancelled = false)
+internal sealed record ModelSubscription(
+    string Url, string Token, string Filter, string Header, bool Paused = false, bool Cancelled = false)
 {
     public static ModelSubscription From(JsonObject row, bool wasPaused) => new(
         $"{row["callback_url"]}", $"{row["encrypted_secrets"]!["authorization"]}", $"{row["filter"]}",
-        (bool?)row["paused"] ?? wasPaused);
+        $"{row["encrypted_secrets"]!["headers.X-Key"]}", (bool?)row["paused"] ?? wasPaused);
 
     public JsonObject ToRow() => new()
     {
         ["id"] = "a",
         ["callback_url"] = Url,
         ["filter"] = Filter,
+        ["headers_set"] = new JsonArray("X-Key"),
         ["paused"] = Paused,
         ["cancelled"] = Cancelled,
-        ["encrypted_secrets"] = new JsonObject { ["authorization"] = Token },
+        ["encrypted_secrets"] = new JsonObject { ["authorization"] = Token, ["headers.X-Key"] = Header },
     };
 }
 
@@ -44,11 +46,12 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         var value = $"value-{at}";
         var state = change switch
         {
-            "create" => new ModelSubscription(value, value, value),
+            "create" => new ModelSubscription(value, value, value, value),
             "cancel" => State! with { Cancelled = true, Paused = false },
             "pause" or "resume" => State! with { Paused = change == "pause" },
             "callback_url" => State! with { Url = value },
             "authorization" => State! with { Token = value },
+            "headers" => State! with { Header = value },
             _ => State! with { Filter = value },
         };
         var field = SettingsTable.Find(change)?.Name;
@@ -56,8 +59,8 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         return new ModelDatabase(state, Log.Insert(0, entry), entry.ChangesSettings ? at : ChangedAt);
     }
 
-    public ModelDatabase Audit(int at, string change, string by = "operations") =>
-        this with { Log = Log.Insert(0, new AuditChange(Time(at), by, change, null, null, null)) };
+    public ModelDatabase Audit(int at, string change, string by = "operations", string? detail = null) =>
+        this with { Log = Log.Insert(0, new AuditChange(Time(at), by, change, null, detail, null)) };
 
     public ImportFile Export(int? at)
     {
@@ -74,6 +77,11 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         var exported = export?.Rows.SingleOrDefault()?.Fields;
         var decision = new RestoreRules("a", restored, exported, history, (_, _, text) => new(text)).Decide();
         var after = Audit(at, AuditChange.ExportSecrets, By);
+        if (export is { ExportedAt: { } exportedAt, Rows.Count: > 0 })
+        {
+            after = after.Audit(at, AuditChange.Import, By, $"{exportedAt:O}");
+        }
+
         if (decision.Row is { } row && (bool)row["cancelled"]!)
         {
             after = (State is null ? after.Change("create", at, By) : after).Change("cancel", at, By);

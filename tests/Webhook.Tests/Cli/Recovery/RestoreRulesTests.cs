@@ -58,6 +58,7 @@ public sealed class RestoreRulesTests
     [InlineData("cancel create")]
     [InlineData("callback_url")]
     [InlineData("authorization")]
+    [InlineData("headers")]
     [InlineData("pause")]
     public void A_repeated_run_keeps_the_operators_correction(string changes) => Assert.All(FarApart, incident =>
     {
@@ -67,12 +68,35 @@ public sealed class RestoreRulesTests
     });
 
     [Theory]
-    [InlineData("callback_url")]
-    [InlineData("cancel")]
-    public void A_correction_before_the_first_import_does_not_hide_an_exported_change(string change)
+    [InlineData("callback_url", "filter")]
+    [InlineData("cancel", "filter")]
+    [InlineData("authorization", "headers")]
+    [InlineData("headers", "authorization")]
+    [InlineData("headers", "headers")]
+    public void A_correction_before_the_first_import_does_not_hide_an_exported_change(string change, string correction)
     {
-        var corrected = Active.Recover(null, null, FirstRun).After.Change("filter", Correction);
+        var corrected = Active.Recover(null, null, FirstRun).After.Change(correction, Correction);
         Assert.True(corrected.Recover(Active.Change(change, 0).Export(60), null, SecondRun).After.State!.Paused);
+    }
+
+    [Theory]
+    [InlineData("filter")]
+    [InlineData("authorization")]
+    public void A_correction_before_the_first_import_does_not_hide_a_new_owner(string correction) =>
+        Assert.All(FarApart.Where(incident => incident is { Export: { }, Backup.IsActive: true }), incident =>
+        {
+            var corrected = incident.Backup.Recover(null, null, FirstRun).After.Change(correction, Correction);
+            var hasNewOwner = incident.Backup.Recover(incident.Export, incident.Log, FirstRun).Decision.RevokesLinks;
+            var reasons = corrected.Recover(incident.Export, incident.Log, SecondRun).Decision.Reasons;
+            Assert.True(!hasNewOwner || reasons.Any(reason => reason.DoubtsOwner));
+        });
+
+    [Fact]
+    public void A_repeated_run_says_that_an_exported_pause_may_be_deliberate()
+    {
+        var export = Active.Change("pause", 0).Export(60);
+        var (_, decision) = Active.Recover(export, null, FirstRun).After.Recover(export, null, SecondRun);
+        Assert.Contains("deliberate", Assert.Single(decision.Reasons).Text, StringComparison.Ordinal);
     }
 
     [Fact]

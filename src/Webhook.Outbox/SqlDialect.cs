@@ -42,7 +42,8 @@ internal sealed class SqlDialect
         CountKeptTables = "SELECT count(to_regclass('lesson_outbox_kept'))",
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
-        UtcSuffix = "+00",
+        // The cast also suits columns without a time zone, which some ORMs' schema dumps produce. They hold local times.
+        UtcTime = text => $"'{text}+00'::timestamptz",
         LimitLocks = statements => $"SET LOCAL idle_in_transaction_session_timeout = '5s';\n{statements}",
         InsertOrIgnore = rows => $"INSERT INTO {rows} ON CONFLICT DO NOTHING",
         InsertOrReplaceKept = rows =>
@@ -193,7 +194,7 @@ internal sealed class SqlDialect
 
     private string Payload { get; init; } = "payload";
 
-    private string UtcSuffix { get; init; } = "";
+    private Func<string, string> UtcTime { get; init; } = text => $"'{text}'";
 
     private bool LocksScannedRows { get; init; }
 
@@ -242,7 +243,7 @@ internal sealed class SqlDialect
 
     /// <summary>Returns a literal that is comparable with <see cref="Now"/>, rounded down to the millisecond.</summary>
     public string Literal(DateTimeOffset time) =>
-        string.Create(CultureInfo.InvariantCulture, $"'{time.UtcDateTime:yyyy-MM-dd HH:mm:ss.fff}{UtcSuffix}'");
+        UtcTime(time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.fff", CultureInfo.InvariantCulture));
 
     /// <summary>Returns statements that write the given rows, each ending in a semicolon; nothing if there are no ids.</summary>
     /// <param name="ids">The row ids. They are numbers, so they are safe to inline.</param>

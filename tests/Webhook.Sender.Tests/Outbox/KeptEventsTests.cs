@@ -47,6 +47,23 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
     }
 
     [Theory]
+    [InlineData(ServiceDatabases.PostgreSql, "Europe/Berlin")]
+    [InlineData(ServiceDatabases.PostgreSql, "America/New_York")]
+    public async Task Events_are_resent_from_a_table_whose_columns_have_lost_their_time_zone(string kind, string zone)
+    {
+        var created = await databases.NewAsync(kind, Keep);
+        await created.ExecuteAsync(
+            "ALTER TABLE lesson_outbox ALTER expires_at TYPE timestamp; "
+                + "ALTER TABLE lesson_outbox_kept ALTER received_at TYPE timestamp");
+        var database = new ServiceDatabase(() => new NpgsqlConnection($"{created.Connect().ConnectionString};Timezone={zone}"));
+        var before = DateTimeOffset.UtcNow.AddMinutes(-1);
+        await SendAsync(database, _cluster, Lessons.Sample("customer-1", "event-1"));
+
+        Assert.Equal(0, await OutboxOf(database).ResendAsync(DateTimeOffset.UtcNow.AddMinutes(1)));
+        Assert.Equal(1, await OutboxOf(database).ResendAsync(before));
+    }
+
+    [Theory]
     [MemberData(nameof(Kinds))]
     public async Task Events_without_a_subscription_are_resent_only_by_name_until_they_are_accepted(string kind)
     {

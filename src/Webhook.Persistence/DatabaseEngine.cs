@@ -1,5 +1,6 @@
 using System.Data;
 using System.Data.Common;
+using System.Text.RegularExpressions;
 using LinqToDB;
 using LinqToDB.Data;
 using LinqToDB.Interceptors;
@@ -97,6 +98,19 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
     /// <summary>Returns an error that continues the setting's name and never quotes its value; null if there is none.</summary>
     /// <exception cref="ArgumentException">The connection string is malformed.</exception>
     public abstract string? Validate(string connectionString);
+
+    /// <summary>Without a semicolon, the password would become part of a value that is logged, such as the host.</summary>
+    /// <exception cref="FormatException">A password's keyword is inside another keyword's value.</exception>
+    public static void CheckSeparators(string connectionString)
+    {
+        var settings = new DbConnectionStringBuilder { ConnectionString = connectionString };
+        if (settings.Keys.Cast<string>().Any(key => !HasPassword($"{key}=") && HasPassword($"{settings[key]}")))
+        {
+            throw new FormatException("The connection string's keywords must be separated by semicolons.");
+        }
+
+        static bool HasPassword(string text) => Regex.IsMatch(text, @"(password|pwd|psw)\s*=", RegexOptions.IgnoreCase);
+    }
 
     /// <summary>Names the database for people, without credentials.</summary>
     public abstract string DescribeLocation(string connectionString);

@@ -18,7 +18,7 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
 
     private const string Forms =
         "a URL such as postgres://user:password@host/database, mysql://user:password@host/database or sqlite:path, or a "
-        + "connection string with Host= (PostgreSQL), Server= (MySQL) or Data Source= (SQLite)";
+        + "semicolon-separated connection string with Host= (PostgreSQL), Server= (MySQL) or Data Source= (SQLite)";
 
     /// <summary>The environment variable is not the option's default value, because help prints defaults.</summary>
     public static readonly Option<string?> Option = new("--database")
@@ -42,6 +42,7 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
             }
 
             var settings = new DbConnectionStringBuilder { ConnectionString = url?.ConnectionString ?? text };
+            DatabaseEngine.CheckSeparators(settings.ConnectionString);
             if (url?.Provider == DatabaseProvider.MySql || settings.ContainsKey("Server"))
             {
                 var mySql = new MySqlConnectionStringBuilder($"{Lifetime};{settings.ConnectionString}").ConnectionString;

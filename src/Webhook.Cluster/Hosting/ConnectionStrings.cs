@@ -58,6 +58,7 @@ internal static class ConnectionStrings
         try
         {
             var connectionString = Resolve(options);
+            DatabaseEngine.CheckSeparators(connectionString);
             return string.IsNullOrWhiteSpace(connectionString)
                 ? $"is missing. {options.Provider} requires it."
                 : DatabaseEngine.Get(options.Provider).Validate(connectionString);

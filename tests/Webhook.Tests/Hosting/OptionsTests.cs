@@ -238,6 +238,8 @@ public sealed class OptionsTests
     [InlineData("PostgreSQL.15", "Database=webhook", "has no host")]
     [InlineData("MySql.8.0", "Server=db", "has no server or no database")]
     [InlineData("MySql.8.0", "Server=db;Database=webhook;Nonsense=1", "is malformed")]
+    [InlineData("MySql.8.0", "Server=db;Database=webhook,Password=secret", "is malformed")]
+    [InlineData("PostgreSQL.15", "host=db user=webhook password=secret", "is malformed")]
     [InlineData("PostgreSQL.15", "postgres://webhook:secret@db/webhook?sslmode=require", "is a URL")]
     [InlineData("SQLite.MS", "mysql2://webhook:secret@db/webhook", "is a URL")]
     public void Database_server_requires_a_complete_connection_string(string provider, string text, string fault) => Assert.StartsWith(

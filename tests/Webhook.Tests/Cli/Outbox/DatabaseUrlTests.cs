@@ -90,6 +90,9 @@ public sealed class DatabaseUrlTests
     [InlineData("sqlserver://u:hush@h/d", "postgres://")]
     [InlineData("Host=h;Port=hush", "invalid")]
     [InlineData("Server=h;hush=1", "invalid")]
+    [InlineData("host=h port=5432 user=u password=hush dbname=d", "semicolon")]
+    [InlineData("Host=h;Username=u Password = hush", "semicolon")]
+    [InlineData("Server=h,Database=d,Pwd=hush", "semicolon")]
     [InlineData("sqlite:", "missing")]
     [InlineData("", "WEBHOOK_OUTBOX_DATABASE")]
     public void An_error_names_the_problem_but_no_password(string text, string keyWord)

@@ -38,12 +38,16 @@ internal sealed class OutboxDispatcher(
     private bool _isFailing;
     private long _leaseCheckedAt;
     private long _failedAt;
+    private long _silentAt;
     private Task _stopping = Task.CompletedTask;
 
     /// <summary>Whether the database has recently served this instance, and errors are not recurring.</summary>
     public bool IsDatabaseUsable =>
         IsWithin(Volatile.Read(ref _leaseCheckedAt), OfferDuration + OutboxTable.Lease)
         && !IsWithin(Volatile.Read(ref _failedAt), LeaseInterval);
+
+    /// <summary>Whether this instance is sending events, but has had no receipt within the silence limit.</summary>
+    public bool LacksReceipts => IsWithin(Volatile.Read(ref _silentAt), OutboxTable.Lease);
 
     /// <summary>Concurrent calls share one stop. A test host stops twice, and disposes the sender after either call.</summary>
     public override Task StopAsync(CancellationToken cancellationToken)
@@ -185,7 +189,9 @@ internal sealed class OutboxDispatcher(
     /// </summary>
     private async Task<bool> KeepsSendingAsync(DispatchSession session, CancellationToken cancellation)
     {
-        if (session.Silence < times.SilenceLimit)
+        var isSilent = session.Silence >= times.SilenceLimit;
+        Volatile.Write(ref _silentAt, isSilent ? Stopwatch.GetTimestamp() : 0);
+        if (!isSilent)
         {
             _isOfferLogged &= session.LastReceiptAt < _offeredAt;
         }

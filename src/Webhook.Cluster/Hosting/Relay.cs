@@ -11,6 +11,9 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(5);
 
+    /// <summary>Longer than the final checkpoint may take, and shorter than the ten seconds that Docker waits.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
+
     private readonly RelaySettings _settings;
     private readonly LessonEventSender _sender;
     private readonly ILogger<Relay> _log;
@@ -33,6 +36,7 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
     {
         (false, _) => "The relay cannot use its database. See its log.",
         (_, false) => "The relay cannot use the cluster. Check WEBHOOK_URL and WEBHOOK_KEY, and see its log.",
+        _ when _dispatcher.LacksReceipts => "The relay is getting no receipts for its events. See its log.",
         _ => null,
     };
 
@@ -41,8 +45,13 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
 
     public override async Task StopAsync(CancellationToken cancellationToken)
     {
-        await base.StopAsync(cancellationToken);
-        await _dispatcher.StopAsync(cancellationToken);
+        // Cancelling a command can block while the database is silent. Stopping early loses nothing, and the lease expires.
+        var stopping = Task.Run(async () =>
+        {
+            await base.StopAsync(cancellationToken);
+            await _dispatcher.StopAsync(cancellationToken);
+        }, CancellationToken.None);
+        await stopping.WaitAsync(StopTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public override void Dispose()

@@ -319,9 +319,11 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         await using var cutOff = await ServiceInstance.StartAsync(database.Connect, new SilentSender(_cluster, _ => true), times: times);
         await database.CommitAsync(cutOff.Outbox, Lessons.Sample("customer-1", "event-1"));
         await Eventually.TrueAsync(() => cutOff.Log.Collector.Count == 1, "the first instance offers the lease");
+        Assert.True(cutOff.LacksReceipts);
 
         await using var connected = await ServiceInstance.StartAsync(database.Connect, _cluster, times: times);
         await database.UntilHandedOverAsync();
+        Assert.False(connected.LacksReceipts);
         Assert.Contains("No receipts", Assert.Single(cutOff.Log.Collector.GetSnapshot()).Message, StringComparison.Ordinal);
     }
 

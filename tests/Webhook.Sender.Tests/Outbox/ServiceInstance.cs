@@ -21,6 +21,8 @@ internal sealed class ServiceInstance : IAsyncDisposable
 
     public OutboxTable Table { get; }
 
+    public bool LacksReceipts => _dispatcher.LacksReceipts;
+
     public FakeLogger<LessonOutbox> Log { get; } = new();
 
     /// <summary>Starts an instance. By default, it resends automatically if <paramref name="cluster"/> has checkpoints.</summary>

@@ -93,6 +93,22 @@ public sealed class RelayTests
         Assert.DoesNotContain("hush", relay.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_relay_stops_with_exit_code_0_while_its_database_is_silent()
+    {
+        using var links = new DatabaseLinks(await new SharedPostgres().NewDatabaseAsync());
+        await using var node = new LocalNode(new NodeSetup());
+        await node.StartAsync();
+        using var relay = new RelayProcess(links.SingleHost.ConnectionString, node.Setup);
+        await relay.UntilReadinessAsync(HttpStatusCode.OK);
+
+        links.Silence();
+        await relay.UntilReadinessAsync(HttpStatusCode.ServiceUnavailable);
+
+        // Without its own limit, the relay would wait for the host's 30 seconds, and then for the driver.
+        Assert.Equal(0, await relay.StopAsync().WaitAsync(TimeSpan.FromSeconds(25)));
+    }
+
     /// <summary>Commits 20 rows, and rolls back 20 others.</summary>
     private Task InsertAsync(ServiceDatabase database)
     {

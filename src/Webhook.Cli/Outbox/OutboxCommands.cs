@@ -98,7 +98,12 @@ internal static class OutboxCommands
             var outbox = new LessonOutbox(OutboxConnection.From(parsed).Create);
             var (email, id) = learner.Read(parsed);
             Confirmation.Ask(parsed, "This permanently deletes the learner's events from the outbox, including unsent events.");
-            Print(parsed, "Erased", await outbox.EraseLearnerAsync(email, id), "from the outbox.");
+            var count = await outbox.EraseLearnerAsync(email, id);
+            Print(parsed, "Erased", count, "from the outbox.");
+            if (count == 0 && email is not null)
+            {
+                Console.Error.WriteLine("No event has this email address. If your payloads omit user.email, erase by --id.");
+            }
         }));
         return erase;
     }

@@ -47,6 +47,7 @@ public sealed class OutboxCommandTests : IDisposable
         Assert.StartsWith("Queued 1 event ", output, StringComparison.Ordinal);
         Assert.Contains("newcomer (1)", warning, StringComparison.Ordinal);
         Assert.Equal((0, "{\"queued\":1}\n", ""), await RunAsync("resend --since 2h --subscription newcomer --output json"));
+        Assert.Contains("--id", (await RunAsync("erase ann@example.com --yes")).Error, StringComparison.Ordinal);
         Assert.Equal((0, "{\"erased\":1}\n", ""), await RunAsync("erase 7 --yes --output json"));
 
         Assert.Equal([3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox", default));

@@ -54,10 +54,9 @@ public static class DatabaseFault
         _ => false,
     };
 
-    internal static bool IsDiskFull(Exception failure) => failure
-        is PostgresException { SqlState: PostgresErrorCodes.DiskFull }
-        or MySqlException { ErrorCode: MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull }
-        or SqliteException { SqliteErrorCode: SqliteFull };
+    internal static bool IsDiskFull(Exception failure) =>
+        failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull } or SqliteException { SqliteErrorCode: SqliteFull }
+        || (failure is MySqlException error && MySqlErrors.IsDiskFull(error));
 
     /// <summary>Returns the inner exception, or the first inner exception of an <see cref="AggregateException"/>.</summary>
     public static Exception? GetInner(Exception e) =>
@@ -81,6 +80,7 @@ public static class DatabaseFault
                 when error.Message.Contains("GET_LOCK", StringComparison.Ordinal) =>
                 "GET_LOCK is prohibited, but is needed to create tables; set pxc_strict_mode to PERMISSIVE "
                     + $"(MySQL error {error.Number})",
+            MySqlException error when MySqlErrors.IsDiskFull(error) => $"the server's disk is full (MySQL error {error.Number})",
             MySqlException { ErrorCode: > MySqlErrorCode.None } error =>
                 $"{DescribeMySql(error.ErrorCode)} (MySQL error {error.Number})",
             StatementTooLargeException => DescribeMySql(MySqlErrorCode.PacketTooLarge),
@@ -104,7 +104,7 @@ public static class DatabaseFault
             PostgresErrorCodes.InvalidPassword =>
                 "authentication failed; check Username and Password",
             PostgresErrorCodes.InvalidAuthorizationSpecification =>
-                "this user is not allowed to connect from this host; check Username and the server's pg_hba.conf",
+                "this user is not allowed to connect; check Username, the role's LOGIN attribute and the server's pg_hba.conf",
             PostgresErrorCodes.InvalidCatalogName => "the database does not exist; create it, or check the Database option",
             PostgresErrorCodes.InvalidSchemaName =>
                 "the schema does not exist; create the schema named in the user's search_path",
@@ -139,6 +139,7 @@ public static class DatabaseFault
         {
             MySqlErrorCode.AccessDenied =>
                 "authentication failed; check User ID and Password",
+            _ when MySqlErrors.IsAccountBlocked(code) => "the user is locked, or its password has expired; use ALTER USER",
             MySqlErrorCode.HostNotPrivileged => "this host is not allowed to connect; create the user for this node's IP address",
             MySqlErrorCode.UnknownDatabase => "the database does not exist; create it, or check the Database option",
             MySqlErrorCode.DatabaseAccessDenied =>
@@ -156,7 +157,6 @@ public static class DatabaseFault
                 "a statement timed out; raise the server's max_execution_time (MariaDB: max_statement_time)",
             BinlogStatementUnsupported => "the server's binlog_format is STATEMENT; set it to ROW or MIXED, and restart the node",
             MySqlErrorCode.PacketTooLarge => "a statement is too large; raise the server's max_allowed_packet",
-            MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull => "the server's disk is full",
             MySqlErrorCode.ServerShutdown or MySqlErrorCode.NormalShutdown => "the server is shutting down",
             MySqlErrorCode.NoSuchTable or MySqlErrorCode.BadFieldError => NeedsMigration,
             // MySQL does not log these errors, so the server log would not help.

@@ -82,7 +82,7 @@ internal sealed partial class Prerequisites(
         catch (Exception e)
         {
             stopping.ThrowIfCancellationRequested();
-            LogNotChecked("tables", DatabaseFault.Describe(e));
+            LogNotChecked("tables", database.Describe(e));
             return null;
         }
     }
@@ -118,7 +118,7 @@ internal sealed partial class Prerequisites(
         }
         catch (Exception e)
         {
-            LogNotChecked("encryption keys", DatabaseFault.Describe(e));
+            LogNotChecked("encryption keys", database.Describe(e));
             return null;
         }
     }

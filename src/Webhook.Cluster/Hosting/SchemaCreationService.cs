@@ -105,7 +105,7 @@ internal sealed partial class SchemaCreationService(Database database, ILogger<S
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
-                LogFailure(DatabaseFault.Describe(e), RetryDelay.TotalSeconds);
+                LogFailure(database.Describe(e), RetryDelay.TotalSeconds);
                 // Another try cannot get the privileges that this one lacked.
                 _isCreating = !DatabaseFault.IsSchemaError(e);
                 await Task.Delay(RetryDelay, stoppingToken);

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using MySqlConnector;
 
 namespace Webhook.Persistence.MySql;
@@ -46,6 +47,14 @@ internal static class MySqlErrors
 
     /// <summary>Whether the server (1290, 1836), the transaction (1792) or the schema (3989) is read-only.</summary>
     public static bool IsReadOnly(MySqlErrorCode code) => (int)code is 1290 or 1836 or 1792 or 3989;
+
+    /// <summary>Whether the account is locked (3118; MariaDB: 4151), or its password has expired.</summary>
+    public static bool IsAccountBlocked(MySqlErrorCode code) => (int)code is 3118 or 4151 or 1820 or 1862;
+
+    /// <summary>A failed write of another file, such as the binary log, has the system's ENOSPC (28) in its message.</summary>
+    public static bool IsDiskFull(MySqlException error) =>
+        error.ErrorCode is MySqlErrorCode.DiskFull or MySqlErrorCode.RecordFileFull
+        || (error.Number is 3 or 1026 or 1030 && Regex.IsMatch(error.Message, @"(Errcode|errno|error):? 28\b"));
 
     /// <summary>
     /// Whether a statement exceeded <c>max_allowed_packet</c>. The server usually just closes the connection, and only the

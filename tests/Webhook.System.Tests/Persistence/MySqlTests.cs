@@ -308,6 +308,21 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         await FailsAsync(
             "database migrate.*1142",
             own => (own.UserID, own.Password) = ("limited", "limited"));
+        await connection.ExecuteAsync("CREATE USER blocked IDENTIFIED BY 'blocked' ACCOUNT LOCK");
+        await FailsAsync("locked.*ALTER USER", own => (own.UserID, own.Password) = ("blocked", "blocked"));
+    }
+
+    [Theory]
+    [InlineData(1114, "The table is full", true)]
+    [InlineData(1026, "Error writing file binlog.000001 (Errcode: 28 \"No space left on device\")", true)]
+    [InlineData(1026, "Error writing file binlog.000028 (Errcode: 5 \"Input/output error\")", false)]
+    public async Task A_full_disk_is_named_whichever_file_cannot_be_written(int number, string message, bool isFull)
+    {
+        await using var connection = Open(_own.ConnectionString).Connect();
+        var error = await Assert.ThrowsAsync<MySqlException>(
+            () => connection.ExecuteAsync($"SIGNAL SQLSTATE 'HY000' SET MYSQL_ERRNO = {number}, MESSAGE_TEXT = '{message}'"));
+        Assert.Equal(isFull, DatabaseFault.IsDiskFull(error));
+        Assert.Equal(isFull, DatabaseFault.Describe(error).Contains("disk is full", StringComparison.Ordinal));
     }
 
     private async Task<long> ChangePacketAsync(long bytes)

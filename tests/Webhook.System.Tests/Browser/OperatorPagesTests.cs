@@ -53,6 +53,23 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    public async Task The_list_does_not_show_a_paused_subscription_as_failing()
+    {
+        await Customers.CreateAsync("stopped-1", Endpoint.UrlOf("fails"));
+        await Customers.SendAsync("stopped-1", "lesson-1");
+        await Window.GoAsync("/subscriptions");
+        await Window.Labelled("Search by ID or host").FillAsync("stopped-1");
+        var row = Window.Page.Locator("tbody tr").Filter(new() { HasText = "stopped-1" });
+        await Expect(row.Locator("td.error")).ToContainTextAsync("HTTP");
+
+        (await Cluster.Nodes[0].Api.PostAsync("/v1/subscriptions/stopped-1/pause", null)).EnsureSuccessStatusCode();
+
+        await Expect(row).ToContainTextAsync("Paused");
+        await Expect(row.Locator("td.failing")).ToBeEmptyAsync();
+        await Expect(row.Locator("td.error")).ToBeEmptyAsync();
+    }
+
+    [Fact]
     public async Task Invalid_query_values_are_ignored()
     {
         await Customers.CreateAsync("address-1", Endpoint.UrlOf("well"));

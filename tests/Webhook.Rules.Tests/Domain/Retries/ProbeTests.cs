@@ -306,6 +306,19 @@ public class ProbeTests
         return subscription;
     }
 
+    [Fact]
+    public void Only_the_last_probe_before_a_suspension_overtakes_to_try_the_newest_event()
+    {
+        var subscription = WithLearners(1, "a1", "b1", "c1", "d1", "e1", "a2");
+        subscription.Endpoint = _ => End.Broken;
+
+        subscription.Finish("a1", End.Broken);
+        subscription.Minutes(15);
+
+        Assert.Equal(["e1", "d1", "c1", "a2"], subscription.Posts.Where(post => post.Attempt.IsProbe).Select(p => p.EventId));
+        Assert.Equal(Phase.Suspended, subscription.Phase);
+    }
+
     /// <summary>Three of six events failed or were refused, and the newest event is the probe.</summary>
     private static TestSubscription Wide()
     {

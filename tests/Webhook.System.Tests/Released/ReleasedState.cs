@@ -60,7 +60,7 @@ internal sealed record ReleasedState(string Version)
     public RenderedEvent EventOf(string subscription, string eventId)
     {
         var number = eventId.Sum(c => c) % 997;
-        var isFiltered = subscription == "starved" || eventId is "x-1" or "x-2";
+        var isFiltered = (subscription, eventId) is ("starved", _) or ("corrected", ['s', ..]) or (_, "x-1" or "x-2");
         var payload = Read("payload.json")
             .Replace("\"000\"", $"\"00{number}\"", StringComparison.Ordinal)
             .Replace("\"id\": \"0\"", $"\"id\": \"{number}\"", StringComparison.Ordinal)
@@ -72,6 +72,11 @@ internal sealed record ReleasedState(string Version)
             .Replace("Fire Safety", eventId is "p-2" or "r-1" ? "Refuse me" : "Fire Safety", StringComparison.Ordinal)
             // The filter left this title out.
             .Replace("Fire Safety", isFiltered ? "Leave me out" : "Fire Safety", StringComparison.Ordinal);
+        if ((subscription, eventId) is ("unscored", "n-1"))
+        {
+            payload = payload.Replace("\"score_percent\": 87.50, ", "", StringComparison.Ordinal);
+        }
+
         var (canonical, fault) = EventCheck.Check(new RenderedEvent(subscription, eventId, Encoding.UTF8.GetBytes(payload)));
         Assert.Null(fault);
         return canonical!;

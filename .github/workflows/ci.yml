@@ -7,7 +7,7 @@ on:
   pull_request:
   workflow_dispatch:
 
-# No job can write to the repository or to a registry. A tag's packages and image are only attached to the run.
+# No job can write to the repository or to a registry. A tag's archives, packages and image are only attached to the run.
 permissions:
   contents: read
 
@@ -100,7 +100,7 @@ jobs:
     if: github.ref_type == 'tag'
     needs: [quick, system]
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     steps:
       - uses: actions/checkout@v7
         with:
@@ -116,15 +116,11 @@ jobs:
             exit 1
           fi
           echo "VERSION=$version" >>"$GITHUB_ENV"
-      - name: Build the packages
-        run: |
-          for project in Messages Outbox Cluster; do
-            dotnet pack "src/Webhook.$project" --output "$RUNNER_TEMP/packages"
-          done
+      - run: .ci/release
       - uses: actions/upload-artifact@v7
         with:
-          name: packages-${{ env.VERSION }}
-          path: ${{ runner.temp }}/packages
+          name: release-${{ env.VERSION }}
+          path: artifacts/release
           if-no-files-found: error
       # The Dockerfile cross-compiles, so the Arm image needs no emulator.
       - uses: docker/setup-buildx-action@v4

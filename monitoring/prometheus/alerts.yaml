@@ -84,7 +84,7 @@ groups:
           runbook: docs/monitoring.md#webhookdatabaselostrecords
 
       - alert: WebhookMemoryFull
-        # Usage fluctuates under memory pressure, as subscriptions are evicted and reloaded.
+        # Usage fluctuates under memory pressure, as subscriptions are unloaded and reloaded.
         expr: max by (instance) (max_over_time(webhook_memory_used[5m])) >= 0.5
         for: 5m
         labels: { severity: critical }

@@ -2,13 +2,15 @@
 // zone. The tooltip shows both local time and UTC.
 const full = new Intl.DateTimeFormat('en-GB', { dateStyle: 'full', timeStyle: 'long' });
 const time = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
+const minute = new Intl.DateTimeFormat('en-GB', { timeStyle: 'short' });
 const day = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short' });
 const year = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
 
-const short = at => {
+const short = (at, inMinutes) => {
   const now = new Date();
-  return at.toDateString() === now.toDateString() ? time.format(at)
-    : `${(at.getFullYear() === now.getFullYear() ? day : year).format(at)}, ${time.format(at)}`;
+  const date = (at.getFullYear() === now.getFullYear() ? day : year).format(at);
+  if (inMinutes) return `${date}, ${minute.format(at)}`;
+  return at.toDateString() === now.toDateString() ? time.format(at) : `${date}, ${time.format(at)}`;
 };
 
 // The last `count` days and tomorrow, in the browser's time zone. `now` is the server's time, because the browser's may be wrong.
@@ -19,12 +21,12 @@ window.recentDays = (now, count) => Array.from({ length: count + 1 }, (_, index)
 });
 
 customElements.define('local-time', class extends HTMLElement {
-  static observedAttributes = ['datetime', 'text'];
+  static observedAttributes = ['datetime', 'text', 'minutes'];
 
   attributeChangedCallback() {
     const at = new Date(this.getAttribute('datetime'));
     if (isNaN(at)) return;
-    this.textContent = this.getAttribute('text') ?? short(at);
+    this.textContent = this.getAttribute('text') ?? short(at, this.hasAttribute('minutes'));
     this.title = `${full.format(at)}\n${at.toISOString().slice(0, 19).replace('T', ' ')} UTC`;
   }
 });

@@ -50,9 +50,11 @@ public static class SubscriptionRules
     /// <summary>
     /// Applies one part of a record, and queues any operator notification that it causes. Most records have one part.
     /// </summary>
-    internal static SubscriptionState ApplyAndNotify(SubscriptionState next, SubscriptionEvent record) =>
-        NotificationRules.Note(
-            next, ApplyPart(next.FollowUpsFrom is null ? next with { FollowUpsFrom = next.Sequence } : next, record), record);
+    internal static SubscriptionState ApplyAndNotify(SubscriptionState next, SubscriptionEvent record)
+    {
+        var applied = ApplyPart(next.FollowUpsFrom is null ? next with { FollowUpsFrom = next.Sequence } : next, record);
+        return NotificationRules.Note(next, OutageHistory.Track(applied, record), record);
+    }
 
     private static SubscriptionState ApplyPart(SubscriptionState next, SubscriptionEvent record) =>
         record switch

@@ -117,6 +117,9 @@ public sealed record SubscriptionState
     /// <summary>The time of the first failure since the last delivery; null if there was none.</summary>
     public DateTimeOffset? FailingSince { get; init; }
 
+    /// <summary>The current and recent outages; null if there is nothing to record.</summary>
+    public OutageHistory? Outages { get; init; }
+
     /// <summary>The state of operator notifications. Most subscriptions have none and share one empty instance.</summary>
     public OperatorNotifications Notifications
     {

@@ -144,6 +144,7 @@ public static class SubscriptionViews
             node)
         {
             FailingSince = state.FailingSince,
+            Outages = state.Outages?.EndedWithin(policy.Statement, now),
             HeadersSet = settings.Headers?.Names.ToList(),
             Transformation = settings.Transformation,
             Filter = settings.Filter,

@@ -21,6 +21,7 @@ internal static class ReaderView
                 Status = view.Status,
                 Problems = view.Problems,
                 FailingSince = view.FailingSince,
+                Outages = view.Outages,
                 HeadersSet = view.HeadersSet,
                 Transformation = view.Transformation,
                 Filter = view.Filter,

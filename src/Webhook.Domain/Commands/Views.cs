@@ -46,6 +46,13 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? FailingSince { get; init; }
 
+    /// <summary>
+    /// The last ten outages that ended within <c>Persistence:Statement</c>, newest first. Omitted if none is recorded. Outages
+    /// from before an upgrade or a rollback may be missing.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<PastOutage>? Outages { get; init; }
+
     /// <summary>The names of the custom headers sent with each request. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? HeadersSet { get; init; }

@@ -15,6 +15,7 @@ internal static class Dump
             .AppendLine($"refused {string.Join(' ', state.ConsecutiveRefusals.Order(StringComparer.Ordinal))}")
             .AppendLine($"aside {string.Join(' ', state.Held.Deferred)}, {state.Held.Bytes} bytes");
         text.AppendLine($"{state.Notifications.Outage} {state.Notifications.NearlyFullOf} {state.Notifications.OperatorsSince}").AppendJoin('\n', state.Notifications.Waiting).AppendLine();
+        text.AppendLine($"{state.Outages?.Open} {string.Join(' ', state.Outages?.Ended ?? [])}");
         foreach (var (place, held) in state.Held.Queued.Concat(state.Held.Parked))
         {
             text.AppendLine($"{place} {held with { Payload = default }} {Convert.ToHexString(held.Payload.Span)}");

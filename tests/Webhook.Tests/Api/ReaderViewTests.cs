@@ -16,6 +16,7 @@ public sealed class ReaderViewTests
     [InlineData(typeof(SubscriptionListRow), "DueAt Facts FailingSince Generation HasContact Host Id LastDeliveredAt LastError OldestQueuedAt Parked Phase Problems Rejected SequenceNumber Status Undelivered")]
     [InlineData(typeof(SubscriptionProblem), "Count IsSevere Kind Message Since")]
     [InlineData(typeof(FilterResults), "ChangedAt FailingSince HasPassed LeftOut LeftOutSince")]
+    [InlineData(typeof(PastOutage), "EndedAt Error StartedAt Suspended")]
     [InlineData(typeof(RejectionSummary), "Count Detail FirstAt HasMore LatestAt Reason Untracked")]
     public void Every_field_that_can_reach_a_reader_is_listed(Type type, string fields) =>
         Assert.Equal(fields.Split(' '), type.GetProperties().Select(property => property.Name).Order(StringComparer.Ordinal));
@@ -37,6 +38,7 @@ public sealed class ReaderViewTests
             Problems = [new SubscriptionProblem(ProblemKind.Parked, "5 events could not be delivered.")],
             FilterResults = FilterResults.None,
             FailingSince = at,
+            Outages = [new PastOutage(at, at, true, "HTTP 404 Not Found.")],
             HeadersSet = ["X-Tenant"],
             Transformation = "user",
             Filter = "score_percent >= `80`",

@@ -63,7 +63,8 @@ internal sealed record SnapshotHeader(
     long? FollowUpsFrom = null,
     long? LastNumber = null,
     long? Filtered = null,
-    FilterResults? FilterResults = null)
+    FilterResults? FilterResults = null,
+    OutageHistory? Outages = null)
 {
     public static (SnapshotHeader Header, ReadOnlyMemory<byte> Payload) Split(SubscriptionSnapshot snapshot)
     {
@@ -108,7 +109,8 @@ internal sealed record SnapshotHeader(
             ErasedAt: state.ErasureRecord == 0 ? null : state.ErasureRecord,
             LastNumber: state.LastNumber == 0 ? null : state.LastNumber,
             Filtered: state.Filtered == 0 ? null : state.Filtered,
-            FilterResults: state.FilterResults);
+            FilterResults: state.FilterResults,
+            Outages: state.Outages);
         return (header, payloads);
     }
 
@@ -151,6 +153,7 @@ internal sealed record SnapshotHeader(
             Attempts = [.. header.Attempts],
             LastError = header.LastError,
             FailingSince = header.FailingSince,
+            Outages = header.Outages,
             Notifications = header.News is { Waiting.IsDefault: false } news ? news : OperatorNotifications.None,
         };
         return new SubscriptionSnapshot(state, header.Discarded ?? []);

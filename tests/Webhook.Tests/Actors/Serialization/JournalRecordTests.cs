@@ -295,6 +295,17 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
+    public void Outages_are_written_under_the_manifests_of_version_0100()
+    {
+        var outages = new OutageHistory(
+            [new PastOutage(At.AddDays(-2), At.AddDays(-1), Suspended: true, "HTTP 401 Unauthorized.")],
+            new OpenOutage(At, ReachedRetry: true, Suspended: false, "Connection refused."));
+        var snapshot = new SubscriptionSnapshot(Full() with { Outages = outages }, []);
+        Assert.Equal(JournalRecords.Snapshot, JournalRecords.Table.ManifestOf(snapshot));
+        GoldenFile.Check(JournalRecords.Table, "journal", snapshot, "outages");
+    }
+
+    [Fact]
     public void Certificates_are_written_under_manifests_that_version_070_does_not_read()
     {
         var settings = Settings with { Tls = new TlsSettings("certificate", new Secret("key") { IsEncrypted = true }, "CA") };
@@ -427,6 +438,7 @@ public sealed class JournalRecordTests
         {
             Notifications = OperatorNotifications.None,
             FailingSince = null,
+            Outages = null,
             // The wording of the version that wrote the golden files.
             LastError = "The endpoint answered 422.",
         });

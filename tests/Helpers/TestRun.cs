@@ -14,7 +14,7 @@ public partial class TestRun(IMessageSink diagnostics) : XunitTestFramework(diag
 {
     private static readonly ConcurrentBag<Func<Task>> Shared = [];
 
-    private static readonly bool IsSystemProject = typeof(TestRun).Assembly.GetName().Name == "Webhook.System.Tests";
+    internal static readonly bool IsSystemProject = typeof(TestRun).Assembly.GetName().Name == "Webhook.System.Tests";
 
     /// <summary>What the first test that asks for it starts, and all tests use until the run ends.</summary>
     public static Lazy<Task<T>> Share<T>(Func<Task<T>> start)

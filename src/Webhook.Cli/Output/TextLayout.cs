@@ -15,12 +15,14 @@ internal static class TextLayout
     /// <summary>Whether output goes to a file or a pipe.</summary>
     public static bool IsRedirected => Width == RedirectedWidth;
 
-    /// <summary>Disables line wrapping if output goes to a file or a pipe.</summary>
+    /// <summary>Disables line wrapping and colours if output goes to a file or a pipe.</summary>
     public static void Prepare()
     {
         if (Console.IsOutputRedirected)
         {
             AnsiConsole.Profile.Width = RedirectedWidth;
+            // Spectre.Console turns escape codes on when it detects a CI service, even for a pipe.
+            AnsiConsole.Profile.Capabilities.Ansi = false;
         }
     }
 

@@ -13,8 +13,10 @@ public sealed class DemoCommandTests
         var (code, output, error) = await CommandRunner.RunProgramAsync(
             "dotnet", Environment.CurrentDirectory, input: "", [typeof(Node).Assembly.Location, "demo"],
             ("TMPDIR", folder.Path), ("Webhook__Persistence__Provider", "PostgreSQL.15"), ("Webhook__ApiKeys__0__Name", "operations"),
-            ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"));
+            ("Webhook__ApiKeys__0__Role", "operator"), ("Webhook__ApiKeys__0__Key", "operator-key-0123456789abcdef0123456789"),
+            ("GITHUB_ACTIONS", "true"));
         Assert.True(code == 0, output + error);
+        Assert.DoesNotContain('\e', output);
         Assert.EndsWith("5 accepted, 5 delivered, 0 lost", output.TrimEnd(), StringComparison.Ordinal);
         Assert.Equal(3, OutageLines(output).Count(line => line.Contains("retry", StringComparison.Ordinal)));
         Assert.Equal(OutageLines(Repository.Read("README.md")), OutageLines(output));

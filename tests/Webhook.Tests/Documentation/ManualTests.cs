@@ -47,6 +47,15 @@ public sealed partial class ManualTests
     }
 
     [Fact]
+    public void Archive_names_and_the_changelog_have_the_current_version()
+    {
+        var version = typeof(Node).Assembly.GetName().Version!.ToString(3);
+        var named = Manual.Pages.SelectMany(page => ArchiveName().Matches(page.Text)).Select(name => name.Groups[1].Value);
+        Assert.Equal([version], named.Distinct());
+        Assert.Contains($"\n## {version}\n", Repository.Read("CHANGELOG.md"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Each_notification_is_shown_as_it_is_sent()
     {
         var shown = Repository.Read("docs", "samples", "ops", "notifications.jsonl").Split('\n', StringSplitOptions.RemoveEmptyEntries);
@@ -136,6 +145,9 @@ public sealed partial class ManualTests
 
     [GeneratedRegex(@"^Webhook\.(Cli|Cluster|Delivery|Domain|Messages|Outbox|Persistence)(\.\w+)*$")]
     private static partial Regex FullName();
+
+    [GeneratedRegex(@"webhook-([\d.]+)-(linux|osx|win)-")]
+    private static partial Regex ArchiveName();
 
     [GeneratedRegex("^([A-Z][a-z]+){2,}$")]
     private static partial Regex ClassName();

@@ -23,7 +23,12 @@ internal sealed class CapturedConsole : IDisposable
     public CapturedConsole(string input = "")
     {
         _input = new StringReader(input);
-        _terminal = AnsiConsole.Create(new AnsiConsoleSettings { Ansi = AnsiSupport.No, Out = new AnsiConsoleOutput(_output) });
+        _terminal = AnsiConsole.Create(new AnsiConsoleSettings
+        {
+            Ansi = AnsiSupport.No,
+            Out = new AnsiConsoleOutput(_output),
+            Enrichment = new ProfileEnrichment { UseDefaultEnrichers = false },
+        });
         Current.Value = this;
     }
 

@@ -34,14 +34,16 @@ internal static class BenchCommand
             .Within(1);
         var faults = Option<string[]>("--fault", "names", "failover: the faults to measure; all by default");
         faults.AcceptOnlyFromAmong([.. Failover.FaultNames]);
+        var waiting = Option<long?>("--waiting", "count", "failover: add subscriptions that are waiting for a retry").Within(1);
         var settings = Option<string[]>("--setting", "setting", "A node setting, as --Webhook:Name=value; repeatable");
         settings.AllowMultipleArgumentsPerToken = false;
-        var program = Option<FileInfo>("--program", "file", "Another build's Webhook.Cluster.dll").AcceptExistingOnly();
+        var program = Option<FileInfo>("--program", "file", "An unpacked archive's webhook, or a Webhook.Cluster.dll")
+            .AcceptExistingOnly();
         var output = Option<string?>("--output", "file", "Save every round's figures as JSON");
         var root = new RootCommand("Measures the throughput, latency and cost of a cluster on this machine.")
         {
-            scenario, database, nodes, rounds, events, subscriptions, inFlight, rates, transports, seconds, faults, settings,
-            program, output,
+            scenario, database, nodes, rounds, events, subscriptions, inFlight, rates, transports, seconds, faults, waiting,
+            settings, program, output,
         };
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithScenarios((HelpAction)help.Action!);
@@ -56,6 +58,7 @@ internal static class BenchCommand
                 Transports = parsed.GetRequiredValue(transports),
                 Seconds = parsed.GetValue(seconds),
                 Faults = parsed.GetValue(faults) ?? [],
+                Waiting = parsed.GetValue(waiting),
                 Program = parsed.GetValue(program)?.FullName,
             };
             return BenchRun.RunAsync(AllScenarios.List.Single(s => s.Name == chosen.Scenario), chosen, cancellation);

@@ -47,6 +47,9 @@ internal sealed record BenchSettings(
     /// <summary>The faults of the <c>failover</c> scenario; empty for all.</summary>
     public IReadOnlyList<string> Faults { get; init; } = [];
 
-    /// <summary>The path of the nodes' <c>Webhook.Cluster.dll</c>; null for this build.</summary>
+    /// <summary>How many further subscriptions are waiting for a retry during each fault.</summary>
+    public long? Waiting { get; init; }
+
+    /// <summary>The program that nodes and relays run; null for this build.</summary>
     public string? Program { get; init; }
 }

@@ -48,6 +48,9 @@ internal sealed class Failover : Scenario
         new("silent-primary-and-nodes", FaultKind.SilentPrimary, ..^1),
     ];
 
+    /// <summary>Each fault needs new subscriptions, because an endpoint that was healthy gets quick retries.</summary>
+    private long _usedForRetries;
+
     private enum FaultKind
     {
         Kill,
@@ -83,6 +86,8 @@ internal sealed class Failover : Scenario
         ["DOTNET_gcServer"] = "0",
     };
 
+    public override IReadOnlyList<string> NodeSettings => [$"--Webhook:Delivery:Interval={PendingRetries.Interval:c}"];
+
     public override bool NeedsServerPair => true;
 
     public override Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
@@ -97,6 +102,7 @@ internal sealed class Failover : Scenario
         {
             await RepairAsync(cluster, cancellation);
             await (fault.Kind == FaultKind.SilentPrimary ? cluster.Servers!.StartStandbyAsync() : Task.CompletedTask);
+            var retries = await CreateRetriesAsync(cluster, settings, cancellation);
             // New senders and a new proxy remember nothing of the previous fault.
             await using var balancer = new LoadBalancer(cluster.Nodes);
             List<SteadySender> senders =
@@ -106,9 +112,16 @@ internal sealed class Failover : Scenario
             ];
             try
             {
-                var waits = await MeasureAsync(cluster, settings, fault, senders, cancellation);
+                var waits = await MeasureAsync(cluster, settings, fault, senders, retries, cancellation);
                 figures[$"{fault.Name}: s by remoting"] = waits.Where((_, i) => !senders[i].UsesHttp).Max().TotalSeconds;
                 figures[$"{fault.Name}: s over HTTP"] = waits.Where((_, i) => senders[i].UsesHttp).Max().TotalSeconds;
+                if (retries is not null)
+                {
+                    var lateness = await retries.LatenessAsync(cancellation);
+                    figures[$"{fault.Name}: retry late, p50 s"] = Quantiles.Median(lateness);
+                    figures[$"{fault.Name}: retry late, max s"] = lateness.Max();
+                }
+
                 // A round takes minutes.
                 AnsiConsole.MarkupLineInterpolated($"{fault.Name}: {string.Join(", ", senders.Zip(waits, (sender, wait) => $"{(sender.UsesHttp ? "HTTP" : "remoting")} {wait.TotalSeconds:0.0} s"))}");
             }
@@ -121,9 +134,23 @@ internal sealed class Failover : Scenario
         return figures;
     }
 
+    private async Task<PendingRetries?> CreateRetriesAsync(
+        BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
+    {
+        if (settings.Waiting is not { } count)
+        {
+            return null;
+        }
+
+        var first = (settings.Subscriptions ?? Subscriptions) + _usedForRetries;
+        _usedForRetries += count;
+        return await PendingRetries.CreateAsync(cluster, first, count, cancellation);
+    }
+
     /// <summary>Returns each sender's longest wait. Fails unless every event arrives at the endpoint.</summary>
     private static async Task<TimeSpan[]> MeasureAsync(
-        BenchCluster cluster, BenchSettings settings, Fault fault, List<SteadySender> senders, CancellationToken cancellation)
+        BenchCluster cluster, BenchSettings settings, Fault fault, List<SteadySender> senders, PendingRetries? retries,
+        CancellationToken cancellation)
     {
         var (firstEvent, subscriptions, ticks) = (cluster.TakeEvents(0), settings.Subscriptions ?? Subscriptions, 0);
         using var timer = new PeriodicTimer(SendInterval);
@@ -143,6 +170,8 @@ internal sealed class Failover : Scenario
         // A service keeps sending while its earlier events wait, and so does the benchmark.
         var sent = ticks;
         await SendUntilAsync(() => !senders.Exists(sender => sender.IsWaiting(sent)) || ticks * SendInterval > Timeout);
+        // Recovering the waiting subscriptions could delay later events too.
+        await SendUntilAsync(() => retries is null || retries.AreDelivered || ticks * SendInterval > Timeout);
         var waits = await DrainAsync(countFrom);
 
         if (nodes.Except(nodes[fault.Victims]).FirstOrDefault(node => !node.IsRunning) is { } exited)

@@ -69,7 +69,8 @@ internal sealed class RestoreFault(DatabasePair database, NodeFleet fleet, Outbo
     private async Task SaveAsync(string file, string[] command, CancellationToken cancellation)
     {
         var setup = fleet.Nodes[0].Process.Setup;
-        var start = new ProcessStartInfo("dotnet", [setup.Program, .. command, "--output", "json"])
+        string[] words = [.. setup.Invocation, .. command, "--output", "json"];
+        var start = new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardOutput = true,
             Environment = { ["WEBHOOK_URL"] = $"{setup.Url}", ["WEBHOOK_KEY"] = setup.OperatorKey, ["no_proxy"] = "*" },

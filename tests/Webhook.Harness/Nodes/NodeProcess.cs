@@ -85,7 +85,7 @@ public sealed class NodeProcess : INode, IDisposable
             throw new InvalidOperationException("The node still runs; end it before it is started again.");
         }
 
-        string[] words = [.. Setup.Launcher, "dotnet", Setup.Program, .. Setup.Command, .. Setup.Arguments(_folder)];
+        string[] words = [.. Setup.Launcher, .. Setup.Invocation, .. Setup.Command, .. Setup.Arguments(_folder)];
         var start = new ProcessStartInfo(words[0], words[1..]) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["Logging__LogLevel__Default"] = start.Environment["Logging__LogLevel__Akka"] = Setup.LogLevel;
         if (Setup.LogLevel is "Trace" or "Debug")

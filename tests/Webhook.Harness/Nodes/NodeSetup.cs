@@ -30,8 +30,12 @@ public sealed record NodeSetup
     /// <summary>Environment variables beside those of this process.</summary>
     public IReadOnlyDictionary<string, string> Environment { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>The node's program; this build's unless an earlier one is tried.</summary>
+    /// <summary>A <c>Webhook.Cluster.dll</c>, by default this build's, or the <c>webhook</c> of an unpacked archive.</summary>
     public string Program { get; init; } = Path.Combine(AppContext.BaseDirectory, "Webhook.Cluster.dll");
+
+    /// <summary>The words of a command line that start <see cref="Program"/>.</summary>
+    public IReadOnlyList<string> Invocation =>
+        Program.EndsWith(".dll", StringComparison.Ordinal) ? ["dotnet", Program] : [Program];
 
     /// <summary>A command that takes a node's settings, such as <c>database recover</c>; empty to run the node.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];

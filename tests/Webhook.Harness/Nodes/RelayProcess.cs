@@ -15,7 +15,8 @@ public sealed class RelayProcess : IDisposable
     {
         ArgumentNullException.ThrowIfNull(node);
         string[] listen = listens ? ["--listen", $"{Http.BaseAddress}"] : [];
-        _process = Process.Start(new ProcessStartInfo("dotnet", [node.Program, "outbox", "relay", "--keep", keep, .. listen])
+        string[] words = [.. node.Invocation, "outbox", "relay", "--keep", keep, .. listen];
+        _process = Process.Start(new ProcessStartInfo(words[0], words[1..])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,

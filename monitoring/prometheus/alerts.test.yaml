@@ -237,6 +237,37 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'webhook_outboxes_silent{instance="a"}', values: '3x2 0x6 1x10' }
+      - { series: 'webhook_outboxes_silent{instance="b"}', values: '3x2 0x6 1x10' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: WebhookOutboxSilent, exp_alerts: [] }
+      - { eval_time: 14m, alertname: WebhookOutboxSilent, exp_alerts: [] }
+      - eval_time: 16m
+        alertname: WebhookOutboxSilent
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: 'Silent outboxes: 1. A relay or service has stopped writing checkpoints, and may not be sending events.', runbook: docs/monitoring.md#webhookoutboxsilent }
+
+  - interval: 1m
+    input_series:
+      - { series: 'up{job="webhook-relay",instance="working"}', values: '1x10' }
+      - { series: 'up{job="webhook-relay",instance="locked-out"}', values: '1x10' }
+      - { series: 'up{job="webhook-relay",instance="dead"}', values: '1 0x9' }
+      - { series: 'webhook_outbox_oldest_age_seconds{job="webhook-relay",instance="working",database="db"}', values: '0x10' }
+      - { series: 'webhook_outbox_oldest_age_seconds{job="webhook-relay",instance="locked-out",database="db"}', values: '0 stale' }
+      - { series: 'webhook_outbox_oldest_age_seconds{job="webhook-relay",instance="dead",database="db"}', values: '0 stale' }
+    alert_rule_test:
+      - { eval_time: 2m, alertname: WebhookRelayDown, exp_alerts: [] }
+      - eval_time: 4m
+        alertname: WebhookRelayDown
+        exp_alerts:
+          - exp_labels: { severity: critical, job: webhook-relay, instance: locked-out }
+            exp_annotations: { summary: 'The relay locked-out cannot read its database.', runbook: docs/monitoring.md#webhookrelaydown }
+          - exp_labels: { severity: critical, job: webhook-relay, instance: dead }
+            exp_annotations: { summary: 'The relay dead is not responding to Prometheus scrapes.', runbook: docs/monitoring.md#webhookrelaydown }
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="a"}', values: '0+60x20' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="b"}', values: '0+60x20' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/busy",instance="a"}', values: '5x20' }

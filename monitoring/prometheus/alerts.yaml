@@ -166,6 +166,24 @@ groups:
           summary: "Subscription lists and counts on {{ $labels.instance }} are {{ $value | humanizeDuration }} behind."
           runbook: docs/monitoring.md#webhooksummarylagging
 
+      - alert: WebhookOutboxSilent
+        # A restore or an outage of the cluster ages every checkpoint, so give the outboxes time to write again.
+        expr: max(webhook_outboxes_silent) > 0
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "Silent outboxes: {{ $value }}. A relay or service has stopped writing checkpoints, and may not be sending events."
+          runbook: docs/monitoring.md#webhookoutboxsilent
+
+      - alert: WebhookRelayDown
+        # A relay reports this gauge only while it is running and can read its database.
+        expr: up{job="webhook-relay"} unless on (job, instance) webhook_outbox_oldest_age_seconds
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "The relay {{ $labels.instance }} {{ if $value }}cannot read its database{{ else }}is not responding to Prometheus scrapes{{ end }}."
+          runbook: docs/monitoring.md#webhookrelaydown
+
       - alert: WebhookOutboxStuck
         # Exported by services that use LessonOutbox, not by nodes. All instances of a service report the same value.
         expr: max by (database) (webhook_outbox_oldest_age_seconds) > 900

@@ -11,3 +11,8 @@ scrape_configs:
       credentials_file: reader-key
     static_configs:
       - targets: [node-1:8080, node-2:8080, node-3:8080]
+
+  # If you run relays, list their --listen addresses. WebhookRelayDown depends on this job name.
+  # - job_name: webhook-relay
+  #   static_configs:
+  #     - targets: [relay-1:8090]

@@ -20,6 +20,8 @@ internal static class ApiPath
     /// <summary>An argument for a subscription id. The built-in operations subscription is accepted too.</summary>
     public static Argument<string> SubscriptionArgument() => Argument("Subscription id", Ids.CheckAnySubscriptionId);
 
+    public static Argument<string> OutboxArgument() => Argument("Outbox id, from 'outbox list'", Ids.CheckOutboxId);
+
     /// <summary>Validates an event id or a sequence number such as <c>#17</c>. Returns an error message or null.</summary>
     public static string? CheckEvent(string id) => EventReference.ParseNumber(id) is null ? Ids.CheckEventId(id) : null;
 

@@ -12,7 +12,7 @@ namespace Webhook.Outbox;
 /// </summary>
 /// <param name="table">The outbox table.</param>
 /// <param name="sender">Sends events to the cluster.</param>
-/// <param name="reporter">Gets each receipt, after it has been recorded.</param>
+/// <param name="reporter">Logs and counts the receipts.</param>
 /// <param name="end">
 /// Stops the session. Events whose receipts have not been recorded stay in the table, and are sent again later; the cluster
 /// deduplicates them.
@@ -234,6 +234,7 @@ internal sealed class DispatchSession(
                 queue.Position = next.Id;
                 var start = Stopwatch.GetTimestamp();
                 var receipt = await SendOneAsync(next.Event, stop).ConfigureAwait(false);
+                reporter.Observe(receipt);
                 if (receipt is Rejected { Reason: RejectReason.OutboxFull or RejectReason.Overloaded })
                 {
                     // Leave the event in the table and retry after the backoff.

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using System.Diagnostics;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -34,6 +35,8 @@ internal sealed class OutboxDispatcher(
     private long _offeredAt;
     private bool _isOfferLogged;
     private bool _isUndetectedLogged;
+    private bool _isIdLogged;
+    private bool _isPayloadTypeLogged;
     private long _purgedAt;
     private bool _isFailing;
     private long _leaseCheckedAt;
@@ -122,9 +125,31 @@ internal sealed class OutboxDispatcher(
 
                 _isFailing = true;
                 Volatile.Write(ref _failedAt, Stopwatch.GetTimestamp());
+                if (!_isPayloadTypeLogged && e is DbException { IsTransient: false } or InvalidCastException)
+                {
+                    await LogWrongPayloadTypesAsync(stoppingToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                }
+
                 await Task.Delay(MaxPollInterval, stoppingToken).ConfigureAwait(false);
             }
         }
+    }
+
+    /// <summary>Runs only after a failure, because some drivers can work with a text column.</summary>
+    private async Task LogWrongPayloadTypesAsync(CancellationToken cancellation)
+    {
+        foreach (var problem in await table.DescribeWrongPayloadTypesAsync(cancellation).ConfigureAwait(false))
+        {
+            OutboxLog.Unsupported(logger, table.DatabaseName, problem);
+            _isPayloadTypeLogged = true;
+        }
+    }
+
+    private async Task LogIdAsync(CancellationToken cancellation)
+    {
+        var local = await table.Checkpoints.ReadAsync(cancellation).ConfigureAwait(false);
+        OutboxLog.Identified(logger, table.DatabaseName, local.OutboxId);
+        _isIdLogged = true;
     }
 
     /// <summary>Polls the table and sends its events until another instance holds the lease.</summary>
@@ -221,6 +246,10 @@ internal sealed class OutboxDispatcher(
             var now = Stopwatch.GetTimestamp();
             _leasedAt = await table.TryLeaseAsync(_owner, cancellation).ConfigureAwait(false) ? now : null;
             Volatile.Write(ref _leaseCheckedAt, Stopwatch.GetTimestamp());
+            if (_checkpoints is not null && !_isIdLogged)
+            {
+                await LogIdAsync(cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
         }
 
         if (_leasedAt is not null && Stopwatch.GetElapsedTime(_purgedAt) >= PurgeInterval)

@@ -23,6 +23,27 @@ internal static partial class OutboxLog
             + "the subscription, recreate it, then resend its events by naming it")]
     public static partial void SubscriptionMissing(ILogger logger, string subscription);
 
+    [LoggerMessage(
+        LogLevel.Information,
+        "Subscription {Subscription} does not exist or is cancelled, so its events are not delivered (NoSubscription). If this "
+            + "customer uses webhooks, check subscription_id")]
+    public static partial void NoSubscription(ILogger logger, string subscription);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The queue of {Subscription} is full, so its events stay in lesson_outbox; will retry. Check whether the subscription is "
+            + "paused or its endpoint is failing")]
+    public static partial void QueueFull(ILogger logger, string subscription);
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "More subscriptions' events are being rejected as {Reason}. This log names at most {PerMinute} subscriptions a minute, "
+            + "and {Total} in all")]
+    public static partial void SubscriptionsOmitted(ILogger logger, RejectReason reason, int perMinute, int total);
+
+    [LoggerMessage(LogLevel.Information, "The outbox in {Database} has the id {Outbox}")]
+    public static partial void Identified(ILogger logger, string? database, string outbox);
+
     [LoggerMessage(LogLevel.Information, "Queued {Count} kept events since {Since:O} for resending in {Database}")]
     public static partial void Queued(ILogger logger, int count, DateTimeOffset since, string? database);
 

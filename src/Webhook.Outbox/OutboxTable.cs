@@ -86,6 +86,13 @@ internal sealed class OutboxTable
         }
     }
 
+    public Task<List<string>> DescribeWrongPayloadTypesAsync(CancellationToken cancellation) =>
+        _database.ReadAsync(
+            sql => sql.FindWrongPayloadTypes, [],
+            row => $"The column {row.GetString(0)}.payload has the type {row.GetString(1)}. Change it to {row.GetString(2)}, "
+                + "and insert the JSON as UTF-8 bytes.",
+            cancellation);
+
     /// <summary>Acquires or renews the lease, unless another instance holds it.</summary>
     public async Task<bool> TryLeaseAsync(string owner, CancellationToken cancellation)
     {

@@ -12,7 +12,18 @@ internal sealed class ReceiptReporter(ILogger logger)
     /// <summary>Missing subscriptions that have been logged, so that each is logged once and not for every event.</summary>
     private readonly HashSet<string> _missing = new(StringComparer.Ordinal);
 
+    private readonly SubscriptionLog _unknown =
+        new(logger, RejectReason.NoSubscription, OutboxLog.NoSubscription, TimeProvider.System);
+
+    private readonly SubscriptionLog _full = new(logger, RejectReason.OutboxFull, OutboxLog.QueueFull, TimeProvider.System);
     private bool _isResetLogged;
+
+    /// <summary>Takes each receipt as it arrives, because the receipt for a full queue is never recorded. Thread-safe.</summary>
+    public void Observe(Receipt receipt)
+    {
+        _unknown.Observe(receipt);
+        _full.Observe(receipt);
+    }
 
     public void ReportIdReset(string? database)
     {

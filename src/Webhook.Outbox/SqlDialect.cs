@@ -40,6 +40,9 @@ internal sealed class SqlDialect
         NowInMilliseconds = "floor(extract(epoch FROM now()) * 1000)::bigint",
         DatabaseName = "current_database()::text",
         CountKeptTables = "SELECT count(to_regclass('lesson_outbox_kept'))",
+        FindWrongPayloadTypes = "SELECT attrelid::regclass::text, atttypid::regtype::text, 'bytea' FROM pg_attribute "
+            + "WHERE attrelid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) "
+            + "AND attname = 'payload' AND atttypid <> 'bytea'::regtype",
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         // The cast also suits columns without a time zone, which some ORMs' schema dumps produce. They hold local times.
@@ -85,6 +88,8 @@ internal sealed class SqlDialect
         NowInMilliseconds = "CAST(round((julianday('now') - 2440587.5) * 86400000) AS integer)",
         DatabaseName = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
         CountKeptTables = "SELECT count(*) FROM sqlite_master WHERE name = 'lesson_outbox_kept' COLLATE NOCASE",
+        // A column of any type can hold bytes.
+        FindWrongPayloadTypes = "SELECT 1 WHERE 0",
         InSeconds = seconds => $"datetime('now', '{seconds} seconds')",
         // SQLite stores whichever type a program binds, and text never equals a blob.
         Payload = "CAST(payload AS blob)",
@@ -140,6 +145,9 @@ internal sealed class SqlDialect
         DatabaseName = "DATABASE()",
         CountKeptTables = "SELECT count(*) FROM information_schema.tables "
             + "WHERE table_schema = DATABASE() AND table_name = 'lesson_outbox_kept'",
+        FindWrongPayloadTypes = "SELECT CAST(table_name AS char), CAST(data_type AS char), 'mediumblob' "
+            + "FROM information_schema.columns WHERE table_schema = DATABASE() AND column_name = 'payload' "
+            + "AND table_name IN ('lesson_outbox', 'lesson_outbox_kept') AND data_type NOT IN ('mediumblob', 'longblob')",
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"UTC_TIMESTAMP() + INTERVAL {seconds} SECOND",
         InsertOrIgnore = rows => $"INSERT IGNORE INTO {rows}",
@@ -169,6 +177,9 @@ internal sealed class SqlDialect
 
     /// <summary>A query that returns 0 unless <c>lesson_outbox_kept</c> exists.</summary>
     public required string CountKeptTables { get; init; }
+
+    /// <summary>A query for the table, the actual type and the expected type of each unsuitable <c>payload</c>.</summary>
+    public required string FindWrongPayloadTypes { get; init; }
 
     public string SubscriptionId { get; private init; } = "subscription_id";
 

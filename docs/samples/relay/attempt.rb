@@ -1,7 +1,3 @@
-class OutboxEvent < ActiveRecord::Base
-  self.table_name = "lesson_outbox"
-end
-
 class Attempt < ActiveRecord::Base
   # Unlike after_commit, after_create runs inside the transaction.
   after_create do

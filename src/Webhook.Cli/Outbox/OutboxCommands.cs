@@ -8,16 +8,16 @@ using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>outbox list | relay | resend | erase</c>.</summary>
+/// <summary><c>outbox list | retire | relay | resend | erase</c>.</summary>
 internal static class OutboxCommands
 {
     public static Command Create(RelayRunner? runRelay)
     {
-        var list = new Command("list", "List each outbox's checkpoint, and whether it has resent what the database lost");
+        var list = new Command("list", "List each outbox's checkpoint, and whether the outbox is silent or still resending");
         list.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync("/v1/outboxes"), ConsoleOutput.OutboxList));
         return new Command("outbox", "Run and manage the senders' outboxes")
         {
-            ApiConnection.Output, list, RelayCommand.Create(runRelay), CreateResend(), CreateErase(),
+            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(runRelay), CreateResend(), CreateErase(),
         };
     }
 
@@ -46,6 +46,16 @@ internal static class OutboxCommands
 
         Console.Error.WriteLine(TerminalText.Escape(error));
         return 1;
+    }
+
+    private static Command CreateRetire()
+    {
+        var id = ApiPath.OutboxArgument();
+        var retire = new Command("retire", "Stop reporting an unused outbox as silent. Its checkpoint is kept") { id };
+        retire.SetAction(parsed => ApiConnection.RunAsync(
+            parsed, api => api.PostAsync($"/v1/outboxes/{parsed.GetValue(id)}/retire"),
+            _ => Console.WriteLine($"Retired {parsed.GetValue(id)}. Monitoring resumes if it writes another checkpoint.")));
+        return retire;
     }
 
     private static Command CreateResend()

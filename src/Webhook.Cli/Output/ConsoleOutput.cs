@@ -224,8 +224,15 @@ internal static class ConsoleOutput
         NextPageHint(page, "--before");
     }
 
-    public static void OutboxList(JsonElement list) =>
-        Rows([.. list.GetProperty("outboxes").EnumerateArray()], "id", "status", "resending", "checked_until", "updated_at");
+    public static void OutboxList(JsonElement list)
+    {
+        var rows = list.GetProperty("outboxes").EnumerateArray().ToList();
+        Rows(rows, "id", "status", "resending", "checked_until", "updated_at", "silent", "retired");
+        if (rows.Exists(row => Column(row, "silent") == "true"))
+        {
+            Note("Check each silent outbox's relay or service. If an outbox is no longer used, run `webhook outbox retire ID`.");
+        }
+    }
 
     /// <summary>Prints an event with its payload and attempts. The curl and PowerShell commands are never wrapped.</summary>
     public static void Event(JsonElement detail)

@@ -8,7 +8,7 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Api;
 
-/// <summary><c>/v1/outboxes</c>: lists outboxes, and reads and writes their checkpoints.</summary>
+/// <summary><c>/v1/outboxes</c>: lists and retires outboxes, and reads and writes their checkpoints.</summary>
 internal static class OutboxEndpoints
 {
     private const string Time = "time";
@@ -22,6 +22,11 @@ internal static class OutboxEndpoints
             .WithName("ListOutboxes").Requires(Operation.ViewStatus).WithSummary("List outboxes")
             .WithDescription("Returns every outbox's checkpoint, and whether the outbox has resent what the database lost.")
             .Produces<OutboxList>().ProducesProblem(StatusCodes.Status503ServiceUnavailable);
+        routes.MapPost("/{id}/retire", RetireAsync)
+            .WithName("RetireOutbox").Requires(Operation.RetireOutbox).WithSummary("Retire an outbox")
+            .WithDescription("Stops reporting the outbox as `silent` until it writes a checkpoint again. Keeps its checkpoint.")
+            .Produces<OutboxView>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         routes.MapGet("/{id}/checkpoint", ReadAsync)
             .WithName("GetCheckpoint").Requires(Operation.UseCheckpoint).WithSummary("Get an outbox's checkpoint")
             .WithDescription("Returns the current epoch, and the checkpoint or null.")
@@ -37,6 +42,9 @@ internal static class OutboxEndpoints
 
     private static async Task<IResult> ListAsync(CheckpointService checkpoints, CancellationToken cancellation) =>
         ApiResults.From(await checkpoints.ListAsync(cancellation), list => Results.Ok(list));
+
+    private static async Task<IResult> RetireAsync(string id, Caller caller, ClusterOperations cluster) =>
+        ApiResults.From(await cluster.RetireOutboxAsync(caller, id), outbox => Results.Ok(outbox));
 
     private static async Task<IResult> ReadAsync(string id, CheckpointService checkpoints, CancellationToken cancellation) =>
         ApiResults.From(await checkpoints.HandleAsync(new CheckpointRequest(id), cancellation), state => Results.Ok(state));

@@ -7,12 +7,14 @@ using AppVersion = Akka.Util.AppVersion;
 namespace Webhook.Cluster.Checkpoints;
 
 /// <summary>Serves outboxes' checkpoints, for Akka remoting and HTTP alike.</summary>
-/// <remarks>Its methods throw <see cref="System.Data.Common.DbException"/> if the database is unavailable.</remarks>
+/// <remarks>Requests throw <see cref="System.Data.Common.DbException"/> if the database is unavailable.</remarks>
 internal sealed class CheckpointService(CheckpointTable table, IServiceProvider services)
 {
     // compat: 0.6
     /// <summary>Older nodes do not replace the epoch, and send <c>Duplicate</c> without checking the database.</summary>
     private static readonly AppVersion MinVersion = AppVersion.Create("0.7.0");
+
+    private static readonly TimeSpan ReadTimeout = TimeSpan.FromSeconds(5);
 
     /// <summary>Reads or writes a checkpoint. A write succeeded if the reply has its epoch.</summary>
     public async Task<Result<CheckpointState>> HandleAsync(CheckpointRequest request, CancellationToken cancellationToken)
@@ -37,6 +39,32 @@ internal sealed class CheckpointService(CheckpointTable table, IServiceProvider 
 
     public async Task<Result<OutboxList>> ListAsync(CancellationToken cancellationToken) =>
         CheckCluster() is { } rejection ? rejection : await table.ListAsync(cancellationToken);
+
+    /// <summary>Returns the silent outboxes' ids, or null if the table is unreadable.</summary>
+    public async Task<List<string>?> TryListSilentAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await table.ListSilentAsync(cancellationToken).WaitAsync(ReadTimeout, cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The database health check logs the cause.
+            return null;
+        }
+    }
+
+    public async Task<Result<OutboxView>> RetireAsync(string id, CancellationToken cancellationToken)
+    {
+        if ((Validate(new CheckpointRequest(id)) ?? CheckCluster()) is { } rejection)
+        {
+            return rejection;
+        }
+
+        return await table.RetireAsync(id, cancellationToken) is { } outbox
+            ? outbox
+            : new CommandRejected(CommandError.NotFound, "outbox", "No outbox has this id. `webhook outbox list` shows the ids.");
+    }
 
     private static CommandRejected? Validate(CheckpointRequest request) =>
         Ids.CheckOutboxId(request.OutboxId) is { } error ? new(CommandError.Invalid, "id", error)

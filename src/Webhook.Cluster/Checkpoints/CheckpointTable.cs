@@ -25,11 +25,13 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
             epoch varchar(64) NOT NULL,
             resending bigint NOT NULL,
             incomplete int NOT NULL,
-            updated_at bigint NOT NULL
+            updated_at bigint NOT NULL,
+            retired_for {RetiredForType}
             """,
-        DeleteLeftoversAsync);
+        MigrateAsync);
 
     private const string Name = "webhook_checkpoints";
+    private const string RetiredForType = "bigint NULL";
 
     /// <summary>Covers the interval between an outbox's checkpoints, and differences between the nodes' clocks.</summary>
     private static readonly TimeSpan RewindMargin = TimeSpan.FromSeconds(30);
@@ -93,8 +95,26 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
     public Task<OutboxList> ListAsync(CancellationToken cancellationToken) => RunAsync(
         async (rows, epoch) => new OutboxList(
             epoch,
-            (await rows.OrderBy(r => r.Outbox).ToListAsync(cancellationToken)).ConvertAll(r =>
-                OutboxView.Create(r.Outbox, r.ToCheckpoint(), epoch, new DateTimeOffset(r.UpdatedAt, TimeSpan.Zero)))),
+            (await rows.OrderBy(r => r.Outbox).ToListAsync(cancellationToken)).ConvertAll(r => ToView(r, epoch))),
+        cancellationToken);
+
+    /// <summary>Returns the silent outboxes' ids. Unlike the other methods, this never replaces the epoch.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<List<string>> ListSilentAsync(CancellationToken cancellationToken)
+    {
+        var rows = await database.ReadAsync(c => c.GetTable<CheckpointRow>().ToListAsync(cancellationToken), cancellationToken);
+        return [.. rows.Where(IsSilent).Select(r => r.Outbox)];
+    }
+
+    /// <returns>Null if the outbox has no checkpoint.</returns>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public Task<OutboxView?> RetireAsync(string outbox, CancellationToken cancellationToken) => RunAsync(
+        async (rows, epoch) =>
+        {
+            var named = rows.Where(r => r.Outbox == outbox);
+            await named.Set(r => r.RetiredFor, r => r.UpdatedAt).UpdateAsync(cancellationToken);
+            return await named.FirstOrDefaultAsync(cancellationToken) is { } row ? ToView(row, epoch) : null;
+        },
         cancellationToken);
 
     public Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
@@ -103,13 +123,19 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
         return RunAsync((rows, _) => rows.DeleteAsync(r => r.UpdatedAt < ticks, cancellationToken), cancellationToken);
     }
 
+    private static async Task MigrateAsync(DataConnection connection, DatabaseEngine _, CancellationToken cancellationToken)
+    {
+        // compat: 0.10
+        await TableDefinition.AddColumnAsync(connection, Name, "retired_for", RetiredForType, cancellationToken);
+        await DeleteLeftoversAsync(connection, cancellationToken);
+    }
+
     // compat: 0.6
     /// <summary>
     /// Restoring a backup of an older version can leave this table in place, with checkpoints that cover lost events. Such a
     /// backup lacks the sweep's row, so the row is then newer than those checkpoints.
     /// </summary>
-    private static async Task DeleteLeftoversAsync(
-        DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
+    private static async Task DeleteLeftoversAsync(DataConnection connection, CancellationToken cancellationToken)
     {
         var openedAt = await connection.ExecuteAsync<long>(
             $"SELECT opened_at FROM {SweepTable.Name} WHERE id = {(int)Sweep.Checkpoints}", cancellationToken);
@@ -119,6 +145,16 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
             await leftovers.DeleteAsync(cancellationToken);
         }
     }
+
+    private bool IsSilent(CheckpointRow row) =>
+        row.RetiredFor != row.UpdatedAt && clock.GetUtcNow().UtcTicks - row.UpdatedAt > OutboxView.SilenceLimit.Ticks;
+
+    private OutboxView ToView(CheckpointRow row, string epoch) =>
+        OutboxView.Create(row.Outbox, row.ToCheckpoint(), epoch, new DateTimeOffset(row.UpdatedAt, TimeSpan.Zero)) with
+        {
+            Silent = IsSilent(row),
+            Retired = row.RetiredFor == row.UpdatedAt,
+        };
 
     private async Task<T> RunAsync<T>(Func<ITable<CheckpointRow>, string, Task<T>> work, CancellationToken cancellationToken)
     {
@@ -149,6 +185,10 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
 
         [Column("updated_at")]
         public long UpdatedAt { get; set; }
+
+        /// <summary>The <see cref="UpdatedAt"/> that was retired. An older node's write would not clear a flag.</summary>
+        [Column("retired_for")]
+        public long? RetiredFor { get; set; }
 
         public Checkpoint ToCheckpoint() =>
             new(new DateTimeOffset(CheckedUntil, TimeSpan.Zero), Epoch, Resending, Incomplete == 1);

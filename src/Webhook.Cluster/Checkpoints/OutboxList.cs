@@ -21,6 +21,19 @@ internal sealed record OutboxList(string Epoch, IReadOnlyList<OutboxView> Outbox
 internal sealed record OutboxView(
     string Id, string Status, long Resending, DateTimeOffset CheckedUntil, string Epoch, DateTimeOffset UpdatedAt)
 {
+    public static readonly TimeSpan SilenceLimit = TimeSpan.FromMinutes(5);
+
+    /// <summary>True if the outbox has written no checkpoint for over five minutes, and is not retired.</summary>
+    public bool Silent { get; init; }
+
+    /// <summary>True if an operator has retired the outbox since its last checkpoint.</summary>
+    public bool Retired { get; init; }
+
+    /// <summary>Starts a sentence about one or more silent outboxes.</summary>
+    public static string DescribeSilence(IReadOnlyList<string> ids) =>
+        (ids is [var id] ? $"The outbox {id} has" : $"{ids.Count} outboxes have")
+        + $" been silent for over {SilenceLimit.Minutes} minutes";
+
     public static OutboxView Create(string id, Checkpoint checkpoint, string currentEpoch, DateTimeOffset updatedAt)
     {
         var status = checkpoint.Epoch != currentEpoch ? "behind"

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Mail;
 using Webhook.Cluster.Subscriptions.Learners;
@@ -9,7 +10,8 @@ namespace Webhook.Cluster.Operations;
 
 /// <summary>Operations that belong to no single subscription.</summary>
 internal sealed class ClusterOperations(
-    OperationRunner runner, ClusterInspector cluster, LearnerFinder finder, LearnerErasure erasure, TestMail mail)
+    OperationRunner runner, ClusterInspector cluster, LearnerFinder finder, LearnerErasure erasure, TestMail mail,
+    CheckpointService checkpoints)
 {
     /// <summary>Runs <see cref="Operation.Leave"/> or <see cref="Operation.Down"/>, and returns the member's address.</summary>
     public Task<Result<Address>> RemoveMemberAsync(Caller caller, Operation removal, string address) =>
@@ -18,9 +20,36 @@ internal sealed class ClusterOperations(
             () => Task.FromResult(removal == Operation.Down ? cluster.Down(address) : cluster.Leave(address)),
             member => removal with { Detail = member.ToString() });
 
-    public Task<Result<LearnerEvents>> FindLearnerAsync(
-        Caller caller, LearnerQuery query, ScanPosition? after, CancellationToken cancellation) =>
-        runner.RunAsync(caller, Operation.FindLearner, OperationTarget.None, () => finder.FindAsync(query, after, cancellation));
+    public Task<Result<OutboxView>> RetireOutboxAsync(Caller caller, string id) =>
+        runner.RunAsync(
+            caller, Operation.RetireOutbox with { Detail = id }, OperationTarget.None,
+            () => checkpoints.RetireAsync(id, CancellationToken.None));
+
+    public async Task<Result<LearnerEvents>> FindLearnerAsync(
+        Caller caller, LearnerQuery query, ScanPosition? after, CancellationToken cancellation)
+    {
+        var result = await runner.RunAsync(
+            caller, Operation.FindLearner, OperationTarget.None, () => finder.FindAsync(query, after, cancellation));
+        if (result.Value is { Next: null } found && await DescribeSilentOutboxesAsync(caller, cancellation) is { } cause)
+        {
+            return found with { OtherCauses = [cause, .. found.OtherCauses] };
+        }
+
+        return result;
+    }
+
+    /// <summary>Says where a missing result may be. Null for customers, and if no outbox is known to be silent.</summary>
+    public async Task<string?> DescribeSilentOutboxesAsync(Caller caller, CancellationToken cancellation)
+    {
+        if (!await runner.IsAllowedAsync(caller, Operation.FindLearner, OperationTarget.None)
+            || await checkpoints.TryListSilentAsync(cancellation) is not { Count: > 0 } silent)
+        {
+            return null;
+        }
+
+        return $"{OutboxView.DescribeSilence(silent)}, so the result may not have been sent yet. Ask an operator to check the "
+            + "relay or service.";
+    }
 
     public Task<Result<Erasure>> EraseLearnerAsync(
         Caller caller, LearnerKey learner, ScanPosition? after, bool isDryRun, CancellationToken cancellation)

@@ -41,6 +41,7 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation Bulk = new("all", Policies.Operate);
     public static readonly Operation EraseLearner = new("erase a learner", Policies.Operate);
     public static readonly Operation TestMail = new("test mail", Policies.Operate);
+    public static readonly Operation RetireOutbox = new("retire an outbox", Policies.Operate);
     public static readonly Operation Leave = new("leave", Policies.Operate);
     public static readonly Operation Down = Leave with { Name = "down" };
 

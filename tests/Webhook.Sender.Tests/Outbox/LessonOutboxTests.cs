@@ -135,8 +135,8 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         {
             await database.CommitAsync(service.Outbox, [.. wrong, lesson with { SubscriptionId = "nobody" }, lesson]);
             await database.UntilHandedOverAsync();
-            await Eventually.TrueAsync(() => service.Log.Collector.Count == wrong.Length, "each refusal is logged");
-            Assert.All(service.Log.Collector.GetSnapshot(), line => Assert.Equal(LogLevel.Warning, line.Level));
+            await Eventually.TrueAsync(() => service.Log.Collector.Count == wrong.Length + 1, "each rejection is logged");
+            Assert.Equal(wrong.Length, service.Log.Collector.GetSnapshot().Count(line => line.Level == LogLevel.Warning));
             Assert.DoesNotContain(service.Log.Collector.GetSnapshot(), line => line.Message.Contains("report_card_url", StringComparison.Ordinal));
         }
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Microsoft.Extensions.Logging;
+using Webhook.Messages;
 using Webhook.Outbox;
 
 namespace Webhook.Tests.Outbox;
@@ -56,12 +57,42 @@ public sealed class OutboxDispatcherTests(ServiceDatabases databases) : IClassFi
         Assert.DoesNotContain(service.Log.Collector.GetSnapshot(), line => line.Level >= LogLevel.Warning);
     }
 
+    [Fact]
+    public async Task An_instance_logs_the_outbox_id_and_its_database_even_without_the_lease()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        await using var holder = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
+        await Eventually.TrueAsync(() => _cluster.IsCurrent, "a checkpoint is written");
+
+        await using var standby = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep);
+
+        await Eventually.TrueAsync(() => standby.Log.Collector.Count > 0, "the id is logged");
+        Assert.Equal(_cluster.OutboxId, standby.Log.LatestRecord.GetStructuredStateValue("Outbox"));
+        Assert.Equal(standby.Table.DatabaseName, standby.Log.LatestRecord.GetStructuredStateValue("Database"));
+    }
+
+    [Theory]
+    [InlineData(RejectReason.NoSubscription, LogLevel.Information)]
+    [InlineData(RejectReason.OutboxFull, LogLevel.Warning)]
+    public async Task The_log_names_a_subscription_that_accepts_nothing(RejectReason reason, LogLevel level)
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite);
+        var sender = new FakeLessonEventSender { Answer = e => new Rejected(e.SubscriptionId, e.EventId, reason, null, "") };
+        await using var service = await ServiceInstance.StartAsync(database.Connect, sender);
+
+        await database.CommitAsync(service.Outbox, Lessons.Sample("a", "event-1"));
+
+        await Eventually.TrueAsync(() => service.Log.Collector.Count > 0, "the rejection is logged");
+        var line = service.Log.LatestRecord;
+        Assert.Equal((level, "a"), (line.Level, line.GetStructuredStateValue("Subscription")));
+    }
+
     private async Task<ServiceInstance> StartAsync()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
         var times = DispatchTimes.Default with { CheckpointInterval = TimeSpan.FromHours(1) };
         var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: times);
-        await Eventually.TrueAsync(() => service.Log.Collector.Count > 0, "the first checkpoint is logged");
+        await Eventually.TrueAsync(() => service.Log.Collector.Count > 1, "the id and the first checkpoint are logged");
         return service;
     }
 }

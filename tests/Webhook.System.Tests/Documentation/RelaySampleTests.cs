@@ -15,6 +15,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         require "active_record"
         require "active_support/json"
         require "./attempt"
+        require "./outbox_event"
         ActiveRecord::Base.establish_connection(ENV["URL"].sub("sqlite:", "sqlite3:"))
         attempt = { customer: ENV["CUSTOMER"], learner_id: 7, learner_name: ENV["NAME"], lesson_id: 1, lesson_title: "T" }
         # Reads the schema first: before Rails 8, a SQLite transaction that starts by reading does not wait for locks.
@@ -121,7 +122,8 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
         }
     }
 
-    private static async Task<string> NewDatabaseAsync(string scheme, TempFolder folder)
+    /// <summary>Returns the URL of an empty database.</summary>
+    internal static async Task<string> NewDatabaseAsync(string scheme, TempFolder folder)
     {
         if (scheme == "sqlite")
         {

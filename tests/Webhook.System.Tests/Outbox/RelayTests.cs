@@ -1,4 +1,6 @@
 using System.Net;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
 using Npgsql;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
@@ -109,6 +111,36 @@ public sealed class RelayTests
         Assert.Equal(0, await relay.StopAsync().WaitAsync(TimeSpan.FromSeconds(25)));
     }
 
+    [Fact]
+    public async Task A_relay_stops_with_exit_code_0_while_a_statement_is_hanging()
+    {
+        using var links = new DatabaseLinks(await new SharedPostgres().NewDatabaseAsync());
+        await using var proxy = await EventBlockingProxy.StartAsync();
+        // With these timeouts, only the relay's own limit can end the wait.
+        using var relay = new RelayProcess($"{links.SingleHost.ConnectionString};Timeout=600;Command Timeout=600", proxy.Setup);
+        await relay.UntilReadinessAsync(HttpStatusCode.OK);
+
+        await links.First.SilenceAtAsync("length(payload)").WaitAsync(TimeSpan.FromMinutes(1));
+
+        Assert.Equal(0, await relay.StopAsync().WaitAsync(TimeSpan.FromSeconds(25)));
+    }
+
+    [Fact]
+    public async Task A_relay_that_gets_checkpoints_but_no_receipts_is_not_ready()
+    {
+        var connection = (await new SharedPostgres().NewDatabaseAsync()).ConnectionString;
+        await using var proxy = await EventBlockingProxy.StartAsync();
+        using var relay = new RelayProcess(connection, proxy.Setup);
+        await relay.UntilReadinessAsync(HttpStatusCode.OK);
+
+        await InsertAsync(new ServiceDatabase(() => new NpgsqlConnection(connection)));
+
+        await relay.UntilLoggedAsync("No receipts");
+        using var response = await relay.Http.GetAsync("/healthz/ready");
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
+        Assert.Contains("receipts", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
     /// <summary>Commits 20 rows, and rolls back 20 others.</summary>
     private Task InsertAsync(ServiceDatabase database)
     {
@@ -121,5 +153,19 @@ public sealed class RelayTests
             INSERT INTO lesson_outbox (subscription_id, event_id, payload) VALUES ('a', '{{id}}',
               '{"user": {"id": 1, "name": ""}, "lesson": {"id": 1, "title": "T"}, "completed_at": "2026-03-01T09:30:00Z"}')
             """;
+    }
+
+    /// <summary>Responds like a cluster behind a firewall that blocks only events.</summary>
+    private sealed class EventBlockingProxy : LoopbackServer
+    {
+        private EventBlockingProxy()
+        {
+            Routes.Map("/v1/outboxes/{id}/checkpoint", () => Results.Json(new { epoch = "epoch" }));
+            Routes.Map("/v1/events", () => Results.StatusCode(StatusCodes.Status403Forbidden));
+        }
+
+        public NodeSetup Setup => new() { HttpPort = new Uri(Address).Port };
+
+        public static Task<EventBlockingProxy> StartAsync() => StartAsync(new EventBlockingProxy());
     }
 }

@@ -1,7 +1,12 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Security.Claims;
 using System.Text.Json;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Operations;
+using Webhook.Cluster.Security;
 using Webhook.Messages;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Api;
 
@@ -69,6 +74,38 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
             ["behind", "resending", "incomplete", "current"],
             JsonSerializer.Deserialize<JsonElement>(json.Output).GetProperty("outboxes").EnumerateArray().Select(o => o.GetProperty("status").GetString()));
         Assert.Matches(@"b-resending\s+resending\s+7\s+2026-03-01", (await CommandRunner.RunAsync("outbox", "list", "--url", $"{node.Http.BaseAddress}")).Output);
+    }
+
+    [Fact]
+    public async Task Silent_outbox_is_reported_only_to_staff_until_an_operator_retires_it()
+    {
+        var node = AsSender();
+        await WriteAsync(node, "stopped");
+        Assert.Equal(HttpStatusCode.Forbidden, (await node.CallAsync(HttpMethod.Post, "/v1/outboxes/stopped/retire")).Status);
+        node.Http.DefaultRequestHeaders.Authorization = new AuthenticationHeaderValue("Bearer", KeyedNode.OperatorKey);
+        await node.Services.GetRequiredService<Database>().ExecuteAsync(
+            $"UPDATE webhook_checkpoints SET updated_at = updated_at - {TimeSpan.TicksPerHour} WHERE outbox = 'stopped'", []);
+
+        Assert.Matches(@"stopped\s+current.*true\s+false", await RunAsync("outbox", "list"));
+        Assert.Matches("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
+        var session = CustomerSession.Create(new CustomerLink("a", 1, "ops", 0), DateTimeOffset.MaxValue, DateTimeOffset.UtcNow);
+        var customer = new Caller(Via.Dashboard, () => Task.FromResult(new ClaimsPrincipal(session)));
+        Assert.Null(await node.Services.GetRequiredService<ClusterOperations>().DescribeSilentOutboxesAsync(customer, default));
+
+        Assert.StartsWith("Retired", await RunAsync("outbox", "retire", "stopped"), StringComparison.Ordinal);
+
+        Assert.Matches(@"stopped\s+current.*false\s+true", await RunAsync("outbox", "list"));
+        Assert.DoesNotMatch("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
+        await Eventually.TrueAsync(
+            async () => (await node.GetAsync("/v1/audit")).GetProperty("changes").GetArrayLength() > 0, "the change is audited");
+        Assert.Matches(@"ops\s+retire an outbox.*stopped", await RunAsync("audit", "list"));
+
+        async Task<string> RunAsync(params string[] command)
+        {
+            var (_, output, error) = await CommandRunner.RunAsync(
+                [.. command, "--url", $"{node.Http.BaseAddress}", "--key", KeyedNode.OperatorKey]);
+            return output + error;
+        }
     }
 
     private static async Task WriteAsync(ApiNode node, string id, int resending = 0, bool incomplete = false)

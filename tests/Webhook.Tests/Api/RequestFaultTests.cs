@@ -133,6 +133,7 @@ public sealed class RequestFaultTests(SharedNode shared) : IClassFixture<SharedN
             ("PUT", "/v1/subscriptions/type-1", "{}", "invalid"),
             ("POST", "/v1/subscriptions/type-1/pause", null, "subscription-cancelled"),
             ("POST", "/v1/cluster/leave", """{"address":"127.0.0.1:1"}""", "member-not-found"),
+            ("POST", "/v1/outboxes/unknown/retire", "{}", "outbox-not-found"),
         })
         {
             var (_, problem) = await _node.CallAsync(new HttpMethod(method), path, body);

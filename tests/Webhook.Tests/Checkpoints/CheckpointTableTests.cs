@@ -1,9 +1,12 @@
 using LinqToDB.Data;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Sweeps;
+using Webhook.Cluster.Telemetry;
 using Webhook.Messages;
 using Webhook.Persistence;
 
@@ -126,6 +129,64 @@ public sealed class CheckpointTableTests : IDisposable
         Assert.Equal("released", (await TableOf(database).ReadAsync("lessons", default)).Epoch);
     }
 
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task Retiring_keeps_the_checkpoint_and_suppresses_silence_until_any_version_writes_again(string provider)
+    {
+        var database = await AnyDatabase.OpenAsync(provider, _folder);
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var table = new CheckpointTable(database, EpochOf(database), clock);
+        var checkpoint = new Checkpoint(Noon, (await table.ReadAsync("a", default)).Epoch);
+        string[] ids = ["a", "b", "c"];
+        foreach (var id in ids)
+        {
+            await table.WriteAsync(id, checkpoint, default);
+            await table.RetireAsync(id, default);
+        }
+
+        await table.WriteAsync("a", checkpoint, default);
+        // Version 0.10.0 leaves retired_for as it is.
+        await database.ExecuteAsync("UPDATE webhook_checkpoints SET updated_at = updated_at + 1 WHERE outbox = 'b'", []);
+        clock.Advance(TimeSpan.FromMinutes(5));
+        Assert.Empty(await table.ListSilentAsync(default));
+        clock.Advance(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(["a", "b"], (await table.ListSilentAsync(default)).Order(StringComparer.Ordinal));
+        Assert.True(await table.RetireAsync("c", default) is { Silent: false, Retired: true, Status: "current" });
+        Assert.Equal(checkpoint, (await table.ReadAsync("c", default)).Checkpoint);
+    }
+
+    [Fact]
+    public async Task Gauge_counts_silent_outboxes_and_is_absent_while_the_table_is_unreadable()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var table = new CheckpointTable(database, EpochOf(database), clock);
+        await table.WriteAsync("a", new Checkpoint(Noon, (await table.ReadAsync("a", default)).Epoch), default);
+        var meters = new Measured().Meters;
+        using var values = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.outboxes.silent");
+        using var gauge = new SilentOutboxGauge(meters, new CheckpointService(table, services: null!), clock);
+        await gauge.StartAsync(default);
+
+        await UntilAsync(1);
+        await database.ExecuteAsync("ALTER TABLE webhook_checkpoints RENAME TO unreadable", []);
+        await UntilAsync(null);
+        await database.ExecuteAsync("ALTER TABLE unreadable RENAME TO webhook_checkpoints", []);
+        await table.RetireAsync("a", default);
+        await UntilAsync(0);
+        await gauge.StopAsync(default);
+
+        Task UntilAsync(int? expected) => Eventually.TrueAsync(
+            () =>
+            {
+                clock.Advance(TimeSpan.FromMinutes(1));
+                values.Clear();
+                values.RecordObservableInstruments();
+                return values.LastMeasurement?.Value == expected;
+            },
+            $"the gauge is {expected}");
+    }
+
     [Fact]
     public async Task Full_table_takes_no_new_outbox_until_checkpoints_expire()
     {
@@ -136,7 +197,7 @@ public sealed class CheckpointTableTests : IDisposable
         await database.ExecuteAsync(
             $"""
             WITH RECURSIVE n(i) AS (SELECT 2 UNION ALL SELECT i + 1 FROM n WHERE i < {CheckpointTable.MaxOutboxes})
-            INSERT INTO webhook_checkpoints SELECT 'old-' || i, 0, 'e', 0, 0, 0 FROM n
+            INSERT INTO webhook_checkpoints SELECT 'old-' || i, 0, 'e', 0, 0, 0, NULL FROM n
             """,
             []);
 

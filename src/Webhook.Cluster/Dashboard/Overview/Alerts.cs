@@ -1,4 +1,5 @@
 using MudBlazor;
+using Webhook.Cluster.Checkpoints;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard.Cluster;
 using Webhook.Cluster.Dashboard.Layout;
@@ -32,6 +33,14 @@ internal static class Alerts
 
     private static IEnumerable<Alert> ForOutboxes(OverviewData overview)
     {
+        if (overview.Outboxes.Where(outbox => outbox.Silent).Select(outbox => outbox.Id).ToList() is { Count: > 0 } silent)
+        {
+            yield return new Alert(
+                Severity.Error,
+                $"{OutboxView.DescribeSilence(silent)}, so new events may not be reaching customers. Check the relay or service.",
+                "cluster");
+        }
+
         if (overview.Outboxes.Where(outbox => outbox.Status == "incomplete").ToList() is [var first, ..] incomplete)
         {
             yield return new Alert(

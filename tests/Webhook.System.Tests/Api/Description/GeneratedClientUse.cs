@@ -62,6 +62,7 @@ public static class GeneratedClientUse
         var epoch = (await client.GetCheckpointAsync(Id)).Epoch;
         Assert.Equal(epoch, (await client.PutCheckpointAsync(Id, new Checkpoint { Time = DateTimeOffset.UtcNow, Epoch = epoch })).Checkpoint.Epoch);
         Assert.Equal("current", Assert.Single((await client.ListOutboxesAsync()).Outboxes).Status);
+        Assert.True((await client.RetireOutboxAsync(Id)).Retired);
 
         Assert.StartsWith("whsec_", (await client.CreateSecretAsync(Id)).Secret);
         await FailsAsync(409, "Idempotency-Key", () => client.HandOverEventAsync(Id, "event-1", Lesson("Another Lesson")));

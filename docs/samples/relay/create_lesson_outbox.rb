@@ -1,0 +1,58 @@
+# Creates the outbox's tables on PostgreSQL, MySQL, MariaDB or SQLite.
+class CreateLessonOutbox < ActiveRecord::Migration[6.1]
+  def change
+    create_table :lesson_outbox do |t|
+      event_columns t
+      t.text :reason, **ascii
+      time_column t, :expires_at
+      if mysql?
+        t.index [:expires_at, :id, :subscription_id], name: "lesson_outbox_waiting"
+      else
+        t.index [:id, :subscription_id], name: "lesson_outbox_waiting", where: "expires_at IS NULL"
+      end
+    end
+
+    # A kept row has the id of its outbox row, so this table generates no ids.
+    create_table :lesson_outbox_kept, id: (sqlite? ? :integer : :bigint), default: nil do |t|
+      event_columns t
+      t.column :accepted, (sqlite? ? :integer : :boolean), null: false
+      time_column t, :received_at, mysql_precision: 3, null: false
+      t.index (mysql? || sqlite? ? [:received_at] : [:received_at, :id]), name: "lesson_outbox_kept_received"
+    end
+  end
+
+  private
+
+  def event_columns(table)
+    # MySQL's default collation would merge ids that differ in case.
+    string_column table, :subscription_id, 128, null: false, **ascii(collation: "ascii_bin")
+    string_column table, :event_id, 128, null: false, **ascii(collation: "ascii_bin")
+    # MySQL's default blob holds 64 KiB, so a larger payload would roll back its lesson.
+    table.column :payload, (mysql? ? :mediumblob : :binary), null: false
+    string_column table, :trace_parent, 55, **ascii
+  end
+
+  def string_column(table, name, limit, **options)
+    return table.text(name, **options) if sqlite?
+
+    table.string name, limit: limit, **options
+  end
+
+  def time_column(table, name, mysql_precision: nil, **options)
+    return table.datetime(name, precision: mysql_precision, **options) if mysql?
+
+    table.column name, (sqlite? ? :text : :timestamptz), **options
+  end
+
+  def ascii(**options)
+    mysql? ? { charset: "ascii", **options } : {}
+  end
+
+  def mysql?
+    connection.adapter_name.match?(/mysql|trilogy/i)
+  end
+
+  def sqlite?
+    connection.adapter_name.match?(/sqlite/i)
+  end
+end

@@ -1,0 +1,3 @@
+class OutboxEvent < ActiveRecord::Base
+  self.table_name = "lesson_outbox"
+end

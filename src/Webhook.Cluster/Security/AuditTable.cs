@@ -31,22 +31,19 @@ public sealed class AuditTable(Database database) : IExpiringTable
 
     private static readonly string Text = $"varchar({TextLength})";
 
+    private static readonly string[] Columns = ["key_name", "action", "subscription", "detail", "result", "discarded"];
+
     /// <summary>The maximum number of rows per DELETE statement.</summary>
     private const int DeleteBatchSize = 10_000;
 
-    /// <summary>Upserts entries, so a failed write can safely be retried.</summary>
+    /// <summary>Upserts entries in one statement, so a failed write can safely be retried.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task WriteAsync(IReadOnlyCollection<AuditEntry> entries, CancellationToken cancellationToken)
     {
         await database.EnsureAsync(Definition, cancellationToken);
+        var rows = entries.Select(object?[] (e) => [e.Id, e.By, e.Change, e.Subscription, e.Detail, e.Result, e.Discarded]);
         await database.WriteAsync(
-            async connection =>
-            {
-                foreach (var entry in entries)
-                {
-                    await connection.InsertOrReplaceAsync(entry, token: cancellationToken);
-                }
-            },
+            connection => SqlRows.UpsertAsync(connection, database.Engine, Name, "id", Columns, Columns, rows, cancellationToken),
             cancellationToken);
     }
 

@@ -40,6 +40,24 @@ public sealed class NodeTablesTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Providers))]
+    public async Task A_full_batch_of_audit_entries_keeps_every_field_even_if_a_part_was_already_written(string provider)
+    {
+        var table = new AuditTable(await AnyDatabase.OpenAsync(provider, _folder));
+        var entries = Enumerable.Range(0, 200).Select(i =>
+            new AuditEntry("o'lee", "drop", i % 2 == 0 ? null : $"c-{i}", i % 3 == 0 ? null : "\\ @p0", AuditEntry.Unknown)
+            {
+                Id = AuditEntry.FirstIdAt(Noon) + i,
+                Discarded = i % 5 == 0 ? null : $"#{i}",
+            }).ToList();
+
+        await table.WriteAsync(entries[..70], default);
+        await table.WriteAsync(entries, default);
+
+        Assert.Equal(entries, (await table.PageAsync(null, null, null, null, 500, default)).Changes.Reverse());
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
     public async Task Link_revocations_add_up_for_each_subscription(string provider)
     {
         using var links = new LinkRevocations(await AnyDatabase.OpenAsync(provider, _folder), TimeProvider.System);

@@ -4,7 +4,10 @@ using Webhook.Domain;
 
 namespace Webhook.Cli.Recovery;
 
-internal sealed record ListedLearner(int Line, LearnerKey Key);
+/// <param name="Line">The line's number, from 1.</param>
+/// <param name="Key">The email address or id to erase.</param>
+/// <param name="HasUnusedColumn">Whether the line has other text next to its email address, such as an id.</param>
+internal sealed record ListedLearner(int Line, LearnerKey Key, bool HasUnusedColumn);
 
 /// <summary>Reads the file of <c>--erase</c>: one learner on each line, typed or saved by a spreadsheet.</summary>
 internal static partial class LearnerList
@@ -18,15 +21,27 @@ internal static partial class LearnerList
     [GeneratedRegex(@"^(sep=.?|learners?|((user|learner)[ ._]?)?(id|e-?mail([ _]address)?))$", RegexOptions.IgnoreCase)]
     private static partial Regex Heading { get; }
 
+    [GeneratedRegex("@|e-?mail", RegexOptions.IgnoreCase)]
+    private static partial Regex EmailCell { get; }
+
     /// <exception cref="RecoveryException">A line is ambiguous. The message does not quote it.</exception>
-    public static List<ListedLearner> Parse(string text) =>
-    [
-        .. text.ReplaceLineEndings("\n").Split('\n').Index()
-            .Select(line => (Number: line.Index + 1, Text: InvisibleCharacters.Trim(line.Item), Cells: ReadCells(line.Item)))
-            .Where(line => line.Cells.Count > 0)
-            .SkipWhile(line => line.Cells.Exists(Heading.IsMatch) && !line.Text.Any(c => c == '@' || char.IsDigit(c)))
-            .Select(line => new ListedLearner(line.Number, ParseLine(line.Number, line.Text, line.Cells))),
-    ];
+    public static List<ListedLearner> Parse(string text)
+    {
+        var lines = text.ReplaceLineEndings("\n").Split('\n').Index()
+            .Select(line => (Number: line.Index + 1, Text: line.Item, Cells: ReadCells(line.Item)))
+            .Where(line => line.Cells.Count > 0).ToList();
+        var isTable = lines.Exists(line => line.Cells.Count > 1 && line.Cells.Exists(EmailCell.IsMatch));
+        return
+        [
+            .. lines.SkipWhile(line => line.Cells.Exists(Heading.IsMatch) && !line.Text.Any(c => c == '@' || char.IsDigit(c)))
+                .Select(line =>
+                {
+                    var key = ParseLine(line.Number, line.Text, line.Cells, isTable);
+                    var words = line.Cells.SelectMany(cell => cell.Split());
+                    return new ListedLearner(line.Number, key, key.Email is not null && words.Any(word => !word.Contains('@')));
+                }),
+        ];
+    }
 
     private static List<string> ReadCells(string line) =>
     [
@@ -34,7 +49,7 @@ internal static partial class LearnerList
             .Select(InvisibleCharacters.Trim).Where(cell => cell.Length > 0),
     ];
 
-    private static LearnerKey ParseLine(int number, string line, List<string> cells)
+    private static LearnerKey ParseLine(int number, string line, List<string> cells, bool isTable)
     {
         if (line.AsSpan().ContainsAny('\ufffd', '\0'))
         {
@@ -57,6 +72,12 @@ internal static partial class LearnerList
         if (hasPrefix)
         {
             return new LearnerKey(null, cell[IdPrefix.Length..]);
+        }
+
+        if (isTable && line.AsSpan().ContainsAny(',', ';', '\t'))
+        {
+            // The other column could hold ticket numbers, which would erase the wrong learners.
+            throw Invalid($"The email column is empty. If the other column is the learner's id, write {IdPrefix} before it.");
         }
 
         return DamagedCell.Check("id", cell) is { } damage

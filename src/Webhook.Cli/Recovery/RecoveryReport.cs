@@ -96,6 +96,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
         ("add the learners of these events to --erase, and run this command again", NotErased),
         ("check these lines of --erase for typos. They matched nothing, which is normal if an earlier run erased the learner",
             UnmatchedLines.Select(line => $"Line {line}")),
+        ("check the unused columns of --erase. If one has learners' ids, add each id on its own line, and run this command again",
+            ListUnusedColumns()),
         // Valid ids contain no quotes.
         ("run this in each sender's database, or the senders will resend discarded events",
             Discarded.Select(events => $"DELETE FROM lesson_outbox_kept WHERE subscription_id = '{events.Subscription}' "
@@ -103,6 +105,15 @@ internal sealed class RecoveryReport(RecoveryInput input)
         ("erase each listed learner in each sender's database, by email address or id",
             HasLearners ? ["webhook outbox erase --database URL LEARNER"] : []),
     ];
+
+    private IEnumerable<string> ListUnusedColumns()
+    {
+        if (input.Learners?.Where(learner => learner.HasUnusedColumn).ToList() is [var first, ..] lines)
+        {
+            yield return $"Only the email address was used on {Count(lines.Count, "line")}, starting with line {first.Line}. "
+                + "That misses events with an earlier address or none.";
+        }
+    }
 
     private IEnumerable<string> ListGaps()
     {

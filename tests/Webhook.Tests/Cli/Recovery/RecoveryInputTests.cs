@@ -31,6 +31,30 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
         Assert.Equal(new LearnerKey(email, id), Assert.Single(LearnerList.Parse(text)).Key);
 
     [Theory]
+    [InlineData("id,email\n70001,ann@example.com", true)]
+    [InlineData("ann@example.com;70001\n70002", true)]
+    [InlineData("70001\tann@example.com\nid:70002\t", true)]
+    [InlineData("70001 ann@example.com", true)]
+    [InlineData("email\n\"ann@example.com\",,\n70002,,", false)]
+    public void A_column_next_to_the_email_address_is_reported_and_not_used(string text, bool isReported)
+    {
+        var learners = LearnerList.Parse(text);
+        using var console = new CapturedConsole();
+
+        new RecoveryReport(new RecoveryInput(null, null, learners)).Print();
+
+        Assert.Equal(new LearnerKey("ann@example.com", null), learners[0].Key);
+        Assert.Equal(isReported, console.Output.Contains("nodes, check the unused columns", StringComparison.Ordinal));
+        Assert.DoesNotContain("70001", console.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("id,email\n70002,")]
+    [InlineData("ann@example.com\t70001\n\t70002")]
+    public void A_row_without_its_email_address_is_not_erased_by_another_column(string text) =>
+        Assert.Matches("line 2.*column", Assert.Throws<RecoveryException>(() => LearnerList.Parse(text)).Message);
+
+    [Theory]
     [InlineData(3, 1)]
     [InlineData(2_000, 1)]
     [InlineData(2_000, 2)]

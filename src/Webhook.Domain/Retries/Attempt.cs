@@ -55,7 +55,7 @@ public sealed record Attempt(
             IsFirst = queued.IsFresh && state.LastError is null,
             IsAfterTimeout = state.LastTimedOut,
             IsRetry = state.Retry is not null,
-            Learner = state.Settings!.MaxInFlight > 1 ? Domain.Learner.HashId(queued.Payload) : null,
+            Learner = state.Settings!.MaxInFlight > 1 ? PayloadIds.HashLearner(queued.Payload) : null,
         };
     }
 }

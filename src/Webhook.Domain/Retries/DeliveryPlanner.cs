@@ -85,11 +85,7 @@ public static class DeliveryPlanner
         && inFlight.Unrecorded.Length < InFlightAttempts.MaxUnrecorded
         && (inFlight.UnrecordedSince is null || now - inFlight.UnrecordedSince <= InFlightAttempts.MaxUnrecordedTime);
 
-    /// <summary>
-    /// Picks the event to send as a probe: the newest that is not deferred. Prefers events that have not failed as a probe, then
-    /// those that were never refused, then those that keep their learner's order. Returns null if no other event is due.
-    /// </summary>
-    /// <remarks>Before a suspension (<paramref name="isLast"/>), trying new data matters more than its order.</remarks>
+    /// <summary>The event to send as a probe (see <see cref="ProbeRules"/>); null if no other event is due.</summary>
     public static QueuedEvent? Probe(
         SubscriptionState durable, SubscriptionState ahead, InFlightAttempts inFlight, bool isLast, DateTimeOffset now)
     {
@@ -97,36 +93,7 @@ public static class DeliveryPlanner
         // Also compare ids, because dropping and replaying the failed event changes its position.
         all.RemoveAll(queued =>
             inFlight.IsAwaitingProbe(queued.Position) || queued.EventId == inFlight.FailureAwaitingProbe?.Attempt.EventId);
-        var untried = Prefer(all, queued => !inFlight.Throttle.FailedProbes.Contains(queued.Position));
-        var candidates = Prefer(untried, queued => queued.Refusals == 0);
-        if (isLast && candidates is [{ Refusals: 0 }, ..])
-        {
-            // A replay puts older events at the end of the queue.
-            return candidates.MaxBy(queued => (queued.Number, queued.Position));
-        }
-
-        var overtaking = OvertakingPositions(ahead, inFlight);
-        return Prefer(candidates, queued => !overtaking.Contains(queued.Position)).LastOrDefault();
-    }
-
-    /// <summary>Returns the events that meet the condition, or all of them if none does.</summary>
-    private static List<QueuedEvent> Prefer(List<QueuedEvent> events, Predicate<QueuedEvent> condition) =>
-        events.FindAll(condition) is { Count: > 0 } preferred ? preferred : events;
-
-    /// <summary>Positions of the events that are queued behind an undelivered event of the same learner.</summary>
-    private static HashSet<long> OvertakingPositions(SubscriptionState ahead, InFlightAttempts inFlight)
-    {
-        var delivered = inFlight.Unrecorded.Select(attempt => attempt.Position).ToHashSet();
-        var (learners, overtaking) = (new HashSet<ulong>(), new HashSet<long>());
-        foreach (var (position, queued) in ahead.Held.Queued)
-        {
-            if (!delivered.Contains(position) && Learner.HashId(queued.Payload) is { } learner && !learners.Add(learner))
-            {
-                overtaking.Add(position);
-            }
-        }
-
-        return overtaking;
+        return ProbeRules.Pick(all, ahead.Held, inFlight, isLast);
     }
 
     private static DeliveryPlan CreatePlan(IReadOnlyList<QueuedEvent> start, IReadOnlyList<Attempt> withdraw, Backoff? wake) =>
@@ -209,7 +176,7 @@ public static class DeliveryPlanner
             }
 
             scanned += learners is null ? 0 : 1;
-            if (learners is null || Learner.HashId(held.Payload) is not { } learner || learners.Add(learner))
+            if (learners is null || PayloadIds.HashLearner(held.Payload) is not { } learner || learners.Add(learner))
             {
                 eligible.Add(held);
             }

@@ -1,6 +1,3 @@
-using System.IO.Hashing;
-using System.Text.Json;
-
 namespace Webhook.Domain;
 
 /// <summary>The learner who completed the lesson.</summary>
@@ -21,44 +18,4 @@ public sealed record Learner(string Name, string Email)
 
     /// <summary>An upper bound on the serialized size in messages between nodes.</summary>
     internal int MaxBytes => 40 + (CharacterBytes * (Name.Length + Email.Length));
-
-    /// <summary>Hashes a payload's <c>user.id</c>. Returns null if the field is missing.</summary>
-    /// <remarks>Runs while events are delivered, so it avoids the allocations of <see cref="EventFields"/>.</remarks>
-    public static ulong? HashId(ReadOnlyMemory<byte> payload)
-    {
-        try
-        {
-            var reader = new Utf8JsonReader(payload.Span);
-            return reader.Read() && Find(ref reader, "user"u8) && Find(ref reader, "id"u8)
-                ? XxHash3.HashToUInt64(reader.ValueSpan)
-                : null;
-        }
-        catch (Exception e) when (e is JsonException or InvalidOperationException)
-        {
-            return null;
-        }
-    }
-
-    /// <summary>Advances the reader to the value of the named property in the current object.</summary>
-    private static bool Find(ref Utf8JsonReader reader, ReadOnlySpan<byte> name)
-    {
-        if (reader.TokenType != JsonTokenType.StartObject)
-        {
-            return false;
-        }
-
-        while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
-        {
-            var isWanted = reader.ValueTextEquals(name);
-            reader.Read();
-            if (isWanted)
-            {
-                return true;
-            }
-
-            reader.Skip();
-        }
-
-        return false;
-    }
 }

@@ -34,11 +34,17 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
     /// <summary>Returns an event's learner. By default, events have none.</summary>
     public Func<string, int>? LearnerOf { get; init; }
 
+    /// <summary>Returns the lesson of an event that has a learner.</summary>
+    public Func<string, string> LessonOf { get; init; } = _ => "lesson";
+
     /// <summary>When the endpoint last accepted an event.</summary>
     public TimeSpan LastDelivery { get; private set; } = -TimeSpan.FromDays(1);
 
     /// <summary>When each event was first delivered.</summary>
     public Dictionary<string, TimeSpan> Delivered { get; } = [];
+
+    public static string Payload(int learner, string lesson) =>
+        $$$"""{"user":{"id":"{{{learner}}}"},"lesson":{"id":"{{{lesson}}}"}}""";
 
     public TestSubscription LiveUntil(TimeSpan end)
     {
@@ -95,7 +101,7 @@ internal sealed class Timeline(IEnumerable<(string EventId, TimeSpan At)> events
             else if (at == arrival)
             {
                 var id = arrivals.Dequeue().EventId;
-                subscription.Accept(id, LearnerOf is null ? null : $$$"""{"user":{"id":"{{{LearnerOf(id)}}}"}}""");
+                subscription.Accept(id, LearnerOf is null ? null : Payload(LearnerOf(id), LessonOf(id)));
             }
         }
     }

@@ -280,9 +280,23 @@ public static class SubscriptionRules
             FilterResults = FilterResults.After(next, e.Settings, e.At),
         };
 
-    /// <summary>Ends a suspension, but still honors the endpoint's <c>Retry-After</c>.</summary>
-    private static SubscriptionState EndSuspension(SubscriptionState next, DateTimeOffset at) =>
-        !next.IsSuspended ? next : ResetRetries(next) with { Retry = next.Retry?.Wait.Until > at ? next.Retry : null };
+    /// <summary>
+    /// Ends a suspension, but still honors the endpoint's <c>Retry-After</c>. If nothing was delivered since an event's first
+    /// refusal, its refusals are forgotten: the endpoint may have refused everything.
+    /// </summary>
+    private static SubscriptionState EndSuspension(SubscriptionState next, DateTimeOffset at)
+    {
+        if (!next.IsSuspended)
+        {
+            return next;
+        }
+
+        return ResetRetries(next) with
+        {
+            Retry = next.Retry?.Wait.Until > at ? next.Retry : null,
+            Held = next.Held.EndDeferrals(next.ConsecutiveRefusals),
+        };
+    }
 
     /// <summary>Makes deferred events due immediately and resets their refusal counts.</summary>
     private static SubscriptionState ResetRefusals(SubscriptionState next) =>

@@ -47,7 +47,8 @@ public class TimelineTests
     {
         var subscription = Live(Bad(1).Concat(Every(TimeSpan.Zero, 300, from: Hour)), (id, _) => IsBad(id) ? 422 : 200, 24 * Hour);
         Assert.Equal((300, 1, 1), (subscription.Durable.Delivered, subscription.ParkedIds.Count(), Suspensions(subscription)));
-        Assert.InRange(subscription.Posts.Count, 302, 308);
+        // The bad event gets four POSTs before the suspension, and four more and a quick retry after it.
+        Assert.Equal(309, subscription.Posts.Count);
     }
 
     [Fact]

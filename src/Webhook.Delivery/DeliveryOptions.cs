@@ -14,6 +14,9 @@ public sealed class DeliveryOptions
     /// <summary>The number of retries before a subscription is suspended.</summary>
     public int Retries { get; set; } = 3;
 
+    /// <summary>Whether an endpoint that may only be busy is retried within seconds, before the regular retries.</summary>
+    public bool QuickRetries { get; set; } = true;
+
     /// <summary>The timeout for a whole attempt: DNS lookup, connect, TLS handshake, request and response.</summary>
     public TimeSpan Timeout { get; set; } = TimeSpan.FromSeconds(15);
 

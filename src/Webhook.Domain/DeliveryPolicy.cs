@@ -29,6 +29,9 @@ public sealed record DeliveryPolicy(TimeSpan Interval, int Retries, int EventLim
     /// <summary>If false, no attempt or test starts, so the retry state never changes by itself.</summary>
     public bool IsDeliveryEnabled { get; init; } = true;
 
+    /// <summary>Whether an endpoint that may only be busy is retried within seconds, before the regular retries.</summary>
+    public bool HasQuickRetries { get; init; } = true;
+
     /// <summary>Applies a filter expression to an event. The node supplies the JMESPath implementation.</summary>
     public Func<string, AcceptEvent, FilterOutcome> EvaluateFilter { get; init; } = static (_, _) => FilterOutcome.Passed;
 

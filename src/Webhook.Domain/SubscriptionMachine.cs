@@ -296,7 +296,8 @@ public sealed partial class SubscriptionMachine
             return;
         }
 
-        if (AttemptRules.IsCurrent(Ahead, outcome)
+        if (_policy.HasQuickRetries
+            && AttemptRules.IsCurrent(Ahead, outcome)
             && InFlight.Throttle.Pause == TimeSpan.Zero
             && _budget.Spend(outcome.Attempt.Position, outcome.Result, _policy.Interval, now) is { } remaining)
         {

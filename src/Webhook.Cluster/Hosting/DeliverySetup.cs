@@ -41,6 +41,7 @@ internal static class DeliverySetup
         {
             Statement = persistence.Statement,
             IsDeliveryEnabled = options.Enabled,
+            HasQuickRetries = options.QuickRetries,
             EvaluateFilter = EvaluateFilter,
         };
 

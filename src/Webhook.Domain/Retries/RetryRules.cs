@@ -123,6 +123,11 @@ internal static class RetryRules
     /// </summary>
     public static bool MayBeBusy(DeliveryPolicy policy, SubscriptionState state, PostResult result, DateTimeOffset now)
     {
+        if (!policy.HasQuickRetries)
+        {
+            return false;
+        }
+
         if (result.Status == TooManyRequests)
         {
             var since = state.Retry?.RateLimitedSince;

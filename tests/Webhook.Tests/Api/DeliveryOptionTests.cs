@@ -40,6 +40,18 @@ public sealed class DeliveryOptionTests
         Assert.True(starts[1] - starts[0] >= TimeSpan.FromSeconds(0.5), $"the retry came after {starts[1] - starts[0]}");
     }
 
+    [Fact]
+    public async Task Without_QuickRetries_a_429_waits_for_the_first_regular_retry()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => StatusCodes.Status429TooManyRequests);
+        await using var node = await ApiNode.StartAsync("--Webhook:Delivery:QuickRetries=false");
+        await node.CreateAsync(Id, endpoint.Url);
+        await node.SendAsync(Id, "event-1");
+        await node.AwaitAsync(Id, v => v.GetProperty("phase").GetString() == "Waiting", "it is waiting");
+        var retry = (await node.GetAsync($"/v1/subscriptions/{Id}")).GetProperty("retry");
+        Assert.Equal((1, 1), (endpoint.All.Count, retry.GetProperty("number").GetInt32()));
+    }
+
     [Theory]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerHost))]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerNode))]

@@ -47,6 +47,13 @@ internal static class GuideSettings
                 $"add these source addresses: `{string.Join("`, `", sources)}`";
         }
 
+        if (!policy.HasQuickRetries)
+        {
+            phrases["**Throttled.** The platform retries with exponential backoff."] = "**Failed.**";
+            phrases["After 5 minutes without a delivery, a `429` counts as a failure."] = "All events wait for the next retry.";
+            phrases["or a quick retry may"] = "may";
+        }
+
         if (!mail.IsOn)
         {
             phrases["To get outage emails, enter a contact email under **Settings** and verify it."] = "";

@@ -1,15 +1,18 @@
 using System.Globalization;
+using Webhook.Domain;
 
 namespace Webhook.Tests.Domain.Properties;
 
 /// <summary>Checks <see cref="Liveness"/> on every small queue, and on a sample of larger ones.</summary>
-public class LivenessTests
+public abstract class LivenessTests(bool hasQuickRetries)
 {
     private static readonly int[] Responses = [200, 404, 500, 429, Timeline.Unreached];
     private static readonly int[] Errors = [422, 500];
     private static readonly int[] SampledResponses = [200, 404, 404, 422, 500, 503, 429, Timeline.Unreached, Timeline.Silence];
     private static readonly int[] Gaps = [0, 70, 300];
     private static readonly int[] Concurrency = [1, 4];
+
+    private readonly DeliveryPolicy _policy = TestSubscription.Standard with { HasQuickRetries = hasQuickRetries };
 
     [Fact]
     public void Sending_ends_for_every_queue_of_up_to_four_events() => AssertNoViolation(
@@ -38,33 +41,9 @@ public class LivenessTests
         from maxInFlight in Concurrency
         select ($"{replayed} replayed, {maxInFlight} in flight", RunReplay(replayed, maxInFlight)));
 
-    [Fact]
-    public void Throttling_does_not_keep_a_long_queue_of_refused_events_from_falling_silent()
+    private string? RunReplay(int replayed, int maxInFlight)
     {
-        // Three of four events are refused. The last four are good, but each finds the endpoint busy once.
-        var seen = new HashSet<string>();
-        var timeline = new Timeline(Arrivals(1_004, 0), Respond);
-
-        var subscription = timeline.LiveUntil(TimeSpan.FromHours(4));
-
-        Assert.NotEqual(TimeSpan.Zero, subscription.InFlight.Throttle.Pause);
-        Assert.Null(Liveness.CheckSilence(subscription));
-        Assert.Null(Liveness.CheckDeadline(subscription, timeline.LastDelivery, timeline.AnswerTime));
-
-        int Respond(string id, TimeSpan now)
-        {
-            if (Index(id) >= 1_000)
-            {
-                return seen.Add(id) ? 429 : 200;
-            }
-
-            return Index(id) % 4 == 0 ? 200 : 404;
-        }
-    }
-
-    private static string? RunReplay(int replayed, int maxInFlight)
-    {
-        var subscription = TestSubscription.Active(maxInFlight);
+        var subscription = TestSubscription.Active(maxInFlight, _policy);
         var old = Arrivals(replayed, 0).ConvertAll(e => e.EventId);
         subscription.Endpoint = _ => End.Ok;
         subscription.AcceptAll([.. old]);
@@ -77,10 +56,10 @@ public class LivenessTests
         return Liveness.CheckSilence(subscription) ?? Liveness.CheckNewestEvent(subscription);
     }
 
-    private static string? RunQueue(int[] responses, int gap, int maxInFlight)
+    private string? RunQueue(int[] responses, int gap, int maxInFlight)
     {
         var events = Arrivals(responses.Length, gap);
-        var timeline = new Timeline(events, (id, _) => responses[Index(id)]) { MaxInFlight = maxInFlight };
+        var timeline = new Timeline(events, (id, _) => responses[Index(id)]) { MaxInFlight = maxInFlight, Policy = _policy };
         var subscription = timeline.LiveUntil(TimeSpan.FromHours(4));
         var isUniform = responses.Distinct().Count() == 1;
         return Liveness.CheckSilence(subscription)
@@ -88,13 +67,14 @@ public class LivenessTests
             ?? (isUniform ? Liveness.CheckDeadline(subscription, events[^1].At, timeline.AnswerTime) : null);
     }
 
-    private static string? RunGoodEvent(int[] responses, int gap, int learner)
+    private string? RunGoodEvent(int[] responses, int gap, int learner)
     {
         const string Good = "good";
         var restart = TimeSpan.FromHours(2);
         var events = Arrivals(responses.Length, gap).Append((Good, restart + TimeSpan.FromMinutes(1)));
         var timeline = new Timeline(events, (id, _) => id == Good ? 200 : responses[Index(id)])
         {
+            Policy = _policy,
             CrashAt = restart,
             LearnerOf = id => id == Good ? learner : Index(id),
         };
@@ -102,7 +82,7 @@ public class LivenessTests
         return timeline.Delivered.ContainsKey(Good) ? Liveness.CheckSilence(subscription) : "the good event is not delivered";
     }
 
-    private static string? RunRandom(int seed)
+    private string? RunRandom(int seed)
     {
         var random = new Random(seed);
         var at = TimeSpan.Zero;
@@ -115,13 +95,18 @@ public class LivenessTests
         var posts = 0;
         var timeline = new Timeline(events, Respond)
         {
-            Policy = Pick(TestSubscription.Standard, TestSubscription.Coalescing) with { Retries = Pick(0, 1, 2, 3, 3, 6) },
+            Policy = _policy with
+            {
+                CoalescingDelay = Pick(TimeSpan.Zero, TestSubscription.Coalescing.CoalescingDelay),
+                Retries = Pick(0, 1, 2, 3, 3, 6),
+            },
             MaxInFlight = Pick(1, 1, 2, 4, 32),
             AnswerTime = TimeSpan.FromMilliseconds(Pick(20, 20, 5_000)),
             RetryAfter = Sometimes(TimeSpan.FromSeconds(Pick(1, 400))),
             CrashAt = Sometimes(at + TimeSpan.FromSeconds(random.Next(1_000))),
             ResumeAt = Sometimes(at + TimeSpan.FromSeconds(random.Next(2_000))),
             LearnerOf = id => learners[Index(id)],
+            LessonOf = _ => Pick("a", "a", "b", "c"),
         };
         var subscription = timeline.LiveUntil(at + TimeSpan.FromDays(1));
         var isUniform = responses.Length == 1 && timeline.RetryAfter is null;
@@ -159,4 +144,33 @@ public class LivenessTests
         [.. Enumerable.Range(0, count).Select(i => ($"e{i}", TimeSpan.FromSeconds(i * gap)))];
 
     private static int Index(string eventId) => int.Parse(eventId.AsSpan(1), CultureInfo.InvariantCulture);
+
+    public sealed class WithoutQuickRetries() : LivenessTests(false);
+
+    public sealed class WithQuickRetries() : LivenessTests(true)
+    {
+        [Fact]
+        public void Throttling_does_not_keep_a_long_queue_of_refused_events_from_falling_silent()
+        {
+            // Three of four events are refused. The last four are good, but each finds the endpoint busy once.
+            var seen = new HashSet<string>();
+            var timeline = new Timeline(Arrivals(1_004, 0), Respond);
+
+            var subscription = timeline.LiveUntil(TimeSpan.FromHours(4));
+
+            Assert.NotEqual(TimeSpan.Zero, subscription.InFlight.Throttle.Pause);
+            Assert.Null(Liveness.CheckSilence(subscription));
+            Assert.Null(Liveness.CheckDeadline(subscription, timeline.LastDelivery, timeline.AnswerTime));
+
+            int Respond(string id, TimeSpan now)
+            {
+                if (Index(id) >= 1_000)
+                {
+                    return seen.Add(id) ? 429 : 200;
+                }
+
+                return Index(id) % 4 == 0 ? 200 : 404;
+            }
+        }
+    }
 }

@@ -37,6 +37,14 @@ public sealed class GuideSettingsTests
             guide);
     }
 
+    [Fact]
+    public void Without_quick_retries_the_guide_promises_none()
+    {
+        var policy = new DeliveryPolicy(TimeSpan.FromMinutes(5), 3, 10, TimeSpan.FromDays(3), false) { HasQuickRetries = false };
+        var guide = GuideSettings.Apply(Manual, GuideSettings.GetReplacements(policy, new DeliveryOptions(), new MailOptions()));
+        Assert.DoesNotMatch("quick retr|backoff|counts as a failure", guide);
+    }
+
     private static IReadOnlyDictionary<string, string> GetReplacements(TimeSpan interval, int retries, int queueLimit, TimeSpan timeout, TimeSpan retention, MailOptions mail, params string[] sources) =>
         GuideSettings.GetReplacements(new DeliveryPolicy(interval, retries, queueLimit, retention, AllowHttp: false), new DeliveryOptions { Timeout = timeout, SourceAddresses = sources }, mail);
 }

@@ -47,7 +47,7 @@ internal static class SubscriptionCommands
 
     private static Command Show()
     {
-        var command = new Command("show", "Show a subscription's problems, settings and recent attempts") { Id };
+        var command = new Command("show", "Show a subscription's problems, settings, outages and last five attempts") { Id };
         command.SetAction(parsed => ApiConnection.RunAsync(
             parsed,
             async api =>
@@ -60,9 +60,10 @@ internal static class SubscriptionCommands
                 }
 
                 ConsoleOutput.Subscription(subscription);
+                ConsoleOutput.Outages(subscription);
                 return await api.GetAsync($"{path}/attempts");
             },
-            ConsoleOutput.Attempts));
+            ConsoleOutput.LastAttempts));
         return command;
     }
 

@@ -27,9 +27,9 @@ internal static class ConsoleOutput
     public static void SubscriptionList(JsonElement page)
     {
         var rows = page.GetProperty("subscriptions").EnumerateArray().ToList();
-        string[] columns = ["id", "host", "phase", "undelivered", "parked", "due_at", "last_error", "rejected"];
+        string[] columns = ["id", "status", "host", "phase", "undelivered", "parked", "due_at", "last_error", "rejected"];
         Print(new TextTable(
-            [.. columns, "status"], rows.ConvertAll<string[]>(row => [.. columns.Select(c => Column(row, c)), StatusOf(row)])));
+            columns, rows.ConvertAll(row => Array.ConvertAll(columns, c => c == "status" ? StatusOf(row) : Column(row, c)))));
         NextPageHint(page, "--after");
     }
 
@@ -41,7 +41,7 @@ internal static class ConsoleOutput
             except:
             [
                 "status", "problems", "filter_results", "retry", "oauth", "client_certificate", "trusted_ca", "deferred_reason",
-                "parked_reason", "rejected",
+                "parked_reason", "rejected", "outages",
             ]);
         if (subscription.TryGetProperty("problems", out var problems))
         {
@@ -99,10 +99,31 @@ internal static class ConsoleOutput
         TextLayout.PrintFields(fields);
     }
 
-    public static void Attempts(JsonElement list)
+    public static void Outages(JsonElement subscription)
+    {
+        if (!subscription.TryGetProperty("outages", out var outages))
+        {
+            return;
+        }
+
+        Console.WriteLine();
+        TextLayout.PrintFields([.. outages.EnumerateArray().Select(outage => ("outage", DescribeOutage(outage)))]);
+    }
+
+    public static void LastAttempts(JsonElement list)
+    {
+        const int shown = 5;
+        Attempts(list, shown);
+        if (list.GetProperty("attempts").GetArrayLength() > shown)
+        {
+            Note("For earlier attempts, run `webhook subscription attempts`.");
+        }
+    }
+
+    public static void Attempts(JsonElement list, int limit = int.MaxValue)
     {
         Console.WriteLine();
-        var attempts = list.GetProperty("attempts").EnumerateArray().ToList();
+        var attempts = list.GetProperty("attempts").EnumerateArray().Take(limit).ToList();
         Rows(attempts, "started_at", "event_id", "outcome", "status", "duration_ms", "error", "excerpt");
     }
 
@@ -112,7 +133,7 @@ internal static class ConsoleOutput
         string?[] parts =
         [
             ParseTimestamp("started_at", attempt.GetProperty("started_at")) is { } time ? Utc(time) : null,
-            Text(attempt.GetProperty("event_id")),
+            Text(attempt.GetProperty("event_id")) is { Length: > 0 } id ? id : "(erased)",
             Text(attempt.GetProperty("outcome")),
             Text(attempt.GetProperty("status")),
             $"{attempt.GetProperty("duration_ms").GetDouble().ToString("0", CultureInfo.InvariantCulture)} ms",
@@ -296,6 +317,14 @@ internal static class ConsoleOutput
         $"{Column(problem, "kind")}: {Column(problem, "message")}"
         + (problem.TryGetProperty("since", out var since) ? $" Since {FormatValue("since", since)}" : "");
 
+    private static string DescribeOutage(JsonElement outage)
+    {
+        var start = outage.GetProperty("started_at").GetDateTimeOffset();
+        var end = outage.GetProperty("ended_at").GetDateTimeOffset();
+        var suspended = outage.GetProperty("suspended").GetBoolean() ? ", suspended" : "";
+        return $"{Utc(start)} to {Utc(end)} ({TimeText.Format(end - start)}{suspended}): {Column(outage, "error")}";
+    }
+
     private static void Message(string prefix, JsonElement message)
     {
         if (message.ValueKind != JsonValueKind.Object)
@@ -324,7 +353,7 @@ internal static class ConsoleOutput
     }
 
     /// <summary>Prints the option that fetches the next page, if any.</summary>
-    private static void NextPageHint(JsonElement page, string option)
+    public static void NextPageHint(JsonElement page, string option)
     {
         if (Text(page.GetProperty("next")) is { Length: > 0 } next)
         {
@@ -366,7 +395,7 @@ internal static class ConsoleOutput
     }
 
     /// <summary>Prints a note about a table. In a pipe it would look like a row, so it goes to standard error.</summary>
-    private static void Note(string text) => (TextLayout.IsRedirected ? Console.Error : Console.Out).WriteLine(text);
+    public static void Note(string text) => (TextLayout.IsRedirected ? Console.Error : Console.Out).WriteLine(text);
 
     private static TextTable TableOf(List<JsonElement> rows, params string[] columns) =>
         new(columns, [.. rows.Select(row => Array.ConvertAll(columns, column => Column(row, column)))]);

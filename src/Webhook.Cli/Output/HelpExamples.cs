@@ -19,6 +19,7 @@ internal static class HelpExamples
         "webhook subscription list --phase Suspended",
         "webhook subscription show acme",
         "webhook subscription attempts acme --follow",
+        "webhook subscription attempts acme --failed",
         "webhook subscription rejections acme",
         "webhook subscription resolve acme --event attempt-17",
         "webhook subscription resolve --all-subscriptions --until 2h",

@@ -50,7 +50,7 @@ internal static class ReaderView
         Policies.CanViewAll(user) ? rejected : rejected with { Lesson = null };
 
     public static AttemptList Filter(AttemptList list, ClaimsPrincipal user) =>
-        Policies.CanViewAll(user) ? list : new AttemptList([.. list.Attempts.Select(attempt => attempt.WithoutResponse())]);
+        Policies.CanViewAll(user) ? list : list with { Attempts = [.. list.Attempts.Select(a => a.WithoutResponse())] };
 
     private static RetryView Strip(RetryView retry) =>
         retry with { LastError = ErrorSummary.From(retry.LastError, retry.ErrorKind) };

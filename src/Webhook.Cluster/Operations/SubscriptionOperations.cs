@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Operations;
 /// <summary>Operations on a subscription's settings and delivery.</summary>
 internal sealed class SubscriptionOperations(
     OperationRunner runner, SubscriptionClient client, SettingsWriter settings, ContactVerification verification,
-    SubscriptionExporter exporter, StatusReader statuses, MissedEvents missed, DeliveryOptions delivery)
+    SubscriptionExporter exporter, StatusReader statuses, MissedEvents missed, DeliveryOptions delivery, FailureSearch failures)
 {
     private static readonly CommandRejected OperatorRequired = new(
         CommandError.Conflict, null, "Delivery is paused, and only an operator can end a pause.");
@@ -30,6 +30,10 @@ internal sealed class SubscriptionOperations(
         var status = await statuses.AddToAsync(view.Value, cancellation);
         return attempts.Map(latest => new SubscriptionDetail(status, latest.Attempts));
     }
+
+    public Task<Result<AttemptList>> ListFailedAttemptsAsync(
+        Caller caller, OperationTarget target, long? after, int limit, CancellationToken cancellation) =>
+        runner.RunAsync(caller, Operation.ViewEvents, target, () => failures.PageAsync(target.Id, after, limit, cancellation));
 
     /// <summary>
     /// Creates a subscription or changes its settings. With <paramref name="onlyNew"/>, never changes an active subscription.

@@ -276,5 +276,16 @@ public sealed record GenerationStart(long Sequence) : ISubscriptionReply
     public long? FollowUpsFrom { get; init; }
 }
 
-/// <summary>The most recent delivery attempts, newest first.</summary>
-public sealed record AttemptList(IReadOnlyList<AttemptRecord> Attempts) : ISubscriptionReply;
+/// <summary>Delivery attempts, newest first.</summary>
+public sealed record AttemptList(IReadOnlyList<AttemptRecord> Attempts) : ISubscriptionReply
+{
+    /// <summary>The cursor for the next page of failed attempts; null on the last page, and in the unfiltered list.</summary>
+    public long? Next { get; init; }
+
+    /// <summary>
+    /// Set if the search reached its time limit. All attempts after this time (UTC) were searched, and the next page continues
+    /// from there.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? SearchedBackTo { get; init; }
+}

@@ -28,7 +28,7 @@ public sealed class ConsoleOutputTests
 
         var listed = "";
         await Eventually.TrueAsync(async () => (listed = await PrintAsync(node, "subscription list")).Contains("Waiting", StringComparison.Ordinal), "the list follows", seconds: 60);
-        Assert.Matches(@"customer-1\t.*Z \(in \d+ (min|s)\)\tHTTP 500", listed);
+        Assert.Matches(@"customer-1\tfailing\t.*Z \(in \d+ (min|s)\)\tHTTP 500", listed);
     }
 
     [Fact]

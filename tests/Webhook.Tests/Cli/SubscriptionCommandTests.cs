@@ -42,7 +42,7 @@ public sealed class SubscriptionCommandTests : IDisposable
         var listed = "";
         // The subscription list is eventually consistent.
         await Eventually.TrueAsync(async () => (listed = await OkAsync(node, "subscription", "list", "--phase", "Paused")).Contains("customer-1", StringComparison.Ordinal), "the list shows it as paused", seconds: 60);
-        Assert.Matches(@"customer-1\t127\.0\.0\.1.*\tPaused", listed);
+        Assert.Matches(@"customer-1\t[a-z, ]+\t127\.0\.0\.1.*\tPaused", listed);
         Assert.Matches(@"link  http://127\.0\.0\.1:\d+/link#[\w-]+\s+valid_until  \d", await OkAsync(node, "subscription", "link", "customer-1", "--valid-for", "01:00:00"));
         Assert.Contains("customer-1 were revoked", await OkAsync(node, "subscription", "unlink", "customer-1"), StringComparison.Ordinal);
         await OkAsync(node, "subscription", "resume", "customer-1");

@@ -1,13 +1,16 @@
+using System.ComponentModel;
 using System.Text.Json.Serialization;
 using Webhook.Cluster.Operations;
+using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary><c>/v1/subscriptions/{id}/…</c>: pause, resume, test, check, and the latest attempts.</summary>
+/// <summary><c>/v1/subscriptions/{id}/…</c>: pause, resume, test, check, and attempts.</summary>
 internal static class SubscriptionActionEndpoints
 {
     public static void Map(IEndpointRouteBuilder routes)
@@ -44,9 +47,13 @@ internal static class SubscriptionActionEndpoints
             .Produces<EndpointChecked>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status409Conflict).ProducesProblem(StatusCodes.Status429TooManyRequests);
         routes.MapGet("/{id}/attempts", AttemptsAsync)
-            .WithName("ListAttempts").Requires(Operation.ViewStatus).WithSummary("List recent attempts")
-            .WithDescription("Returns the 20 most recent delivery attempts, newest first.").Produces<AttemptList>()
-            .ProducesProblem(StatusCodes.Status404NotFound);
+            .WithName("ListAttempts").Requires(Operation.ViewStatus).WithSummary("List recent or failed attempts")
+            .WithDescription(
+                "Returns the last 20 delivery attempts, newest first. With `failed=true`, returns a page of the attempts that "
+                    + "were not delivered, within `Persistence:Retention` (3 days by default). These have no response text, and "
+                    + "an erased event's id is empty. Continue until `next` is null, even after an empty page.")
+            .Produces<AttemptList>().ProducesProblem(StatusCodes.Status404NotFound)
+            .ProducesProblem(StatusCodes.Status422UnprocessableEntity);
     }
 
     private static async Task<IResult> PauseAsync(
@@ -63,8 +70,25 @@ internal static class SubscriptionActionEndpoints
     private static async Task<IResult> CheckAsync(string id, Caller caller, SubscriptionOperations operations) =>
         ApiResults.From(await operations.CheckAsync(caller, id));
 
-    private static async Task<IResult> AttemptsAsync(string id, HttpContext context, SubscriptionClient client) =>
-        ApiResults.From(await client.AskAsync(new GetAttempts(id), context.RequestAborted), context.User);
+    private static async Task<IResult> AttemptsAsync(
+        string id, HttpContext context, SubscriptionClient client, FailureSearch failures,
+        [Description("Only attempts that were not delivered, including those before the last 20.")] bool failed = false,
+        [Description("With `failed`: the `next` value of the previous page.")] long? after = null,
+        [Description("With `failed`: the page size.")] int limit = 100)
+    {
+        if (!failed)
+        {
+            return ApiResults.From(await client.AskAsync(new GetAttempts(id), context.RequestAborted), context.User);
+        }
+
+        if (after < 1)
+        {
+            return Problem.Invalid("after", "Invalid cursor. Use the `next` value of the previous page.");
+        }
+
+        return Problem.CheckLimit(limit)
+            ?? ApiResults.From(await failures.PageAsync(id, after, limit, context.RequestAborted), context.User);
+    }
 
     /// <summary>The result of a test delivery.</summary>
     private sealed record TestReport(

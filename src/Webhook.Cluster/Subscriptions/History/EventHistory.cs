@@ -50,15 +50,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     public async Task<EventList> DeliveredAsync(
         string subscriptionId, GenerationStart start, EventFilter filter, long? before, int limit, CancellationToken cancellation)
     {
-        await Searches.WaitAsync(cancellation);
-        try
-        {
-            return await FindDeliveredAsync(subscriptionId, start, filter, (before ?? long.MaxValue) - 1, limit, cancellation);
-        }
-        finally
-        {
-            Searches.Release();
-        }
+        var to = (before ?? long.MaxValue) - 1;
+        return await SearchAsync(() => FindDeliveredAsync(subscriptionId, start, filter, to, limit, cancellation), cancellation);
     }
 
     /// <summary>
@@ -188,6 +181,12 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         return dropped;
     }
 
+    /// <summary>Runs a <see cref="FailureScan"/>, within the node's limit on concurrent searches.</summary>
+    internal Task<AttemptList> FailedAsync(
+        string id, GenerationStart start, DateTimeOffset since, long? before, int limit, CancellationToken cancellation) =>
+        SearchAsync(
+            () => new FailureScan(journal, id, start, SearchTimeout).ReadAsync(since, before, limit, cancellation), cancellation);
+
     /// <summary>Starts a lookup of individual events. Use it for one request only.</summary>
     internal Task<EventLookup> LookupAsync(string subscriptionId, GenerationStart start, CancellationToken cancellation) =>
         EventLookup.CreateAsync(journal, subscriptionId, start, SearchTimeout, cancellation);
@@ -201,10 +200,15 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             return await lookup.FindAsync(references, cancellation);
         }
 
+        return await SearchAsync(() => lookup.FindAsync(references, cancellation), cancellation);
+    }
+
+    private static async Task<T> SearchAsync<T>(Func<Task<T>> search, CancellationToken cancellation)
+    {
         await Searches.WaitAsync(cancellation);
         try
         {
-            return await lookup.FindAsync(references, cancellation);
+            return await search();
         }
         finally
         {

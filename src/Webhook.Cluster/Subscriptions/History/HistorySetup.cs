@@ -7,6 +7,7 @@ internal static class HistorySetup
         .AddSingleton<EventHistory>()
         .AddSingleton<EventSearch>()
         .AddSingleton<EventCounter>()
+        .AddSingleton<FailureSearch>()
         .AddSingleton<MissedEvents>()
         .AddSingleton<RecentEvents>()
         .AddSingleton<RefusedEvents>()

@@ -186,7 +186,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     /// <summary>
     /// Returns the time of the first record at or after <paramref name="number"/> in UTC ticks, or 0 if unknown.
     /// </summary>
-    private Task<long> WrittenAtAsync(string subscriptionId, long number, CancellationToken cancellationToken) =>
+    internal Task<long> WrittenAtAsync(string subscriptionId, long number, CancellationToken cancellationToken) =>
         database.ReadAsync(
             connection => RecordsOf(connection, subscriptionId)
                 .Where(r => r.SequenceNumber >= number)

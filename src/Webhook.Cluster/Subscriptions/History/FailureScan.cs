@@ -1,0 +1,94 @@
+using Webhook.Cluster.Actors.Serialization;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
+
+namespace Webhook.Cluster.Subscriptions.History;
+
+/// <summary>Reads one page of failed attempts. Each has a record of its own, which the database selects by manifest.</summary>
+internal sealed class FailureScan(JournalReader journal, string id, GenerationStart start, TimeSpan timeLimit)
+{
+    private static readonly string[] Failures =
+        [JournalRecords.AttemptFailed, JournalRecords.EventRefused, JournalRecords.TransformationFailed];
+
+    public async Task<AttemptList> ReadAsync(DateTimeOffset since, long? before, int limit, CancellationToken cancellation)
+    {
+        var first = await journal.FindFirstSinceAsync(id, start.Sequence, since, cancellation);
+        var (_, latest) = await journal.GetBoundsAsync(id, start.Sequence, cancellation);
+        var range = new RecordRange(first, Math.Min(latest, before - 1 ?? latest));
+        var page = await FindAsync(range, since, limit, cancellation);
+        if (page.Attempts.Count == 0)
+        {
+            return page;
+        }
+
+        // The journal keeps an attempt's response after a drop, and its event id after an erasure.
+        var erased = await ReadErasuresAsync(page.Attempts.Min(attempt => attempt.PayloadRecord), latest, cancellation);
+        return page with { Attempts = [.. page.Attempts.Select(Redact)] };
+
+        AttemptRecord Redact(AttemptRecord attempt) => attempt.WithoutResponse() with
+        {
+            EventId = erased.Contains(attempt.EventId, acceptedAt: null, attempt.PayloadRecord) ? "" : attempt.EventId,
+        };
+    }
+
+    private async Task<AttemptList> FindAsync(RecordRange range, DateTimeOffset since, int limit, CancellationToken cancellation)
+    {
+        var scan = new JournalScan(journal, id, timeLimit);
+        var attempts = new List<AttemptRecord>();
+        var searchedFrom = range.Last + 1;
+        await foreach (var window in scan.WindowsAsync(range, descending: true, cancellation))
+        {
+            var query = new JournalQuery(id, window.First, window.Last, Failures) { Descending = true };
+            await foreach (var row in journal.ReadAsync(query, cancellation))
+            {
+                if (AttemptIn(row) is not { } attempt || attempt.StartedAt < since)
+                {
+                    continue;
+                }
+
+                if (attempts.Count == limit)
+                {
+                    return new AttemptList(attempts) { Next = row.SequenceNumber + 1 };
+                }
+
+                attempts.Add(attempt);
+            }
+
+            searchedFrom = window.First;
+        }
+
+        if (!scan.StoppedEarly)
+        {
+            return new AttemptList(attempts);
+        }
+
+        var ticks = await journal.WrittenAtAsync(id, searchedFrom, cancellation);
+        return new AttemptList(attempts) { Next = searchedFrom, SearchedBackTo = new DateTimeOffset(ticks, TimeSpan.Zero) };
+    }
+
+    /// <summary>Ignores the time limit, because a missed erasure would reveal an id.</summary>
+    private async Task<RemovedEvents> ReadErasuresAsync(long from, long latest, CancellationToken cancellation)
+    {
+        // compat: 0.5
+        var untracked = new RecordRange(start.Sequence, start.FollowUpsFrom ?? latest);
+        var ranges = EventLookup.GetFollowUps(start, latest).Prepend(untracked)
+            .Select(range => range with { First = Math.Max(range.First, from) });
+        var scan = new JournalScan(journal, id, TimeSpan.MaxValue);
+        var erased = new RemovedEvents();
+        await foreach (var row in scan.ReadBackwardsAsync(ranges, [JournalRecords.EventsErased], bytes: null, cancellation))
+        {
+            erased.Add(row);
+        }
+
+        return erased;
+    }
+
+    private static AttemptRecord? AttemptIn(JournalRow row) => HistoryRecords.ReadParts(row)[0] switch
+    {
+        AttemptFailed e => e.Attempt,
+        EventRefused e => e.Attempt,
+        TransformationFailed e => e.Attempt,
+        _ => null,
+    };
+}

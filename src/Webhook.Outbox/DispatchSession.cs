@@ -234,7 +234,7 @@ internal sealed class DispatchSession(
                 queue.Position = next.Id;
                 var start = Stopwatch.GetTimestamp();
                 var receipt = await SendOneAsync(next.Event, stop).ConfigureAwait(false);
-                reporter.Observe(receipt);
+                reporter.Observe(next, receipt);
                 if (receipt is Rejected { Reason: RejectReason.OutboxFull or RejectReason.Overloaded })
                 {
                     // Leave the event in the table and retry after the backoff.

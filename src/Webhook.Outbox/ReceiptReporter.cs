@@ -19,10 +19,14 @@ internal sealed class ReceiptReporter(ILogger logger)
     private bool _isResetLogged;
 
     /// <summary>Takes each receipt as it arrives, because the receipt for a full queue is never recorded. Thread-safe.</summary>
-    public void Observe(Receipt receipt)
+    public void Observe(StoredEvent stored, Receipt receipt)
     {
-        _unknown.Observe(receipt);
         _full.Observe(receipt);
+        // If the subscription once accepted this event, Report warns instead.
+        if (stored.Kept != KeptRow.Accepted)
+        {
+            _unknown.Observe(receipt);
+        }
     }
 
     public void ReportIdReset(string? database)

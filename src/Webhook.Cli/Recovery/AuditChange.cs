@@ -3,6 +3,7 @@ using Webhook.Cli.Transfer;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
 using Webhook.Messages;
+using static Webhook.Domain.AuditNames;
 
 namespace Webhook.Cli.Recovery;
 
@@ -10,18 +11,6 @@ namespace Webhook.Cli.Recovery;
 internal sealed record AuditChange(
     DateTimeOffset At, string By, string Change, string? Subscription, string? Detail, string? Discarded)
 {
-    public const string Cancel = "cancel";
-    public const string ChangeSettings = "change of settings";
-    public const string Create = "create";
-    public const string EraseLearner = "erase a learner";
-    public const string ExportSecrets = "export with secrets";
-    public const string Import = "import an export";
-    public const string Pause = "pause";
-    public const string Remove = "remove";
-    public const string Resume = "resume";
-    public const string RevokeLinks = "revoke links";
-    public const string RotateSecret = "new signing secret";
-
     /// <summary>The key name that marks a recovery's own entries.</summary>
     public const string RecoveryName = "database-recover";
 

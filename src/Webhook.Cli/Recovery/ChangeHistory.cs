@@ -41,7 +41,7 @@ internal sealed class ChangeHistory
         var hasNodeTime = export?.HasNodeTime == true || saved.Concat(backup).Any(IsExportEntry);
         Tolerance = hasNodeTime ? NodeClockTolerance : CliClockTolerance;
         IsExportOlderThanLog = backup.LastOrDefault()?.At > ExportedAt + Tolerance;
-        var imports = stored.Where(change => change.Change == AuditChange.Import && change.At > export?.ExportedAt)
+        var imports = stored.Where(change => change.Change == AuditNames.Import && change.At > export?.ExportedAt)
             .Select(change => new { change.At, ExportedAt = DateTimeOffset.Parse(change.Detail!, CultureInfo.InvariantCulture) })
             .ToList();
         NewerImport = imports.Find(import => import.ExportedAt > export?.ExportedAt)?.ExportedAt;
@@ -99,7 +99,7 @@ internal sealed class ChangeHistory
         change.At > RecoveryStartedAt && (_importedAt is null || change.At < _importedAt);
 
     private bool IsExportEntry(AuditChange change) =>
-        change.Change == AuditChange.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;
+        change.Change == AuditNames.ExportSecrets && (change.At - ExportedAt)?.Duration() <= NodeClockTolerance;
 
     // compat: 0.9
     /// <summary>Limits the CLI's time to that of the latest audited export that is large enough.</summary>
@@ -107,7 +107,7 @@ internal sealed class ChangeHistory
     private DateTimeOffset? FindExportTime(ImportFile export)
     {
         var count = 0;
-        foreach (var entry in Lost.Where(change => change.Change == AuditChange.ExportSecrets).Reverse())
+        foreach (var entry in Lost.Where(change => change.Change == AuditNames.ExportSecrets).Reverse())
         {
             var page = ExportPageDetail.Parse(entry.Detail);
             count += page.Subscriptions;

@@ -112,7 +112,7 @@ internal sealed class Recoverer(
 
     private async Task RepeatAsync(string id, AuditChange change)
     {
-        if (change.Change == AuditChange.RevokeLinks)
+        if (change.Change == AuditNames.RevokeLinks)
         {
             await RevokeLinksAsync(id);
             _report.Revocations++;
@@ -124,7 +124,7 @@ internal sealed class Recoverer(
         }
 
         // An erasure's entry never has ids. The list of learners stands in for them.
-        if (change.Change == AuditChange.EraseLearner && input.Learners is { Count: > 0 })
+        if (change.Change == AuditNames.EraseLearner && input.Learners is { Count: > 0 })
         {
             await CheckErasureAsync(id, change);
             return;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Webhook.Cli.Transfer;
+using Webhook.Domain;
 using static Webhook.Cli.DatabaseVerifyCommand;
 
 namespace Webhook.Cli.Recovery;
@@ -46,7 +47,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
     private bool HasLearners => input.Learners is { Count: > 0 };
 
-    private bool HasLostErasures => History.Lost.Any(change => change.Change == AuditChange.EraseLearner);
+    private bool HasLostErasures => History.Lost.Any(change => change.Change == AuditNames.EraseLearner);
 
     public static string Format(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);

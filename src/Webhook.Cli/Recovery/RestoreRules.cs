@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
-using static Webhook.Cli.Recovery.AuditChange;
+using static Webhook.Domain.AuditNames;
 
 namespace Webhook.Cli.Recovery;
 

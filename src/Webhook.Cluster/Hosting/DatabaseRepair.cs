@@ -8,6 +8,7 @@ using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Cluster.Subscriptions.Verification;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Persistence;
 
@@ -83,7 +84,7 @@ internal sealed class DatabaseRepair(
                 }
             },
             cancellation);
-        var entry = new AuditEntry("command line", "remove", id, null, AuditEntry.Done)
+        var entry = new AuditEntry("command line", AuditNames.Remove, id, null, AuditEntry.Done)
         {
             Id = AuditEntry.NewId(clock.GetUtcNow(), 0),
         };

@@ -72,7 +72,7 @@ internal sealed class RecoveryNode : IRecoveryNode
         _node!.Services.GetRequiredService<SecretVault>().TryImport(id, field, encrypted);
 
     public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()
-        .Add(AuditChange.RecoveryName, AuditChange.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
+        .Add(AuditChange.RecoveryName, AuditNames.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
 
     public async ValueTask DisposeAsync()
     {

@@ -1,4 +1,5 @@
 using Webhook.Cluster.Security;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Operations;
 
@@ -16,15 +17,15 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation FindLearner = new(null, Policies.ViewAll);
     public static readonly Operation Preview = new(null, Policies.Operate);
 
-    public static readonly Operation Create = new("create", Policies.Operate);
+    public static readonly Operation Create = new(AuditNames.Create, Policies.Operate);
     public static readonly Operation AcceptInvitation = Create with { AllowsInvitation = true };
-    public static readonly Operation ChangeSettings = new("change of settings", Policies.ChangeOwn);
+    public static readonly Operation ChangeSettings = new(AuditNames.ChangeSettings, Policies.ChangeOwn);
     public static readonly Operation ChangeOperatorSettings = ChangeSettings with { Policy = Policies.Operate };
-    public static readonly Operation RotateSecret = new("new signing secret", Policies.ChangeOwn);
-    public static readonly Operation ExportSecrets = new("export with secrets", Policies.Operate);
-    public static readonly Operation Cancel = new("cancel", Policies.Operate);
-    public static readonly Operation Pause = new("pause", Policies.Operate);
-    public static readonly Operation RetryNow = new("resume", Policies.Troubleshoot);
+    public static readonly Operation RotateSecret = new(AuditNames.RotateSecret, Policies.ChangeOwn);
+    public static readonly Operation ExportSecrets = new(AuditNames.ExportSecrets, Policies.Operate);
+    public static readonly Operation Cancel = new(AuditNames.Cancel, Policies.Operate);
+    public static readonly Operation Pause = new(AuditNames.Pause, Policies.Operate);
+    public static readonly Operation RetryNow = new(AuditNames.Resume, Policies.Troubleshoot);
     public static readonly Operation EndPause = RetryNow with { Policy = Policies.Operate };
     public static readonly Operation Test = new("test", Policies.Troubleshoot);
     public static readonly Operation Check = new("check", Policies.Troubleshoot);
@@ -33,13 +34,13 @@ internal sealed record Operation(string? Name, string Policy)
     public static readonly Operation ResolveRejections = new("resolve rejections", Policies.Operate);
 
     public static readonly Operation CreateLink = new("new link", Policies.Operate);
-    public static readonly Operation RevokeLinks = new("revoke links", Policies.Operate);
+    public static readonly Operation RevokeLinks = new(AuditNames.RevokeLinks, Policies.Operate);
     public static readonly Operation SendVerificationEmail = new("send verification email", Policies.ChangeOwn);
     public static readonly Operation VerifyContact = new("verify contact", Policies.Operate);
     public static readonly Operation ConfirmContact = VerifyContact with { Policy = Policies.ChangeOwn, AllowsCancelled = true };
 
     public static readonly Operation Bulk = new("all", Policies.Operate);
-    public static readonly Operation EraseLearner = new("erase a learner", Policies.Operate);
+    public static readonly Operation EraseLearner = new(AuditNames.EraseLearner, Policies.Operate);
     public static readonly Operation TestMail = new("test mail", Policies.Operate);
     public static readonly Operation RetireOutbox = new("retire an outbox", Policies.Operate);
     public static readonly Operation Leave = new("leave", Policies.Operate);

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
 using Webhook.Cli.Recovery;
+using Webhook.Domain;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 
@@ -56,7 +57,7 @@ public sealed class RecoverCommandTests : IDisposable
         Assert.Equal("Paused", (await node.ReadSubscriptionAsync("customer-1")).GetProperty("phase").GetString());
 
         var audit = RecoveryInput.ParseAuditLog(await node.Api.GetStringAsync(new Uri("/v1/audit", UriKind.Relative)));
-        Assert.Equal([AuditChange.ExportSecrets], audit.Where(change => change.IsByRecovery).Select(change => change.Change));
+        Assert.Equal([AuditNames.ExportSecrets], audit.Where(change => change.IsByRecovery).Select(change => change.Change));
 
         async Task<HttpStatusCode> StatusAsync(HttpMethod method, string path)
         {

@@ -51,7 +51,7 @@ public sealed class ChangeHistoryTests
     }
 
     private static AuditChange Page(int minute, string? detail = "subscriptions: 3") =>
-        new(Start.AddMinutes(minute), "operations", AuditChange.ExportSecrets, null, detail, null);
+        new(Start.AddMinutes(minute), "operations", AuditNames.ExportSecrets, null, detail, null);
 
     private static ImportFile Export(int? minute, bool isNodeTime = false)
     {

@@ -55,7 +55,7 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
             _ => State! with { Filter = value },
         };
         var field = SettingsTable.Find(change)?.Name;
-        var entry = new AuditChange(Time(at), by, field is null ? change : AuditChange.ChangeSettings, "a", field, null);
+        var entry = new AuditChange(Time(at), by, field is null ? change : AuditNames.ChangeSettings, "a", field, null);
         return new ModelDatabase(state, Log.Insert(0, entry), entry.ChangesSettings ? at : ChangedAt);
     }
 
@@ -76,10 +76,10 @@ internal sealed record ModelDatabase(ModelSubscription? State, ImmutableList<Aud
         var history = new ChangeHistory(saved ?? [], Log, export, Time(at));
         var exported = export?.Rows.SingleOrDefault()?.Fields;
         var decision = new RestoreRules("a", restored, exported, history, (_, _, text) => new(text)).Decide();
-        var after = Audit(at, AuditChange.ExportSecrets, By);
+        var after = Audit(at, AuditNames.ExportSecrets, By);
         if (export is { ExportedAt: { } exportedAt, Rows.Count: > 0 })
         {
-            after = after.Audit(at, AuditChange.Import, By, $"{exportedAt:O}");
+            after = after.Audit(at, AuditNames.Import, By, $"{exportedAt:O}");
         }
 
         if (decision.Row is { } row && (bool)row["cancelled"]!)

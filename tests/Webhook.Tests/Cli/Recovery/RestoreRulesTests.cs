@@ -1,5 +1,6 @@
 using Webhook.Cli.Recovery;
 using Webhook.Cli.Transfer;
+using Webhook.Domain;
 
 namespace Webhook.Tests.Cli.Recovery;
 
@@ -161,7 +162,7 @@ public sealed class RestoreRulesTests
             states.Add(name switch
             {
                 "backup" => database,
-                "export" => database.Audit((i * step) + skew, AuditChange.ExportSecrets),
+                "export" => database.Audit((i * step) + skew, AuditNames.ExportSecrets),
                 _ => database.Change(name, i * step),
             });
         }

@@ -163,13 +163,13 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 ],
                 "Open customer portal"),
             CustomerNotice.Parked => new MailContent(
-                $"{CountEvents(view.Parked)} could not be delivered to {host}",
+                $"{CountText.Count(view.Parked, "event")} could not be delivered to {host}",
                 [
                     latest == Outcome.TransformationFailed
                         ? "Your webhook's payload transformation failed for "
                             + $"{(view.Parked == 1 ? "this event" : "the latest of these events")}, so it was not sent."
                         : $"{host} is accepting other events, but refused {(view.Parked == 1 ? "this event" : "these events")}.",
-                    "Parked events are kept, but not retried until you replay them.",
+                    EventReasons.UntilReplayed,
                 ],
                 "Review and replay"),
             CustomerNotice.FilterPassesNothing => new MailContent(
@@ -177,7 +177,7 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
                 [
                     MessageOf(view, ProblemKind.FilterPassesNothing),
                     "If that is not what you intended, correct the filter, and then replay the filtered events.",
-                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.LeftOutSince!.Value, details.Retention, now),
+                    RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, details.Retention, now),
                 ],
                 "Check the filter"),
             CustomerNotice.CertificateExpiring => new MailContent(
@@ -262,8 +262,6 @@ internal sealed class MailWriter(MailOptions options, string publicUrl, MailBran
             + $"@{MailRules.ParseAddress(options.From!)!.Domain}";
 
     private static string Format(int number) => number.ToString("N0", CultureInfo.InvariantCulture);
-
-    private static string CountEvents(int number) => number == 1 ? "1 event" : $"{Format(number)} events";
 
     private static string FormatDay(DateTimeOffset time) =>
         time.UtcDateTime.ToString("d MMMM yyyy", CultureInfo.InvariantCulture);

@@ -82,6 +82,11 @@ internal sealed class EventOperations(
         runner.RunAsync(
             caller, Operation.Replay.AsDryRun(), target, () => replayer.CountBetweenAsync(target.Id, range, cancellation));
 
+    /// <summary>Counts a range of <see cref="MissedEvents"/>. Roles that cannot replay need to see the deadline too.</summary>
+    public Task<Result<Replayed>> CountMissedAsync(
+        Caller caller, OperationTarget target, ReplayRange range, CancellationToken cancellation) =>
+        ViewAsync(caller, target, () => replayer.CountBetweenAsync(target.Id, range, cancellation));
+
     public Task<Result<EventView>> DropAsync(Caller caller, string id, string reference, CancellationToken cancellation)
     {
         var dropper = new EventDropper(client, id);

@@ -3,7 +3,7 @@ using Webhook.Messages;
 
 namespace Webhook.Domain;
 
-/// <summary>Tells support why an event is in its state.</summary>
+/// <summary>Says why an event is in its state, and what happens to it next.</summary>
 internal static class EventReasons
 {
     public const string Dropped = "An operator discarded this event, which deleted its payload. The audit log says who.";
@@ -18,9 +18,15 @@ internal static class EventReasons
         "A probable match has no payload left, so only a short hash identifies the learner. In rare cases, it is another "
             + "learner's event.";
 
-    public static string Filtered(bool hasPayload) =>
-        "The subscription's filter left the event out, so it was not sent. "
-        + (hasPayload ? "Replay the event to send it anyway." : "Its payload has been deleted.");
+    public const string UntilReplayed = "Parked events are kept, but not retried until you replay them.";
+
+    public static string Filtered(bool hasPayload, Phase? phase) =>
+        "The filter that was set when this event arrived left it out, so it was not sent. " + (hasPayload, phase) switch
+        {
+            (false, _) => "Its payload has been deleted.",
+            (_, Phase.Cancelled) => "The subscription is cancelled.",
+            _ => "Replay the event to send it anyway.",
+        };
 
     public static string Delivered(int? status, bool hasPayload) =>
         $"The endpoint accepted this event{(status is { } code ? $" with HTTP {code}" : "")}."
@@ -36,26 +42,52 @@ internal static class EventReasons
             _ => " The sender must send the event again.",
         };
 
-    /// <summary>Explains a queued or parked event.</summary>
-    /// <param name="held">The event.</param>
-    /// <param name="latest">The event's latest attempt, if the journal still has it.</param>
-    /// <param name="subscription">The event's subscription.</param>
-    public static string Held(EventView held, AttemptRecord? latest, SubscriptionView subscription)
+    /// <summary>Explains a queued or parked event, given its <paramref name="latest"/> attempt if that is known.</summary>
+    public static string Held(EventView held, AttemptRecord? latest, SubscriptionView subscription, DeliveryPolicy policy)
     {
         latest ??= new[] { subscription.ParkedReason, subscription.DeferredReason }
             .FirstOrDefault(attempt => attempt?.EventId == held.EventId);
-        var own = latest?.Problem is { } problem ? $" {problem}{(latest.Excerpt is { } body ? $" Response: {body}" : "")}" : "";
-        var error = subscription.Retry?.LastError is { } last ? $" {last}" : "";
-        return (held, subscription) switch
+        var state = StateOf(held);
+        var own = state != EventFilter.Undelivered && latest?.Problem is not null ? latest : null;
+        var error = state != EventFilter.Parked && IsInterrupted(subscription) ? subscription.Retry?.LastError : null;
+        string?[] sentences = [Cause(state, subscription), own?.Problem ?? error, Next(state, subscription, policy)];
+        return ResponseText.Append(string.Join(' ', sentences.OfType<string>()), own?.Excerpt);
+    }
+
+    /// <summary>The event's state, with deferred events set apart from other queued events.</summary>
+    public static string StateOf(EventView e) =>
+        e is { State: EventFilter.Undelivered, NextDueAt: not null } ? EventFilter.Deferred : e.State;
+
+    /// <summary>Why a queued, deferred or parked event has not been delivered.</summary>
+    public static string Cause(string state, SubscriptionView subscription) =>
+        (state, subscription.Phase) switch
         {
-            (_, { Phase: Phase.Cancelled }) => "The subscription is cancelled, so nothing is delivered.",
-            ({ State: EventFilter.Parked }, _) => $"The event will not be retried until it is replayed.{own}",
-            (_, { Phase: Phase.Paused }) => "The subscription is paused.",
-            (_, { Phase: Phase.Suspended }) => $"The subscription is suspended because its endpoint failed every retry.{error}",
-            (_, { Phase: Phase.Waiting }) => $"The endpoint is failing and will be retried.{error}",
-            ({ NextDueAt: not null }, _) => $"The endpoint refused this event, which will be retried.{own}",
-            (_, { FailingSince: not null }) => $"The endpoint is failing and is being retried.{error}",
-            _ => "Queued for delivery.",
+            (_, Phase.Cancelled) => "The subscription is cancelled.",
+            (EventFilter.Parked, _) => "This event could not be delivered, so it is parked.",
+            (_, Phase.Paused) => "Delivery is paused.",
+            (_, Phase.Suspended) => "Delivery is suspended.",
+            _ when IsInterrupted(subscription) => "Delivery is failing.",
+            (EventFilter.Deferred, _) => "The endpoint refused this event.",
+            _ => "This event is queued for delivery.",
+        };
+
+    /// <summary>What happens next to queued, deferred or parked events; null if they are simply sent in turn.</summary>
+    public static string? Next(string state, SubscriptionView subscription, DeliveryPolicy policy)
+    {
+        var newData = subscription.Filter is null ? "a new event arrives" : "a new event passes the filter";
+        return (state, subscription.Phase) switch
+        {
+            (_, Phase.Cancelled) =>
+                "Queued and parked events are kept for a limited time. Nothing is sent unless the subscription is reactivated.",
+            (EventFilter.Parked, _) => UntilReplayed,
+            (_, Phase.Paused) => "Nothing is sent until an operator of the platform resumes delivery.",
+            _ when !policy.IsDeliveryEnabled => "Nothing is sent or retried until the platform turns delivery on.",
+            (_, Phase.Suspended) => $"Delivery resumes when {newData}, the URL or credentials change, or you choose Retry now.",
+            _ when IsInterrupted(subscription) => $"If the last retry fails, delivery is suspended until {newData}.",
+            (EventFilter.Deferred, _) => "Deferred events are retried, and do not hold up other events.",
+            _ => null,
         };
     }
+
+    private static bool IsInterrupted(SubscriptionView subscription) => StatusRules.IsInterrupted(StatusFacts.From(subscription));
 }

@@ -26,6 +26,15 @@ public sealed record FilterResults
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public DateTimeOffset? ChangedAt { get; init; }
 
+    /// <summary>
+    /// If the preceding filters passed nothing, when they left out their first event, in UTC. Omitted otherwise.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? MissedSince { get; init; }
+
+    /// <summary>Like <see cref="LeftOutSince"/>, but across filters. The deadline for a replay runs from this time.</summary>
+    internal DateTimeOffset? NothingPassedSince => HasPassed ? null : MissedSince ?? LeftOutSince;
+
     /// <summary>Counts an accepted event. A working filter keeps its instance, since this runs for every event.</summary>
     internal static FilterResults? After(SubscriptionState state, EventAccepted e)
     {
@@ -63,7 +72,15 @@ public sealed record FilterResults
             return state.FilterResults;
         }
 
-        return state.Filtered == 0 ? null : new FilterResults { ChangedAt = at };
+        if (state.Filtered == 0)
+        {
+            return null;
+        }
+
+        // Passes are not counted while there is no filter.
+        var previous = state.FilterResults ?? None;
+        var hasDeliveredUnfiltered = state.Settings?.Filter is null && state.DeliveredAt >= previous.ChangedAt;
+        return new FilterResults { ChangedAt = at, MissedSince = hasDeliveredUnfiltered ? null : previous.NothingPassedSince };
     }
 
     private FilterResults WithPass() => this with { HasPassed = true, LeftOut = 0, LeftOutSince = null };

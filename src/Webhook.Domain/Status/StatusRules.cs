@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using Webhook.Domain.Commands;
+using static Webhook.Domain.CountText;
 
 namespace Webhook.Domain;
 
@@ -67,6 +68,11 @@ public static class StatusRules
     /// <summary>The kind as the API spells it, such as <c>queue_full</c>.</summary>
     public static string NameOf(ProblemKind kind) => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString());
 
+    /// <summary>Whether delivery is failing or suspended.</summary>
+    internal static bool IsInterrupted(StatusFacts facts) => facts
+        is { Phase: Phase.Waiting or Phase.Suspended }
+        or { Phase: Phase.Idle or Phase.Delivering, FailingSince: not null, IsEndpointWorking: false };
+
     private static string Summarize(StatusFacts facts, IReadOnlyList<SubscriptionProblem> problems) => facts switch
     {
         _ when problems is [var worst, ..] => NameOf(worst.Kind),
@@ -84,7 +90,7 @@ public static class StatusRules
             Since = facts.FailingSince,
             IsSevere = true,
         },
-        { Phase: Phase.Waiting } or { Phase: not Phase.Paused, FailingSince: not null, IsEndpointWorking: false } =>
+        _ when IsInterrupted(facts) =>
             new(ProblemKind.Failing, "Delivery is failing.")
             {
                 Count = facts.Queued,
@@ -112,10 +118,10 @@ public static class StatusRules
         };
 
     private static SubscriptionProblem? ParkedEvents(int count) =>
-        count == 0 ? null : new(ProblemKind.Parked, $"{Events(count)} could not be delivered.") { Count = count };
+        count == 0 ? null : new(ProblemKind.Parked, $"{Count(count, "event")} could not be delivered.") { Count = count };
 
     private static SubscriptionProblem? DeferredEvents(int count) =>
-        count == 0 ? null : new(ProblemKind.Deferred, $"{Events(count)} {(count == 1 ? "is" : "are")} deferred after a refusal.")
+        count == 0 ? null : new(ProblemKind.Deferred, $"{Count(count, "event is", "events are")} deferred after a refusal.")
         {
             Count = count,
         };
@@ -133,7 +139,7 @@ public static class StatusRules
     private static SubscriptionProblem? FilterPassesNothing(FilterFacts filter) =>
         filter.LeftOut < MinLeftOut
             ? null
-            : new(ProblemKind.FilterPassesNothing, $"The filter has left out {Events(filter.LeftOut)} and passed none.")
+            : new(ProblemKind.FilterPassesNothing, $"The filter has left out {Count(filter.LeftOut, "event")} and passed none.")
             {
                 Count = filter.LeftOut,
                 Since = filter.LeftOutSince,
@@ -161,7 +167,4 @@ public static class StatusRules
                     CultureInfo.InvariantCulture,
                     $"{certificate} {(at <= now ? "expired" : "expires")} on {at.UtcDateTime:d MMMM yyyy}.");
     }
-
-    private static string Events(long count) =>
-        count == 1 ? "1 event" : string.Create(CultureInfo.InvariantCulture, $"{count:N0} events");
 }

@@ -90,6 +90,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await OpenAsync("events-3");
         await Expect(Rows).ToHaveCountAsync(25);
         // Both clicks of a double click can arrive before the page changes.
+        Window.ToleratesDroppedEvents = true;
         await DoubleClickAsync("Next", rows: 5);
         await DoubleClickAsync("Previous", rows: 25);
         await Window.Page.GetByRole(AriaRole.Link, new() { Name = "Parked" }).ClickAsync();

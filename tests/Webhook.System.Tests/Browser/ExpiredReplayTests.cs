@@ -16,10 +16,11 @@ public sealed class ExpiredReplayTests(Chromium chromium) : IClassFixture<Chromi
         await DeliverAsync("old-1");
         await DeliverAsync("old-2");
         await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
-        await DeliverAsync("new-1");
 
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.GoAsync("/subscriptions/customer-1");
+        await window.SaysAsync("No recent events");
+        await DeliverAsync("new-1");
         await window.OpenDialogAsync("Replay time range …");
         await window.SaysAsync("2 events in this range cannot be replayed");
         await window.AssertAccessibleAsync();

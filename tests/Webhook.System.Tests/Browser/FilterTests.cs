@@ -1,3 +1,4 @@
+using System.Net.Http.Json;
 using Microsoft.Playwright;
 using Webhook.Messages;
 using static Microsoft.Playwright.Assertions;
@@ -38,6 +39,10 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
 
         await Window.OpenDialogAsync("Edit filter");
         await Expect(Window.Labelled("Lesson IDs")).ToHaveValueAsync("100");
+        await Window.Labelled("Lesson IDs").FillAsync("101");
+        await Window.By(AriaRole.Button, "Save").ClickAsync();
+        await Window.Page.GetByRole(AriaRole.Dialog).GetByText("also leaves out the 2 events").WaitForAsync();
+        await Window.By(AriaRole.Button, "Correct filter").ClickAsync();
         await Window.Labelled("Lessons with a minimum score").CheckAsync();
         await Window.SaysAsync("Lessons without a score are still sent");
         await Window.SaysAsync("4 of the last 4 events would be sent");
@@ -47,5 +52,25 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Customers.UntilAsync("picky-1", v => v.GetProperty("delivered").GetInt64() == 4, "only the missed events are delivered");
         await Window.SaysAsync("Nothing is left to catch up", seconds: 60);
         Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task Support_sees_the_replay_deadline_but_cannot_replay()
+    {
+        await Customers.CreateAsync("picky-2", Endpoint.UrlOf("ok"));
+        await SetFilterAsync("lesson.id == 'wrong'");
+        await Customers.SendAsync("picky-2", "missed-1");
+        await SetFilterAsync("");
+        await Window.SignInAsync(DashboardCluster.SupportKey);
+        await Window.GoAsync("/subscriptions/picky-2");
+        await Window.SaysAsync("Replay by", seconds: 60);
+        await Expect(Window.Page.Locator(".catch-up local-time")).Not.ToBeEmptyAsync();
+        await Expect(Window.Page.Locator(".status button")).ToHaveCountAsync(0);
+
+        async Task SetFilterAsync(string filter)
+        {
+            using var response = await Cluster.Nodes[0].Api.PutAsJsonAsync("/v1/subscriptions/picky-2", new { filter });
+            response.EnsureSuccessStatusCode();
+        }
     }
 }

@@ -12,7 +12,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
     private const string Route = $"/v1/subscriptions/{Id}";
 
     [Fact]
-    public async Task Four_problems_have_a_button_each_and_leave_the_first_event_on_a_laptop_s_screen()
+    public async Task Lesser_problems_are_folded_and_their_fixes_are_under_More()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Retries=0", "--Webhook:Delivery:OutboxLimit=1");
@@ -26,7 +26,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await window.GoAsync($"/subscriptions/{Id}");
         await window.SaysAsync("Suspended +3", seconds: 60);
         var others = window.By(AriaRole.List, "Other problems");
-        await Expect(others.Locator("button")).ToHaveTextAsync(["View queue", "View rejections", "Replace trusted CA"]);
+        await Expect(window.Page.Locator(".status button:visible")).ToHaveTextAsync(["Retry now", "Send test", "More"]);
         await Expect(window.Page.Locator(".events tbody tr").First).ToBeInViewportAsync(new() { Ratio = 0.99f });
         await window.SaysAsync("1 in the last 14 days");
         await Expect(others.GetByText("Latest reason")).ToBeHiddenAsync();
@@ -35,6 +35,19 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await window.AssertAccessibleAsync();
         await window.By(AriaRole.Button, "View rejections").ClickAsync();
         await window.By(AriaRole.Button, "Mark all as resolved …").WaitForAsync();
+        await Expect(window.Page.Locator(".status")).Not.ToContainTextAsync("UTC");
+
+        await window.By(AriaRole.Button, "More").ClickAsync();
+        await Expect(window.Page.Locator(".mud-menu-item")).ToContainTextAsync(
+            ["View queue", "View rejections", "Replace trusted CA", "Check my endpoint", "Pause", "portal link", "Cancel"]);
+        await window.Page.Locator(".mud-menu-item", new() { HasText = "Replace trusted CA" }).ClickAsync();
+        await window.LeaveDialogAsync("Save");
+        await window.SaysAsync("Changes saved");
+
+        await window.By(AriaRole.Button, "More").ClickAsync();
+        await window.Page.Locator(".mud-menu-item", new() { HasText = "Pause" }).ClickAsync();
+        await window.LeaveDialogAsync("Pause");
+        await window.By(AriaRole.Heading, "Delivery is paused").WaitForAsync();
         window.AssertQuiet();
     }
 

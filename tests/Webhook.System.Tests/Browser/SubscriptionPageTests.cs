@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -22,17 +23,21 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.OpenTabAsync("Attempts");
         await Window.SaysAsync("No attempts yet");
         await ChangeUrlAsync("ftp://example.com");
-        await Assertions.Expect(Window.Labelled("Callback URL")).ToHaveAccessibleDescriptionAsync(new System.Text.RegularExpressions.Regex("ftp scheme"));
+        await Assertions.Expect(Window.Labelled("Callback URL")).ToHaveAccessibleDescriptionAsync(new Regex("ftp scheme"));
         await Assertions.Expect(Window.Labelled("Callback URL")).ToBeFocusedAsync();
         await Window.Labelled("Callback URL").FillAsync(Endpoint.UrlOf("fails"));
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("Changes saved");
 
+        // Retry-After holds the phase until the test has seen it.
+        Endpoint.Answer = post => Customers.AnswerOf(post) with { RetryAfter = "590" };
         await Customers.SendAsync("page-1", "lesson-1");
         await Customers.WaitForPhaseAsync(Window, "page-1", "Waiting");
         await Window.SaysAsync("HTTP 500");
-        await Window.SaysAsync("out of order");
-        await Expect(Window.Page.GetByRole(AriaRole.Timer)).ToHaveTextAsync(new System.Text.RegularExpressions.Regex("^0:0[0-2]$"));
+        await Expect(Window.Page.Locator(".status .excerpt code")).ToHaveTextAsync("out of order");
+        await Expect(Window.Page.GetByRole(AriaRole.Timer)).ToHaveTextAsync(new Regex("^[1-9]:[0-5][0-9]$"));
+        Endpoint.Answer = Customers.AnswerOf;
+        await Window.By(AriaRole.Button, "Retry now").ClickAsync();
         await Customers.WaitForPhaseAsync(Window, "page-1", "Suspended");
         await Window.SaysAsync("All 4 attempts failed");
 

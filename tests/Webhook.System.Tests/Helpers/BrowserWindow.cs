@@ -39,9 +39,11 @@ public sealed class BrowserWindow : IAsyncDisposable
     public IPage Page { get; }
 
     /// <summary>
-    /// On a busy server, Blazor can drop a queued event whose handler a render has just removed. That does not count as a fault;
-    /// an exception in a handler has another message, and does.
+    /// On a busy server, Blazor can drop the second click of a double click, if a render has just removed its handler. Set this
+    /// to count such events in <see cref="DroppedEvents"/>, instead of as faults.
     /// </summary>
+    public bool ToleratesDroppedEvents { get; set; }
+
     public int DroppedEvents => Volatile.Read(ref _droppedEvents);
 
     /// <summary>The part that a person on a page looks for by its role and name.</summary>
@@ -141,7 +143,7 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private void Keep(bool isFault, string text)
     {
-        if (text.Contains("exception invoking 'DispatchEventAsync'", StringComparison.Ordinal))
+        if (ToleratesDroppedEvents && text.Contains("exception invoking 'DispatchEventAsync'", StringComparison.Ordinal))
         {
             Interlocked.Increment(ref _droppedEvents);
         }

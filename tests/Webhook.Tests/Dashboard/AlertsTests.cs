@@ -105,6 +105,10 @@ public sealed class AlertsTests
         Assert.Equal(Severity.Error, blind.Severity);
     }
 
+    [Fact]
+    public void A_count_that_is_still_running_is_neither_an_error_nor_good_news() =>
+        Assert.Equal(Severity.Info, Assert.Single(In(Overview() with { Table = null, IsCounting = true })).Severity);
+
     [Theory]
     [InlineData(1, "subscriptions/acme")]
     [InlineData(40, "subscriptions?problem=rejected")]

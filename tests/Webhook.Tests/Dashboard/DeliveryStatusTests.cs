@@ -54,9 +54,9 @@ public sealed class DeliveryStatusTests
     public void With_delivery_off_no_delivery_is_promised_and_the_latest_error_is_kept(Phase phase)
     {
         var entries = Describe(View(phase) with { FailingSince = Now, Retry = new RetryView(1, 3, Now, "HTTP 503.") }, [Attempt(Outcome.Failed, 503, null)], Policy with { IsDeliveryEnabled = false });
-        Assert.Equal((null, Remedy.None), (entries[0].Next, entries[0].Remedy));
-        Assert.Contains("503", entries[0].Explanation, StringComparison.Ordinal);
-        Assert.Contains("off", entries[1].Headline, StringComparison.Ordinal);
+        Assert.Equal((null, Remedy.None), (entries[1].Next, entries[1].Remedy));
+        Assert.Contains("503", entries[1].Explanation, StringComparison.Ordinal);
+        Assert.Contains("off", entries[0].Headline, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -83,6 +83,7 @@ public sealed class DeliveryStatusTests
             var text = string.Join(' ', entries.Select(e => $"{e.Headline}. {e.Explanation} {e.Next}"));
             var isStopped = !isOn || phase == Phase.Paused;
             var isDown = entries[0].Kind is ProblemKind.Suspended or ProblemKind.Failing;
+            Assert.Matches(isStopped ? "Nothing is sent" : "", entries[0].Next ?? "");
             Forbid(isStopped || isDown, "working|are retried|do not hold up|is delivered|catch up sooner");
             Forbid(isStopped, "Retry now|Delivery resumes|last retry");
             Forbid(view.Full, @"events are queued\.");
@@ -115,6 +116,44 @@ public sealed class DeliveryStatusTests
         remedy,
         Lead(View(Phase.Idle) with { ClientCertificate = Certificate(client), TrustedCa = [Certificate(ca)] }, []).Remedy);
 
+    [Theory]
+    [MemberData(nameof(Phases))]
+    public void The_card_and_a_deferred_event_agree_on_what_happens_next(Phase phase) => Assert.All([true, false], isOn =>
+    {
+        var policy = Policy with { IsDeliveryEnabled = isOn };
+        var view = View(phase) with { Undelivered = 1, Deferred = 1 };
+        var reason = EventReasons.Held(new("lesson-1", EventFilter.Undelivered, Now, null, 1, 1, Now, 1), null, view, policy);
+        Assert.EndsWith(Describe(view, [], policy)[^1].Next!, reason, StringComparison.Ordinal);
+        Assert.Equal(isOn && phase is Phase.Idle or Phase.Delivering, reason.Contains("are retried", StringComparison.Ordinal));
+    });
+
+    [Fact]
+    public void A_second_wrong_filter_has_the_first_filter_s_deadline()
+    {
+        var results = new FilterResults { LeftOut = 12, LeftOutSince = Now, MissedSince = Now.AddDays(-2) };
+        var status = Lead(View(Phase.Idle) with { Filter = "a", FilterResults = results }, []);
+        Assert.Equal([Now.AddDays(1)], TimeText.SplitAtTimes(status.Next!).Select(part => part.Time).OfType<DateTimeOffset>());
+    }
+
+    [Theory]
+    [InlineData(401, false)]
+    [InlineData(401, true)]
+    [InlineData(403, false)]
+    public void Advice_names_the_credentials_that_are_set(int status, bool isSigned)
+    {
+        var view = View(Phase.Suspended) with { SecretSet = isSigned };
+        Check(view with { HeadersSet = ["X-Api-Key"] }, "X-Api-Key");
+        Check(view with { HeadersSet = ["X-Api-Key", "X-Tenant"] }, "custom headers");
+        Check(view with { OAuth = new("https://example.com/token", "client", null) }, "OAuth");
+
+        void Check(SubscriptionView subscription, string credentials)
+        {
+            var advice = DeliveryStatus.AdviceFor(status, ErrorKind.Other, subscription).Advice;
+            Assert.Contains(credentials, advice, StringComparison.Ordinal);
+            Assert.DoesNotContain("Authorization", advice, StringComparison.Ordinal);
+        }
+    }
+
     [Fact]
     public void A_full_queue_is_listed_after_its_cause()
     {
@@ -131,7 +170,7 @@ public sealed class DeliveryStatusTests
     [InlineData(Phase.Idle, true)]
     [InlineData(Phase.Delivering, true)]
     [InlineData(Phase.Waiting, false)]
-    [InlineData(Phase.Paused, true)]
+    [InlineData(Phase.Paused, false)]
     public void Final_rejections_replace_good_news_and_are_added_to_other_problems(Phase phase, bool isHeadline)
     {
         var rejected = new RejectionSummary(100, HasMore: true, Now, Webhook.Messages.RejectReason.Invalid, "The field user.id is missing.");

@@ -51,6 +51,14 @@ public sealed class MailWriterTests
     }
 
     [Fact]
+    public void The_email_about_a_second_wrong_filter_has_the_first_filter_s_deadline()
+    {
+        var results = new FilterResults { LeftOut = 12, LeftOutSince = Now, MissedSince = Now.AddDays(-2) };
+        using var mail = Write(CustomerNotice.FilterPassesNothing, View with { Filter = "a", FilterResults = results }, Refusal);
+        Assert.Contains(TimeText.Utc(Now.AddDays(1)), mail.TextBody, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_email_says_that_the_queue_is_full()
     {
         using var mail = Write(CustomerNotice.Outage, View with { Full = true }, Refusal);

@@ -10,7 +10,7 @@ internal sealed class OutboxWatcher(CheckpointService checkpoints, TimeProvider 
 
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(1.5);
 
-    private static readonly OutboxReading NoResponse = new([], "The database is not responding.");
+    private static readonly OutboxReading NoResponse = new([], "The database is slow or unavailable.");
 
     private readonly Lock _gate = new();
     private Task<OutboxReading>? _query;

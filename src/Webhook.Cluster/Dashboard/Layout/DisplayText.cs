@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using Webhook.Domain;
 
 namespace Webhook.Cluster.Dashboard.Layout;
 
@@ -19,7 +20,5 @@ internal static class DisplayText
     /// <summary>Formats a number with thousands separators: <c>12,345</c>.</summary>
     public static string Format(long number) => number.ToString("N0", CultureInfo.InvariantCulture);
 
-    /// <summary>Formats a count with its noun: <c>1 subscription</c>, <c>2 subscriptions</c>.</summary>
-    public static string Format(long number, string noun, string? plural = null) =>
-        $"{Format(number)} {(number == 1 ? noun : plural ?? noun + "s")}";
+    public static string Format(long number, string noun, string? plural = null) => CountText.Count(number, noun, plural);
 }

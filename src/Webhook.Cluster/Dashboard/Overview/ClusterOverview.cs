@@ -20,6 +20,9 @@ internal sealed class ClusterOverview(
 
     private static readonly TimeSpan DatabaseTimeout = TimeSpan.FromSeconds(1.5);
 
+    /// <summary>How long a count may take before that is an error, and how long earlier totals are shown meanwhile.</summary>
+    private static readonly TimeSpan MaxCountTime = TimeSpan.FromSeconds(15);
+
     /// <summary>The number of rows under "Longest outages" and "Furthest behind".</summary>
     private const int MaxRows = 5;
 
@@ -28,7 +31,9 @@ internal sealed class ClusterOverview(
     private readonly Lock _gate = new();
     private Task<OverviewData>? _load;
     private Task<SubscriptionTotals>? _table;
+    private Task<SubscriptionTotals>? _previousTable;
     private long _loadedAt;
+    private long _countStartedAt;
 
     /// <summary>Returns the cluster's state, cached for less than a second.</summary>
     public Task<OverviewData> LoadAsync(CancellationToken cancellation)
@@ -50,13 +55,27 @@ internal sealed class ClusterOverview(
     {
         if (_table is null or { IsCompleted: true })
         {
+            var isRecent = clock.GetElapsedTime(_countStartedAt) < MaxCountTime;
+            _previousTable = isRecent ? _table : null;
+            _countStartedAt = clock.GetTimestamp();
             _table = ReadTableAsync();
         }
 
         var readingOutboxes = outboxes.ReadAsync(CancellationToken.None);
         var view = await cluster.GetViewAsync(withRegions: false, CancellationToken.None);
         var nodeReports = await reports.AskAsync(view, CancellationToken.None);
-        return new OverviewData(view, nodeReports, await OrNullAsync(_table)) { Outboxes = (await readingOutboxes).Outboxes };
+        var totals = await OrNullAsync(_table);
+        var isCounting = totals is null && !_table.IsFaulted && clock.GetElapsedTime(_countStartedAt) < MaxCountTime;
+        if (isCounting && _previousTable is not null)
+        {
+            totals = await OrNullAsync(_previousTable);
+        }
+
+        return new OverviewData(view, nodeReports, totals)
+        {
+            Outboxes = (await readingOutboxes).Outboxes,
+            IsCounting = isCounting && _previousTable is null,
+        };
     }
 
     private async Task<SubscriptionTotals> ReadTableAsync()

@@ -76,7 +76,7 @@ public sealed record ChangeResult(Severity Severity, string Text, ErrorKind Erro
             Severity.Success, $"Test delivered: {StatusOf(result)} in {TimeText.Short(result.Duration)}."),
         // A token server's response is not in the transcript.
         { Status: null, Excerpt.Length: > 0 } result => new(
-            Severity.Error, $"Test failed: {result.Error} Response: “{result.Excerpt}”", result.ErrorKind),
+            Severity.Error, ResponseText.Append($"Test failed: {result.Error}", result.Excerpt), result.ErrorKind),
         var result => new(Severity.Error, $"Test failed: {result.Error ?? $"{StatusOf(result)}."}", result.ErrorKind),
     };
 

@@ -5,7 +5,7 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>Turns what a search found in one subscription into results, each with a reason and a link.</summary>
-internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails)
+internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails, DeliveryPolicy policy)
 {
     private string SubscriptionPath => $"/subscriptions/{subscriptionId}";
 
@@ -28,10 +28,11 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
             var state = match.GetState(checkedUntil);
             var (reason, page) = state switch
             {
-                _ when match.Held is { } held && subscription != null => (EventReasons.Held(held, attempt, subscription), path),
+                _ when match.Held is { } held && subscription != null =>
+                    (EventReasons.Held(held, attempt, subscription, policy), path),
                 EventStates.Dropped => (EventReasons.Dropped, AuditPath),
                 EventFilter.Delivered => (EventReasons.Delivered(status, hasPayload), pastPath),
-                EventFilter.Filtered => (EventReasons.Filtered(hasPayload), pastPath),
+                EventFilter.Filtered => (EventReasons.Filtered(hasPayload, subscription?.Phase), pastPath),
                 EventStates.Removed => (EventReasons.Removed, AuditPath),
                 _ => (EventReasons.Unknown, path),
             };

@@ -114,6 +114,24 @@ public sealed class StatusRulesTests
         Assert.Equal(subscription.Now, subscription.Durable.FilterResults!.ChangedAt);
     }
 
+    [Theory]
+    [InlineData("out-", false)]
+    [InlineData("out-", true)]
+    [InlineData("", false)]
+    [InlineData("", true)]
+    public void The_replay_deadline_carries_over_until_an_event_passes(string secondFilter, bool hasPassed)
+    {
+        var subscription = WithFilter("out");
+        LeaveOut(subscription, 1, 1);
+        subscription.Seconds(60);
+        SetFilter(subscription, secondFilter);
+        subscription.AcceptAll(hasPassed ? ["in-1"] : []);
+        subscription.Seconds(60);
+        SetFilter(subscription, "ou");
+        LeaveOut(subscription, 2, 10);
+        Assert.Equal(hasPassed ? subscription.Now : Now, subscription.Durable.FilterResults!.NothingPassedSince);
+    }
+
     [Fact]
     public void A_filter_error_does_not_count_as_a_passed_event()
     {
@@ -171,7 +189,8 @@ public sealed class StatusRulesTests
         SetFilter(subscription, "out");
         subscription.ReplayDelivered("in-1");
         LeaveOut(subscription, 1, 10);
-        Assert.Equal(new FilterResults { HasPassed = true, ChangedAt = Now }, subscription.Durable.FilterResults);
+        Assert.Equal(
+            new FilterResults { HasPassed = true, ChangedAt = Now, MissedSince = Now }, subscription.Durable.FilterResults);
     }
 
     [Theory]

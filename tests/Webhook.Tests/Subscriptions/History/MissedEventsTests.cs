@@ -25,7 +25,7 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await node.CreateAsync(Id, endpoint.Url);
         await LeaveOutAsync(node, "unwanted", "a", "b");
-        Assert.Null(await SetFilterAsync(node, "lesson.id == 'still wrong'"));
+        Assert.Matches("also leaves out the 3 events.* by .*UTC", await SetFilterAsync(node, "lesson.id == 'still wrong'"));
         Assert.Matches("Could not count.*--only-filtered", await SetFilterAsync(node, "", seconds: 0));
 
         var warning = await SetFilterAsync(node, "event_id() != 'unwanted'");
@@ -85,7 +85,21 @@ public sealed class MissedEventsTests(SharedNode shared) : IClassFixture<SharedN
             Expired = expired,
             UncountedUntil = isUncounted ? DateTimeOffset.UnixEpoch : null,
         };
-        Assert.Matches(expected, shared.Node.Services.GetRequiredService<MissedEvents>().Describe(counted));
+        var results = new FilterResults { MissedSince = DateTimeOffset.UtcNow.AddDays(-5) };
+        Assert.Matches(expected, shared.Node.Services.GetRequiredService<MissedEvents>().Describe(counted, results));
+    }
+
+    [Theory]
+    [InlineData(null, 0, false)]
+    [InlineData(null, 2, false)]
+    [InlineData(1, 0, false)]
+    [InlineData(1, 2, true)]
+    [InlineData(4, 0, true)]
+    public void Events_that_a_working_filter_left_out_are_no_warning(int? daysWithoutPass, int stillLeftOut, bool isWarning)
+    {
+        var results = new FilterResults { MissedSince = DateTimeOffset.UtcNow - (daysWithoutPass * TimeSpan.FromDays(1)) };
+        var counted = new Replayed(0, []) { Expired = 500, Filtered = stillLeftOut };
+        Assert.Equal(isWarning, shared.Node.Services.GetRequiredService<MissedEvents>().IsWarning(counted, results));
     }
 
     [Fact]

@@ -32,19 +32,6 @@ public enum Remedy
 public sealed record DeliveryStatus(
     string Tone, string Headline, string Explanation, string? Next, Remedy Remedy, ErrorKind ErrorKind = ErrorKind.Other)
 {
-    private static readonly DeliveryStatus Cancelled = new(
-        "quiet", "This subscription is cancelled", "Events are no longer accepted or delivered.",
-        "Queued and parked events are kept for a limited time and will be delivered if the subscription is reactivated.",
-        Remedy.None);
-
-    private static readonly DeliveryStatus Paused = new(
-        "quiet", "Delivery is paused", "New events are queued until the queue is full.",
-        "Nothing is sent until an operator of the platform resumes delivery.", Remedy.Resume);
-
-    private static readonly DeliveryStatus Off = new(
-        "quiet", "Delivery is off", Paused.Explanation,
-        "Nothing is sent or retried until the platform turns delivery on.", Remedy.None);
-
     private static readonly DeliveryStatus Unchecked = new(
         "info", "The status is incomplete", "Could not check for rejected events. Retrying …", null, Remedy.None);
 
@@ -58,9 +45,10 @@ public sealed record DeliveryStatus(
     public static IReadOnlyList<DeliveryStatus> From(
         SubscriptionView view, IEnumerable<AttemptRecord> attempts, DeliveryPolicy policy, DateTimeOffset now)
     {
+        var next = EventReasons.Next(EventFilter.Undelivered, view, policy);
         if (view.Phase == Phase.Cancelled)
         {
-            return [Cancelled];
+            return [new("quiet", "This subscription is cancelled", "New events are rejected.", next, Remedy.None)];
         }
 
         // Find the most recent failure among events that have not been delivered since.
@@ -68,12 +56,15 @@ public sealed record DeliveryStatus(
         var entries = view.Problems!.Select(problem => Describe(problem, view, failure, policy, now)).ToList();
         if (view.Phase == Phase.Paused || !policy.IsDeliveryEnabled)
         {
-            entries = entries.ConvertAll(WithoutDelivery);
-            entries.Add(view.Phase == Phase.Paused ? Paused : Off);
+            // A pause comes first, because it explains the queue.
+            var intake = view.Full ? "" : "New events are queued until the queue is full.";
+            DeliveryStatus stopped = view.Phase == Phase.Paused
+                ? new("quiet", "Delivery is paused", intake, next, Remedy.Resume)
+                : new("quiet", "Delivery is off", intake, next, Remedy.None);
+            entries = [stopped, .. entries.Select(WithoutDelivery)];
         }
         else if (entries is [{ Kind: ProblemKind.Suspended or ProblemKind.Failing } outage, ..])
         {
-            // Only the outage says what is sent next.
             entries = [outage, .. entries.Skip(1).Select(WithoutDelivery)];
         }
 
@@ -90,7 +81,7 @@ public sealed record DeliveryStatus(
     {
         ProblemKind.Suspended or ProblemKind.Failing =>
             entry with { Next = null, Remedy = entry.Remedy is Remedy.RetryNow or Remedy.SendTest ? Remedy.None : entry.Remedy },
-        ProblemKind.Deferred => entry with { Next = "Deferred events stay queued.", Remedy = Remedy.ViewQueue },
+        ProblemKind.Deferred => entry with { Remedy = Remedy.ViewQueue },
         ProblemKind.Behind => entry with { Explanation = "The queue cannot drain until deliveries continue.", Next = null },
         _ => entry,
     };
@@ -124,9 +115,10 @@ public sealed record DeliveryStatus(
             ProblemKind.Suspended => Diagnose(entry, view, failure) with
             {
                 Next = $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. "
-                    + $"Delivery resumes when {NewData(view)}, the URL or credentials change, or you choose Retry now.",
+                    + EventReasons.Next(EventFilter.Undelivered, view, policy),
             },
-            ProblemKind.Failing => DescribeFailing(Diagnose(entry, view, failure), view),
+            ProblemKind.Failing =>
+                DescribeFailing(Diagnose(entry, view, failure), view, EventReasons.Next(EventFilter.Undelivered, view, policy)),
             ProblemKind.QueueFull => entry with
             {
                 Explanation = problem.IsSevere
@@ -142,12 +134,12 @@ public sealed record DeliveryStatus(
             },
             ProblemKind.Parked => Diagnose(entry, view, view.ParkedReason) with
             {
-                Next = "Parked events are kept, but not retried until you replay them.",
+                Next = EventReasons.Next(EventFilter.Parked, view, policy),
                 Remedy = Remedy.Replay,
             },
             ProblemKind.Deferred => Diagnose(entry, view, view.DeferredReason) with
             {
-                Next = "Deferred events are retried, and do not hold up other events.",
+                Next = EventReasons.Next(EventFilter.Deferred, view, policy),
             },
             ProblemKind.Behind => entry with
             {
@@ -159,7 +151,7 @@ public sealed record DeliveryStatus(
             ProblemKind.FilterPassesNothing => entry with
             {
                 Explanation = "If that is not what you intended, correct the filter, and then replay the filtered events.",
-                Next = RetentionRules.DescribeReplayPeriod(problem.Since!.Value, policy.Retention, now),
+                Next = RetentionRules.DescribeReplayPeriod(view.FilterResults!.NothingPassedSince!.Value, policy.Retention, now),
                 Remedy = Remedy.ChangeFilter,
             },
             ProblemKind.FilterFails => entry with
@@ -178,7 +170,7 @@ public sealed record DeliveryStatus(
         };
     }
 
-    private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view) => view switch
+    private static DeliveryStatus DescribeFailing(DeliveryStatus entry, SubscriptionView view, string? next) => view switch
     {
         { Undelivered: 0 } => entry with
         {
@@ -190,15 +182,8 @@ public sealed record DeliveryStatus(
             Next = "The endpoint may just be busy, so this does not count as a retry.",
             Remedy = Remedy.None,
         },
-        { Phase: Phase.Waiting } => entry with
-        {
-            Next = $"If the last retry fails, delivery is suspended until {NewData(view)}.",
-        },
-        _ => entry,
+        _ => entry with { Next = next },
     };
-
-    private static string NewData(SubscriptionView view) =>
-        view.Filter is null ? "a new event arrives" : "a new event passes the filter";
 
     private static string AdviceFor(RejectionSummary rejected)
     {
@@ -234,20 +219,9 @@ public sealed record DeliveryStatus(
     private static (string Advice, Remedy Remedy) AdviceFor(int? status, SubscriptionView view) =>
         status switch
         {
-            401 or 407 => (
-                (view.AuthorizationSet, view.SecretSet) switch
-                {
-                    (true, true) =>
-                        "Check that the signing secret and the Authorization header match what the endpoint expects.",
-                    (true, false) => "Check that the Authorization header matches what the endpoint expects.",
-                    (false, true) =>
-                        "Check that the endpoint uses the same signing secret, and whether it also requires an Authorization "
-                            + "header.",
-                    _ => "The endpoint requires authentication. Set an Authorization header or a signing secret.",
-                },
-                Remedy.ChangeAuthorization),
+            401 or 407 => (AdviceForUnauthorized(view), Remedy.ChangeAuthorization),
             403 => (
-                "Check the endpoint's firewall, its CSRF protection and the Authorization header.",
+                $"Check the endpoint's firewall, its CSRF protection and {CredentialsOf(view) ?? "whether it needs a key"}.",
                 Remedy.ChangeAuthorization),
             404 or 410 => ("Check the URL for typos.", Remedy.ChangeUrl),
             // Minimal servers return 501 for POST requests.
@@ -266,6 +240,27 @@ public sealed record DeliveryStatus(
             _ => ("", Remedy.RetryNow),
         };
 
+    private static string AdviceForUnauthorized(SubscriptionView view) => (CredentialsOf(view), view.SecretSet) switch
+    {
+        (null, false) => "The endpoint requires authentication. Set an Authorization header or a signing secret.",
+        (null, true) =>
+            "Check that the endpoint uses the same signing secret, and whether it also requires an Authorization header.",
+        (var credentials, false) => $"Check that the endpoint accepts {credentials}.",
+        (var credentials, true) => $"Check that the endpoint accepts {credentials}, and uses the same signing secret.",
+    };
+
+    /// <summary>Names what the requests may authenticate with, apart from a signature; null if there is nothing.</summary>
+    private static string? CredentialsOf(SubscriptionView view) => view switch
+    {
+        { OAuth: not null, HeadersSet: null } => "the OAuth client's tokens",
+        { OAuth: not null } => "the OAuth client's tokens and the custom headers",
+        { AuthorizationSet: true, HeadersSet: null } => "the Authorization header",
+        { AuthorizationSet: true } => "the Authorization header and the custom headers",
+        { HeadersSet: [var name] } => $"the {name} header",
+        { HeadersSet: not null } => "the custom headers",
+        _ => null,
+    };
+
     /// <summary>Adds why <paramref name="attempt"/> failed, and the recommended action.</summary>
     private static DeliveryStatus Diagnose(DeliveryStatus entry, SubscriptionView view, AttemptRecord? attempt)
     {
@@ -282,10 +277,10 @@ public sealed record DeliveryStatus(
 
         var (advice, remedy) = CertificateAdvice(view, attempt, problem)
             ?? AdviceFor(attempt.Status, attempt.ErrorKind, view);
-        var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? $"Response: “{body}”" : "";
+        var excerpt = attempt.Excerpt?.Trim() is { Length: > 0 } body && body[0] != '<' ? body : null;
         return entry with
         {
-            Explanation = string.Join(' ', new[] { problem, advice, excerpt }.Where(part => part.Length > 0)),
+            Explanation = ResponseText.Append($"{problem} {advice}".TrimEnd(), excerpt),
             Remedy = remedy,
             ErrorKind = attempt.ErrorKind,
         };

@@ -48,6 +48,10 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");
         await Expect(Window.Page.Locator(".outcome-delivered")).ToHaveCountAsync(1);
         await Window.SaysAsync("1 in the last 14 days");
+        await Expect(Window.Page.Locator(".status.tone-good")).ToContainTextAsync(new Regex("interrupted for .*HTTP 500"));
+        await Window.OpenDialogAsync("Show event lesson-1");
+        await Window.SaysAsync("while delivery was interrupted (HTTP 500");
+        await Window.LeaveDialogAsync("Close");
         await Window.By(AriaRole.Button, "Send test").ClickAsync();
         await Window.SaysAsync("Test delivered: HTTP 200");
         await Expect(Window.By(AriaRole.Region, "Request")).ToContainTextAsync("webhook-test: true");

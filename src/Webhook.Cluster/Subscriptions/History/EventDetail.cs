@@ -38,4 +38,7 @@ internal sealed record EventDetail(
     /// <summary>The PowerShell equivalent of the curl command.</summary>
     [JsonPropertyName("powershell")]
     public string PowerShell { get; init; } = "";
+
+    /// <summary>For the dashboard: how long the event waited during each outage.</summary>
+    internal IReadOnlyList<string> Waits { get; init; } = [];
 }

@@ -85,16 +85,17 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             return subscription.Rejection;
         }
 
-        var (view, payload, attempts, isIncomplete, found) = reply.Value;
+        var (view, payload, trail, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
         var (curl, powerShell) = BuildCommands(subscription.Value, found, view.EventId, view.Number, json.GetRawText());
         return new EventDetail(
-            view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json, attempts,
-            curl)
+            view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json,
+            trail?.Attempts ?? [], curl)
         {
             Number = view.Number,
             AttemptsIncomplete = isIncomplete,
             PowerShell = powerShell,
+            Waits = [.. OutageText.DescribeWaits(subscription.Value.Outages ?? [], trail?.GetQueuedPeriods(view) ?? [])],
         };
     }
 
@@ -148,7 +149,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         var trail = await lookup.ReadTrailAsync(location, held is not null, cancellation);
         if (held is not null && !found.Payload.IsEmpty)
         {
-            return new StoredEvent(held, found.Payload, trail?.Attempts ?? [], lookup.StoppedEarly, found);
+            return new StoredEvent(held, found.Payload, trail, lookup.StoppedEarly, found);
         }
 
         if (trail is not { Payload: { IsEmpty: false } payload }
@@ -166,7 +167,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             Learner = fields.Learner?.ForList(),
             Lesson = fields.Lesson?.ForList(),
         };
-        return new StoredEvent(view, payload, trail.Attempts, lookup.StoppedEarly, found);
+        return new StoredEvent(view, payload, trail, lookup.StoppedEarly, found);
 
         async Task<EventLocation?> FindAsync() =>
             (await EventHistory.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);
@@ -269,5 +270,5 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         };
 
     private sealed record StoredEvent(
-        EventView View, ReadOnlyMemory<byte> Payload, IReadOnlyList<AttemptRecord> Attempts, bool IsIncomplete, EventFound Found);
+        EventView View, ReadOnlyMemory<byte> Payload, EventTrail? Trail, bool IsIncomplete, EventFound Found);
 }

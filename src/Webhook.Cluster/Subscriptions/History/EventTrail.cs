@@ -8,7 +8,11 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
 {
     private readonly List<AttemptRecord> _attempts = [];
     private readonly DateTimeOffset _firstWrittenAt = first.WrittenAt;
+    private readonly List<QueuedPeriod> _endedPeriods = [];
     private EventSummary _summary = first.Event;
+
+    /// <summary>Null while the event is not queued. The minimum stands for its acceptance, whose record can expire.</summary>
+    private DateTimeOffset? _queuedSince = first.Step == HistoryStep.Replayed ? null : DateTimeOffset.MinValue;
 
     public string EventId { get; } = first.EventId;
 
@@ -47,6 +51,18 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
     /// </summary>
     public string? Outcome => _summary.Outcome ?? (IsRemoved ? EventStates.Dropped : null);
 
+    /// <summary>When the event was in the queue, given its current <paramref name="view"/>.</summary>
+    public List<QueuedPeriod> GetQueuedPeriods(EventView view)
+    {
+        var periods = _endedPeriods.ToList();
+        if (view.State == EventFilter.Undelivered && _queuedSince is { } since)
+        {
+            periods.Add(new(since, DateTimeOffset.MaxValue));
+        }
+
+        return periods.ConvertAll(period => period.Since < view.AcceptedAt ? new(view.AcceptedAt.Value, period.Until) : period);
+    }
+
     /// <summary>Returns false if the entry changes nothing.</summary>
     public bool Add(HistoryEntry entry, long record)
     {
@@ -72,6 +88,7 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         }
 
         AcceptedAt ??= entry.AcceptedAt;
+        TrackQueueing(entry);
         if (!entry.Payload.IsEmpty)
         {
             (Payload, PayloadRecord) = (keepsPayload ? entry.Payload : default, record);
@@ -89,5 +106,18 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         }
 
         return true;
+    }
+
+    private void TrackQueueing(HistoryEntry entry)
+    {
+        if (entry.Step == HistoryStep.Replayed)
+        {
+            _queuedSince ??= entry.WrittenAt;
+        }
+        else if (entry.Place is not (null or EventPlace.Queue) && _queuedSince is { } since)
+        {
+            _endedPeriods.Add(new(since, entry.Event.DeliveredAt ?? entry.WrittenAt));
+            _queuedSince = null;
+        }
     }
 }

@@ -1,5 +1,6 @@
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Subscriptions.History;
@@ -47,6 +48,40 @@ public sealed class EventTrailsTests
     {
         var summary = new EventsSummarized([new EventSummary(1, "x").Accepted(At, Payload)], At);
         Assert.Equal(["#1 delivered"], Fold(summary, Delivered(1, 1)));
+    }
+
+    [Fact]
+    public void An_event_waits_only_for_the_part_of_an_outage_that_it_spends_in_the_queue()
+    {
+        var outage = new PastOutage(At.AddHours(10), At.AddHours(20), Suspended: true, "HTTP 401 Unauthorized.");
+        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, RestoresBudget: false, At.AddHours(2));
+        var filtered = Accepted(1) with { IsFiltered = true };
+
+        Assert.Matches("^Waited 10 hours .*interrupted .*401", Wait(Accepted(1), DeliveredAt(30)));
+        Assert.Matches("10 hours", Wait(Accepted(1)));
+        Assert.Matches("10 hours", Wait(DeliveredAt(30)));
+        Assert.Matches(" 5 hours", Wait(Accepted(15)));
+        Assert.Matches(" 3 hours", Wait(filtered, ReplayedAt(17), DeliveredAt(20)));
+        Assert.Matches(" 3 hours", Wait(ReplayedAt(17), DeliveredAt(20)));
+        Assert.Null(Wait(Accepted(20)));
+        Assert.Null(Wait(filtered));
+        Assert.Null(Wait(filtered, ReplayedAt(25), DeliveredAt(25)));
+        Assert.Null(Wait(Accepted(1), parked));
+        Assert.Null(Wait(Accepted(1), parked, new ParkedEventReplayed("x", At.AddHours(25), Payload), DeliveredAt(25)));
+        Assert.Null(Wait(Accepted(1), DeliveredAt(2), ReplayedAt(25), DeliveredAt(25)));
+
+        string? Wait(params SubscriptionEvent[] records)
+        {
+            var trail = Assert.Single(Trails(records));
+            var state = trail.Place == EventPlace.Queue ? EventFilter.Undelivered : trail.Outcome ?? EventFilter.Parked;
+            var view = new EventView("x", state, trail.AcceptedAt ?? At, null, null, 0, null, 0);
+            return OutageText.DescribeWaits([outage], trail.GetQueuedPeriods(view)).SingleOrDefault();
+        }
+
+        static DeliveredEventReplayed ReplayedAt(int hour) => new("x", At.AddHours(hour), Payload) { Number = 1 };
+
+        static EventsDelivered DeliveredAt(int hour) =>
+            new([new(Attempt(1, 1, Outcome.Delivered) with { StartedAt = At.AddHours(hour) }, false)], At.AddHours(hour));
     }
 
     private static EventAccepted Accepted(long number) => new("x", At.AddHours(number), Payload) { Number = number };

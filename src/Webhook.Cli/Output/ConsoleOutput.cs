@@ -22,7 +22,7 @@ internal static class ConsoleOutput
 
     /// <summary>Formats a count with its verb: <c>1 event is</c>, <c>2 events are</c>.</summary>
     public static string Events(long count, string singular, string plural) =>
-        count == 1 ? $"1 event {singular}" : string.Create(CultureInfo.InvariantCulture, $"{count} events {plural}");
+        CountText.Count(count, $"event {singular}", $"events {plural}");
 
     public static void SubscriptionList(JsonElement page)
     {

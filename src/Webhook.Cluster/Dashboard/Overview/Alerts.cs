@@ -27,7 +27,7 @@ internal static class Alerts
 
     public static IReadOnlyList<Alert> From(OverviewData overview) =>
     [
-        .. ForNodes(overview).Concat(ForOutboxes(overview)).Concat(ForSubscriptions(overview.Table))
+        .. ForNodes(overview).Concat(ForOutboxes(overview)).Concat(ForSubscriptions(overview))
             .OrderByDescending(t => t.Severity),
     ];
 
@@ -161,13 +161,13 @@ internal static class Alerts
             StatusText.HrefOf(ProblemKind.Rejected));
     }
 
-    private static IEnumerable<Alert> ForSubscriptions(SubscriptionTotals? table)
+    private static IEnumerable<Alert> ForSubscriptions(OverviewData overview)
     {
-        if (table is null)
+        if (overview.Table is not { } table)
         {
-            yield return new Alert(
-                Severity.Error,
-                "The database is not responding, so subscription totals are unavailable.");
+            yield return overview.IsCounting
+                ? new Alert(Severity.Info, "Counting subscriptions and their problems …")
+                : new Alert(Severity.Error, "Could not count the subscriptions, because the database is slow or unavailable.");
             yield break;
         }
 

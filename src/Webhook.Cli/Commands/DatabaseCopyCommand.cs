@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Diagnostics;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Persistence;
 
@@ -76,7 +77,7 @@ internal static class DatabaseCopyCommand
         {
             if (progress.Rows == progress.Total || sinceLastLine.Elapsed >= ProgressInterval)
             {
-                var rows = DatabaseVerifyCommand.Count(progress.Total, "row");
+                var rows = CountText.Count(progress.Total, "row");
                 Console.WriteLine($"  {progress.Table,-26}{100 * progress.Rows / Math.Max(progress.Total, 1),3}% of {rows}");
                 sinceLastLine.Restart();
             }

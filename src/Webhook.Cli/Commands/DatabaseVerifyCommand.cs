@@ -4,6 +4,7 @@ using Spectre.Console;
 using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Persistence;
+using static Webhook.Domain.CountText;
 
 namespace Webhook.Cli;
 
@@ -58,9 +59,6 @@ internal static class DatabaseVerifyCommand
         _ when Database.IsFault(failure) => $"Reading failed: {DatabaseFault.Describe(failure)}.",
         _ => $"Unexpected error: {failure}",
     };
-
-    public static string Count(long count, string noun) =>
-        string.Create(CultureInfo.InvariantCulture, $"{count:N0} {noun}{(count == 1 ? "" : "s")}");
 
     private static async Task<int> RunAsync(VerifierFactory createVerifier, string[] settings, CancellationToken cancellation)
     {

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Webhook.Cli.Transfer;
 using Webhook.Domain;
-using static Webhook.Cli.DatabaseVerifyCommand;
+using static Webhook.Domain.CountText;
 
 namespace Webhook.Cli.Recovery;
 

@@ -76,7 +76,8 @@ internal sealed class MissedEvents(Replayer replayer, DeliveryPolicy policy, Tim
 
     /// <summary>Expired events are a loss only if their filter passed nothing. Other filters left them out on purpose.</summary>
     private DateTimeOffset? LostSince(FilterResults results) =>
-        results.MissedSince is { } since && HasExpired(since) ? since : null;
+        // Summaries truncate their times to milliseconds.
+        results.MissedSince is { } since && HasExpired(since) ? since.AddMilliseconds(-1) : null;
 
     private string Deadline(DateTimeOffset oldest) => HasExpired(oldest)
         ? "now: the oldest can expire at any moment."

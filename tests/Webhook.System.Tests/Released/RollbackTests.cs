@@ -2,6 +2,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using LinqToDB.Data;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 
@@ -120,6 +121,13 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
             drop.EnsureSuccessStatusCode();
         }));
 
+        // Version 0.10.0 would take a snapshot to finish the drop.
+        const string finished = "SELECT COUNT(*) FROM snapshot WHERE instr(snapshot, 'outages') "
+            + "AND NOT instr(snapshot, 'discarded')";
+        var database = folder.OpenDatabase();
+        await Eventually.TrueAsync(
+            async () => await database.ReadAsync(connection => connection.ExecuteAsync<int>(finished)) == ids.Length,
+            "the dropped payloads are deleted");
         endpoint.Answer = _ => 200;
         await StepBackAsync(() => Task.WhenAll(ids.Select(async id =>
         {

@@ -2,8 +2,11 @@ using System.Data.Common;
 
 namespace Webhook.Outbox;
 
+/// <summary>Replaces the driver's <c>OpenAsync</c>, for example to select a host first.</summary>
+internal delegate Task ConnectionOpening(DbConnection connection, CancellationToken cancellation);
+
 /// <summary>Runs SQL in a service's database with plain ADO.NET, because services bring their own driver and ORM.</summary>
-internal sealed class OutboxDatabase(Func<DbConnection> connect)
+internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpening? open = null)
 {
     /// <summary>The maximum number of rows that one transaction writes.</summary>
     public const int BatchSize = 1_000;
@@ -108,7 +111,7 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect)
         try
         {
             Name ??= $"{connection.DataSource}/{connection.Database}".TrimStart('/');
-            await connection.OpenAsync(cancellation).ConfigureAwait(false);
+            await (open?.Invoke(connection, cancellation) ?? connection.OpenAsync(cancellation)).ConfigureAwait(false);
             return connection;
         }
         catch

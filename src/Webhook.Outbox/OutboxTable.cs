@@ -28,9 +28,9 @@ internal sealed class OutboxTable
 
     private readonly OutboxDatabase _database;
 
-    public OutboxTable(Func<DbConnection> connect, TimeSpan keepAccepted = default)
+    public OutboxTable(Func<DbConnection> connect, TimeSpan keepAccepted = default, ConnectionOpening? open = null)
     {
-        _database = new OutboxDatabase(connect);
+        _database = new OutboxDatabase(connect, open);
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
         Checkpoints = new CheckpointStore(_database);
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);

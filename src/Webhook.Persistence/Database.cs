@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
 using Webhook.Persistence.Hosts;
+using Webhook.Persistence.MySql;
 using Webhook.Persistence.PostgreSql;
 using Webhook.Persistence.Sqlite;
 
@@ -76,6 +77,12 @@ public sealed class Database
             _selector = main?._selector ?? new PrimarySelector(hosts, probe.CheckAsync, TimeProvider.System, () => Log);
             _router = new PrimaryRouter(engine, connectionString, _selector);
             Options = Options.UseInterceptor(_router);
+        }
+
+        if (engine is MySqlEngine)
+        {
+            // Must follow the router, which replaces the connection string.
+            Options = Options.UseInterceptor(new MySqlCaFile.Interceptor());
         }
 
         _opener = new ConnectionOpener(

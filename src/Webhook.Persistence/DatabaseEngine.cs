@@ -112,6 +112,9 @@ public abstract class DatabaseEngine(string provider, params string[] aliases)
         static bool HasPassword(string text) => Regex.IsMatch(text, @"(password|pwd|psw)\s*=", RegexOptions.IgnoreCase);
     }
 
+    /// <summary>Adds the defaults that nodes and outbox commands share, unless the connection string sets them.</summary>
+    public virtual string ApplySharedDefaults(string connectionString) => connectionString;
+
     /// <summary>Names the database for people, without credentials.</summary>
     public abstract string DescribeLocation(string connectionString);
 

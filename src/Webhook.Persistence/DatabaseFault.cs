@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
@@ -54,6 +55,14 @@ public static class DatabaseFault
         _ => false,
     };
 
+    /// <summary>
+    /// Whether PostgreSQL or PgBouncer refused an unencrypted login. With <c>SSL Mode=Prefer</c>, Npgsql repeats a failed login
+    /// without TLS, and this error hides the first.
+    /// </summary>
+    public static bool IsRefusedWithoutTls(Exception failure) =>
+        failure is PostgresException { SqlState: "28000" or PostgresErrorCodes.ProtocolViolation } error
+        && Regex.IsMatch(error.MessageText, "no encryption|SSL off|SSL (connection is )?required|connection is insecure");
+
     internal static bool IsDiskFull(Exception failure) =>
         failure is PostgresException { SqlState: PostgresErrorCodes.DiskFull } or SqliteException { SqliteErrorCode: SqliteFull }
         || (failure is MySqlException error && MySqlErrors.IsDiskFull(error));
@@ -90,6 +99,8 @@ public static class DatabaseFault
             NpgsqlException { InnerException: null } clientError => DescribeNpgsql(clientError.Message),
             NpgsqlException { InnerException: TimeoutException } timeout => DescribeNpgsql(timeout.Message)
                 ?? "timed out waiting for the server",
+            EndOfStreamException or SocketException { SocketErrorCode: SocketError.ConnectionReset or SocketError.Shutdown } =>
+                "the server or a proxy closed the connection; see its log, and check whether this machine is overloaded",
             SocketException unreachable =>
                 $"cannot connect to the server ({unreachable.SocketErrorCode}); check Host, Port and any firewall",
             AuthenticationException =>
@@ -103,6 +114,9 @@ public static class DatabaseFault
         {
             PostgresErrorCodes.InvalidPassword =>
                 "authentication failed; check Username and Password",
+            _ when IsRefusedWithoutTls(error) =>
+                "authentication failed; check Username and Password, then the server's pg_hba.conf; to see the server's exact "
+                    + "reason, require TLS with SSL Mode=Require (in a URL, sslmode=require)",
             PostgresErrorCodes.InvalidAuthorizationSpecification =>
                 "this user is not allowed to connect; check Username, the role's LOGIN attribute and the server's pg_hba.conf",
             PostgresErrorCodes.InvalidCatalogName => "the database does not exist; create it, or check the Database option",
@@ -120,6 +134,8 @@ public static class DatabaseFault
                 "the server cancelled a statement; if this recurs, set the user's statement_timeout to 0 with ALTER ROLE",
             DatabaseRetry.TransactionTimeout =>
                 "a transaction timed out; set the user's transaction_timeout to 0 with ALTER ROLE",
+            DatabaseRetry.IdleInTransaction =>
+                "this process stalled during a transaction, which ends after 5 idle seconds; give it more CPU, and retry",
             PostgresErrorCodes.TooManyConnections =>
                 "too many connections; lower Maximum Pool Size, or raise the server's max_connections",
             PostgresErrorCodes.DiskFull => "the server's disk is full",
@@ -148,7 +164,7 @@ public static class DatabaseFault
                 "insufficient privileges; run \"database migrate\" as a user who can create tables, or grant the privilege",
             _ when MySqlErrors.IsReadOnly(code) => "the server is read-only; connect to the primary",
             MySqlErrors.OfflineMode => "the server is in offline mode; connect to the primary, or turn offline_mode off",
-            MySqlErrors.IdleTimeout => "the server closed an idle connection; if this recurs, raise its wait_timeout",
+            MySqlErrors.IdleTimeout => "the connection was idle beyond wait_timeout; check whether this machine is overloaded",
             MySqlErrorCode.ConnectionCountError or MySqlErrorCode.TooManyUserConnections =>
                 "too many connections; lower Maximum Pool Size, or raise the server's max_connections",
             MySqlErrorCode.UserLimitReached => "the user exceeded a resource limit; raise the limit with ALTER USER",
@@ -168,7 +184,7 @@ public static class DatabaseFault
         message.Contains("in use", StringComparison.Ordinal)
             ? "the connection pool is exhausted; raise Maximum Pool Size if the server allows more connections"
         : message.Contains("SSL", StringComparison.Ordinal)
-            ? "TLS handshake failed; check SSL Mode and the server's certificate"
+            ? "TLS handshake failed; check SSL Mode, the SSL CA file and the server's certificate"
         : message.Contains("secure connection", StringComparison.Ordinal)
             ? "the server requires TLS for authentication; check SSL Mode and the server's certificate"
         : "cannot connect to the server; check Server, Port and any firewall";

@@ -18,7 +18,7 @@ internal static class DatabaseRetry
     public const string TransactionTimeout = "25P04";
 
     /// <summary>PostgreSQL's SQLSTATE for <c>idle_in_transaction_session_timeout</c>.</summary>
-    private const string IdleInTransaction = "25P03";
+    public const string IdleInTransaction = "25P03";
 
     /// <summary>
     /// Whether a retry may succeed: the connection was closed, the server is restarting or failing over, there was a deadlock,

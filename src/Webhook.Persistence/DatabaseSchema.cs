@@ -50,11 +50,7 @@ public static class DatabaseSchema
     {
         var provider = engine.Provider;
         var options = new DataOptions().UseProvider(provider).UseTransaction(within.DataProvider, within.Transaction!);
-        // Without a provider name, Akka.Persistence.Sql omits keys and indexes.
-        var config = ConfigurationFactory.ParseString($"provider-name = \"{provider}\", use-clone-connection = off");
-        var journal = new JournalConfig(config.WithFallback(SqlPersistence.DefaultJournalConfiguration)).WithDataOptions(options);
-        var snapshots = new SnapshotConfig(config.WithFallback(SqlPersistence.DefaultSnapshotConfiguration)).WithDataOptions(
-            options);
+        var (journal, snapshots) = ConfigureLibrary(provider, options);
         await using (var connection = new AkkaPersistenceDataConnectionFactory(journal).GetConnection())
         {
             await CreateLibraryTableAsync<JournalRow>(
@@ -79,10 +75,32 @@ public static class DatabaseSchema
         }
     }
 
+    private static (JournalConfig Journal, SnapshotConfig Snapshots) ConfigureLibrary(string provider, DataOptions options)
+    {
+        // Without a provider name, Akka.Persistence.Sql omits keys and indexes.
+        var config = ConfigurationFactory.ParseString($"provider-name = \"{provider}\", use-clone-connection = off");
+        return (
+            new JournalConfig(config.WithFallback(SqlPersistence.DefaultJournalConfiguration)).WithDataOptions(options),
+            new SnapshotConfig(config.WithFallback(SqlPersistence.DefaultSnapshotConfiguration)).WithDataOptions(options));
+    }
+
+    /// <summary>Loading and compiling the libraries' code can exceed the idle transaction timeout. Sends no query.</summary>
+    private static void WarmUpLibrary(Database database)
+    {
+        var (journal, _) = ConfigureLibrary(database.Provider, database.Options);
+        using var connection = new AkkaPersistenceDataConnectionFactory(journal).GetConnection();
+        _ = connection.GetTable<JournalRow>().ToSqlQuery();
+    }
+
     private static async Task CreateAsync(
         Database database, bool withJournal, IReadOnlyCollection<TableDefinition> tables, CancellationToken cancellationToken)
     {
         var engine = database.Engine;
+        if (withJournal && engine.Provider == DatabaseProvider.PostgreSql)
+        {
+            WarmUpLibrary(database);
+        }
+
         await engine.RunWithSchemaLockAsync(
             database,
             async connection =>

@@ -71,6 +71,7 @@ public sealed class ReadOnlyDatabase : IAsyncDisposable
             _connection.ConnectionString = _engine.UseHost(all, primary);
         }
 
+        MySqlCaFile.Apply(_connection);
         await _connection.OpenAsync(cancellationToken);
         if (_engine.ReadOnlySessionSettings is { } settings)
         {

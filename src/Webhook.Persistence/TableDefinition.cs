@@ -14,7 +14,10 @@ public interface ITableCreator
 /// <summary>An application table in the journal's database.</summary>
 /// <param name="name">The table name.</param>
 /// <param name="getColumns">Returns the column definitions for a database engine.</param>
-/// <param name="migrate">Runs after the table is created or found, to add initial rows or missing columns.</param>
+/// <param name="migrate">
+/// Runs after the table is created or found, to add initial rows or missing columns. Prefer plain SQL: on a busy machine,
+/// compiling the process's first LINQ query can exceed the idle transaction timeout.
+/// </param>
 public sealed class TableDefinition(
     string name,
     Func<DatabaseEngine, string> getColumns,

@@ -12,10 +12,11 @@ internal sealed class EndpointAuthority : IDisposable
     private readonly X509Certificate2 _certificate;
 
     /// <summary>An authority that signs itself, or an intermediate one of <paramref name="parent"/>.</summary>
-    public EndpointAuthority(EndpointAuthority? parent = null)
+    public EndpointAuthority(EndpointAuthority? parent = null, string name = "Endpoint authority")
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest(parent is null ? "CN=Endpoint authority" : "CN=Intermediate authority", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest(
+            parent is null ? $"CN={name}" : "CN=Intermediate authority", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, false, 0, true));
         if (parent is null)
         {

@@ -8,10 +8,15 @@ namespace Webhook.Cli;
 internal sealed partial class DatabaseUrl
 {
     private const string SslMode = "SSL Mode";
+    private const string HostAndPort = @"(?>\[(?<Host>[^\]@]+)\]|(?<Host>[^:/?@,]*))(:(?<Port>[0-9]{1,5})|(?<Port>))";
     private const string EncodingHint = "Percent-encode special characters: @ as %40, / as %2F, ? as %3F and & as %26.";
+
+    /// <summary>Both drivers' modes that use TLS, weakest first.</summary>
+    private static readonly string[] TlsModes = ["Prefer", "Preferred", "Require", "Required", "VerifyCA", "VerifyFull"];
 
     private readonly DbConnectionStringBuilder _settings = [];
     private readonly List<string> _ignored = [];
+    private bool _isFromPrisma;
 
     private DatabaseUrl(string provider) => Provider = provider;
 
@@ -26,6 +31,10 @@ internal sealed partial class DatabaseUrl
     private bool IsMySql => Provider == DatabaseProvider.MySql;
 
     private string CaKeyword => IsMySql ? "SslCa" : "Root Certificate";
+
+    private string CertificateKeyword => IsMySql ? "SslCert" : "SSL Certificate";
+
+    private string CaParameter => IsMySql ? "ssl-ca=FILE" : "sslrootcert=FILE";
 
     /// <summary>Returns null unless the text starts with the scheme of a supported database.</summary>
     public static string? FindProvider(string text) => Scheme().Match(text).Groups[1].Value.ToLowerInvariant() switch
@@ -69,8 +78,9 @@ internal sealed partial class DatabaseUrl
         _ => path,
     };
 
-    /// <summary>Frameworks spell the same word as <c>ssl-mode</c>, <c>ssl_mode</c> or <c>sslMode</c>.</summary>
-    private static string Normalize(string word) => string.Concat(word.Where(c => c is not ('-' or '_'))).ToLowerInvariant();
+    /// <summary>Frameworks write <c>ssl-mode</c>, <c>ssl_mode</c> or <c>sslMode</c>, and shells strip JSON's quotes.</summary>
+    private static string Normalize(string word) =>
+        string.Concat(word.Where(c => c is not ('-' or '_' or '"' or ' '))).ToLowerInvariant();
 
     private void ReadServerUrl(string text)
     {
@@ -84,7 +94,7 @@ internal sealed partial class DatabaseUrl
         ReadQuery(match.Groups["query"].Value);
         foreach (var keyword in (string[])["Host", "Port", "Database", "Username", "Password"])
         {
-            Set(keyword, Get(keyword) ?? Uri.UnescapeDataString(match.Groups[keyword].Value));
+            Set(keyword, Get(keyword) ?? Uri.UnescapeDataString(string.Join(',', match.Groups[keyword].Captures)));
         }
 
         if (Get("Host") is not { } host || Get("Database") is null)
@@ -96,6 +106,36 @@ internal sealed partial class DatabaseUrl
         {
             Set("Protocol", "Unix");
         }
+
+        if (Get("Port")?.Split(',') is { Length: > 1 } ports)
+        {
+            AssignPorts(host.Split(','), ports);
+        }
+    }
+
+    private void AssignPorts(string[] hosts, string[] ports)
+    {
+        if (IsMySql)
+        {
+            string[] distinct = [.. ports.Except([""])];
+            Set("Port", distinct.Length <= 1
+                ? distinct.FirstOrDefault("")
+                : throw new InvalidSettingsException("All MySQL hosts in the database URL must use the same port."));
+            return;
+        }
+
+        if (hosts.Length != ports.Length)
+        {
+            throw new InvalidSettingsException("The database URL needs one port for all hosts, or one port for each host.");
+        }
+
+        _settings.Remove("Port");
+        Set("Host", string.Join(',', hosts.Zip(ports, (host, port) => port switch
+        {
+            "" => host,
+            _ when host.Contains(':', StringComparison.Ordinal) => $"[{host}]:{port}",
+            _ => $"{host}:{port}",
+        })));
     }
 
     private void ReadQuery(string query)
@@ -104,9 +144,15 @@ internal sealed partial class DatabaseUrl
         {
             var name = Uri.UnescapeDataString(pair[0]);
             if (Normalize(name) is "pool" or "timeout" or "encoding" or "charset" or "collation" or "reconnect"
-                or "preparedstatements" or "serverversion")
+                or "preparedstatements" or "serverversion" or "pgbouncer" or "supa" or "connectionlimit" or "pooltimeout")
             {
                 _ignored.Add(name);
+                continue;
+            }
+
+            // The outbox always needs a writable host.
+            if (pair is ["target_session_attrs", "any" or "read-write" or "primary"])
+            {
                 continue;
             }
 
@@ -115,20 +161,34 @@ internal sealed partial class DatabaseUrl
                 // What follows a password may be the rest of that password.
                 throw new InvalidSettingsException(
                     (Get("Password") ?? Get("SSL Password")) is null
-                        ? $"The database URL's parameter {name} is not supported. Remove it, or use a connection string."
+                        ? $"The database URL's parameter {name} is not supported. {Advise(Normalize(name))}"
                         : $"The database URL has an unsupported parameter after its password. {EncodingHint}");
             }
 
             var value = Uri.UnescapeDataString(pair[1]);
             value = keyword == SslMode ? ToSslMode(name, value) : value;
+            _isFromPrisma |= name == "sslaccept";
             if (Get(keyword) is { } earlier && earlier != value)
             {
-                throw new InvalidSettingsException($"The database URL's parameter {name} conflicts with an earlier parameter.");
+                // Hosts combine TLS parameters, as in sslmode=require&sslaccept=strict. The stricter mode applies.
+                value = keyword == SslMode && TlsModes.Intersect([earlier, value]).ToArray() is [_, var stricter]
+                    ? stricter
+                    : throw new InvalidSettingsException($"The database URL's parameter {name} conflicts with an earlier one.");
             }
 
             Set(keyword, value);
         }
     }
+
+    /// <summary>Removing a TLS parameter could turn verification off.</summary>
+    private string Advise(string parameter) => parameter switch
+    {
+        "targetsessionattrs" => "The outbox needs a writable server, so use target_session_attrs=read-write.",
+        _ when SecurityParameter().IsMatch(parameter) =>
+            $"To verify the server, use {(IsMySql ? "ssl-mode=VERIFY_IDENTITY" : "sslmode=verify-full")}, with {CaParameter} "
+            + "for a private CA. A client certificate needs sslcert and sslkey. For other options, use a connection string.",
+        _ => "Remove it, or use a connection string.",
+    };
 
     private string? ToKeyword(string parameter) => parameter switch
     {
@@ -140,9 +200,9 @@ internal sealed partial class DatabaseUrl
         "password" => "Password",
         "applicationname" => "Application Name",
         "connecttimeout" => IsMySql ? "Connection Timeout" : "Timeout",
-        "sslmode" or "ssl" => SslMode,
+        "sslmode" or "ssl" or "sslaccept" => SslMode,
         "sslrootcert" or "sslca" => CaKeyword,
-        "sslcert" => IsMySql ? "SslCert" : "SSL Certificate",
+        "sslcert" => CertificateKeyword,
         "sslkey" => "SSL Key",
         _ when IsMySql => null,
         "sslpassword" => "SSL Password",
@@ -156,11 +216,13 @@ internal sealed partial class DatabaseUrl
     {
         "disable" or "disabled" or "false" => IsMySql ? "Disabled" : "Disable",
         "allow" or "prefer" or "preferred" => IsMySql ? "Preferred" : "Prefer",
-        "require" or "required" => IsMySql ? "Required" : "Require",
+        "require" or "required" or "noverify" or "acceptinvalidcerts" or "{rejectunauthorized:false}" =>
+            IsMySql ? "Required" : "Require",
         "verifyca" => "VerifyCA",
         // Drivers disagree about ssl=true, so it gets the strictest meaning.
-        "verifyfull" or "verifyidentity" or "true" => "VerifyFull",
-        _ => throw new InvalidSettingsException($"{parameter}: expected disable, prefer, require, verify-ca or verify-full."),
+        "verifyfull" or "verifyidentity" or "true" or "strict" or "{rejectunauthorized:true}" => "VerifyFull",
+        _ => throw new InvalidSettingsException(
+            $"{parameter}: expected disable, prefer, require, verify-ca or verify-full. For a private CA, add {CaParameter}."),
     };
 
     /// <summary>Native clients verify the server once a CA is named. The .NET drivers would ignore that CA.</summary>
@@ -169,6 +231,20 @@ internal sealed partial class DatabaseUrl
         if (Get(SslMode) is null && environment("PGSSLMODE") is { Length: > 0 } mode)
         {
             Set(SslMode, ToSslMode("PGSSLMODE", mode));
+        }
+
+        Set("Channel Binding", Get("Channel Binding") ?? environment("PGCHANNELBINDING") ?? "");
+        if (string.Equals(Get("Channel Binding"), "require", StringComparison.OrdinalIgnoreCase))
+        {
+            // Npgsql skips channel binding if the server asks for another method, such as a cleartext password.
+            Set("Require Auth", "ScramSHA256");
+        }
+
+        // Prisma's sslcert names the CA, not a client certificate.
+        if (_isFromPrisma && Get(CertificateKeyword) is { } file && Get("SSL Key") is null && Get(CaKeyword) is null)
+        {
+            _settings.Remove(CertificateKeyword);
+            Set(CaKeyword, file);
         }
 
         var authority = Get(CaKeyword) ?? environment("PGSSLROOTCERT");
@@ -195,9 +271,12 @@ internal sealed partial class DatabaseUrl
     [GeneratedRegex(@"^\s*(\w+)(\+\w+)?:")]
     private static partial Regex Scheme();
 
+    [GeneratedRegex("ssl|tls|gss|cert|verif|trust|crypt|secur|auth|binding|^ca$")]
+    private static partial Regex SecurityParameter();
+
     /// <summary>No @ may follow the host, or part of an unescaped password would be logged as a host or a database.</summary>
     [GeneratedRegex(
-        @"^//((?<Username>[^:/?]*)(:(?<Password>[^/?]*))?@)?(\[(?<Host>[^\]@]+)\]|(?<Host>[^:/?@]*))(:(?<Port>[0-9]{1,5}))?"
+        @"^//((?<Username>[^:/?]*)(:(?<Password>[^/?]*))?@)?" + $"{HostAndPort}(,{HostAndPort})*"
             + @"(/(?<Database>[^?@&#]*))?(\?(?<query>[^@?]*))?$")]
     private static partial Regex ServerUrl();
 }

@@ -35,8 +35,7 @@ internal static class OutboxCommands
             var hint = DatabaseFault.IsSchemaError(e)
                 ? "Check that this is your service's database, and that its outbox has run with a keep period."
                 : "Check the database, and run the command again.";
-            var causes = new[] { e, e.GetBaseException() }.Select(cause => cause.Message.Split('\n')[0].TrimEnd('.', '\r'));
-            error = $"Cannot use the outbox: {string.Join(". ", causes.Distinct())}. {hint}";
+            error = $"Cannot use the outbox: {OutboxConnection.QuoteDriver(e)}. {hint}";
         }
         catch (Exception e) when (e is InvalidSettingsException or ApiException or DeclinedException or ArgumentException
             or InvalidOperationException or NotSupportedException)
@@ -83,9 +82,10 @@ internal static class OutboxCommands
             throw new InvalidSettingsException($"--subscription: {invalid}");
         }
 
+        var log = new StandardErrorLogger("Warning");
         // Only a dispatcher purges, so the real keep period is not needed.
-        var table = new OutboxTable(OutboxConnection.From(parsed).Create, TimeSpan.MaxValue);
-        var outbox = new LessonOutbox([table], new StandardErrorLogger("Warning"));
+        var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.MaxValue, log);
+        var outbox = new LessonOutbox([table], log);
         if (!await table.Kept!.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, default))
         {
             Console.Error.WriteLine("Warning: No kept event is as old as --since. Events past the keep period cannot be resent.");
@@ -105,7 +105,8 @@ internal static class OutboxCommands
         learner.AddTo(erase);
         erase.SetAction(parsed => ReportErrorsAsync(async () =>
         {
-            var outbox = new LessonOutbox(OutboxConnection.From(parsed).Create);
+            var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.Zero, new StandardErrorLogger("Warning"));
+            var outbox = new LessonOutbox([table], logger: null);
             var (email, id) = learner.Read(parsed);
             Confirmation.Ask(parsed, "This permanently deletes the learner's events from the outbox, including unsent events.");
             var count = await outbox.EraseLearnerAsync(email, id);

@@ -5,11 +5,14 @@ using MySqlConnector;
 using Npgsql;
 using Webhook.Outbox;
 using Webhook.Persistence;
+using Webhook.Persistence.Hosts;
+using Webhook.Persistence.MySql;
 
 namespace Webhook.Cli;
 
 /// <summary>The service's database, as the outbox commands reach it.</summary>
-internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Dialect)
+internal sealed class OutboxConnection(
+    string kind, DatabaseEngine engine, SqlDialect dialect, string connectionString, Func<string, DbConnection> connect)
 {
     private const string Variable = "WEBHOOK_OUTBOX_DATABASE";
 
@@ -26,6 +29,11 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
         Description = $"Your service's database (environment variable: {Variable}): {Forms}",
     };
 
+    public SqlDialect Dialect => dialect;
+
+    /// <summary>Includes the kind of database, which is only inferred from a connection string's keywords.</summary>
+    public string Description => $"{kind} {engine.DescribeLocation(connectionString)}";
+
     /// <inheritdoc cref="Parse"/>
     public static OutboxConnection From(ParseResult parsed) =>
         Parse(parsed.GetValue(Option) ?? Environment.GetEnvironmentVariable(Variable) ?? "");
@@ -41,12 +49,17 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
                 Console.Error.WriteLine($"Ignoring these parameters of the database URL: {string.Join(", ", ignored)}.");
             }
 
+            if (url is not null && Environment.GetEnvironmentVariable("PGSSLROOTCERT") == "system")
+            {
+                // Npgsql would take this value for a file name.
+                Environment.SetEnvironmentVariable("PGSSLROOTCERT", null);
+            }
+
             var settings = new DbConnectionStringBuilder { ConnectionString = url?.ConnectionString ?? text };
             DatabaseEngine.CheckSeparators(settings.ConnectionString);
             if (url?.Provider == DatabaseProvider.MySql || settings.ContainsKey("Server"))
             {
-                var mySql = new MySqlConnectionStringBuilder($"{Lifetime};{settings.ConnectionString}").ConnectionString;
-                return new(() => new MySqlConnection(mySql), SqlDialect.MySql);
+                return ForMySql(settings.ConnectionString, isUrl: url is not null);
             }
 
             return settings.ContainsKey("Host") ? ForPostgreSql(settings.ConnectionString) : ForSqlite(settings.ConnectionString);
@@ -58,17 +71,52 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
         }
     }
 
+    public DbConnection Create() => connect(connectionString);
+
+    public OutboxTable CreateTable(TimeSpan keep, ILogger log)
+    {
+        var primary = PrimaryOpener.Create(engine, connectionString, connect, log);
+        return new OutboxTable(Create, keep, async (connection, cancellation) =>
+        {
+            try
+            {
+                await (primary?.OpenAsync(connection, cancellation) ?? connection.OpenAsync(cancellation));
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                // The outbox would take a DbException for a missing table, and wait for two more timeouts.
+                throw new IOException($"Failed to connect to the {Description}: {Explain(e)}.");
+            }
+        });
+    }
+
+    /// <summary>Returns the driver's message and its root cause, without a final period.</summary>
+    public static string QuoteDriver(Exception failure) => string.Join(
+        ". ", new[] { failure, failure.GetBaseException() }.Select(e => e.Message.Split('\n')[0].TrimEnd('.', '\r')).Distinct());
+
+    private static string Explain(Exception failure) => failure switch
+    {
+        _ when DatabaseFault.IsRefusedWithoutTls(failure) => DatabaseFault.Describe(failure),
+        // A PostgreSQL server waits for the client's greeting, and a MySQL client for the server's.
+        MySqlException when failure.Message.Contains("Connect Timeout", StringComparison.Ordinal) =>
+            $"{QuoteDriver(failure)}. If this is a PostgreSQL server, use a postgres:// URL, or Host= instead of Server=",
+        _ => QuoteDriver(failure),
+    };
+
     private static OutboxConnection ForPostgreSql(string connectionString)
     {
-        // Npgsql would try Kerberos first, and print an error where that library is missing.
-        var settings = new NpgsqlConnectionStringBuilder($"GSS Encryption Mode=Disable;{Lifetime};{connectionString}");
-        if (settings.Host!.Contains(',', StringComparison.Ordinal))
-        {
-            settings.TargetSessionAttributes ??= "primary";
-        }
+        var engine = DatabaseEngine.Get(DatabaseProvider.PostgreSql);
+        var settings = engine.ApplySharedDefaults($"{Lifetime};{connectionString}");
+        return new("PostgreSQL", engine, SqlDialect.PostgreSql, settings, text => new NpgsqlConnection(text));
+    }
 
-        var text = settings.ConnectionString;
-        return new(() => new NpgsqlConnection(text), SqlDialect.PostgreSql);
+    private static OutboxConnection ForMySql(string connectionString, bool isUrl)
+    {
+        var engine = DatabaseEngine.Get(DatabaseProvider.MySql);
+        var (settings, validate) = MySqlCaFile.Extract(engine.ApplySharedDefaults($"{Lifetime};{connectionString}"), isUrl);
+        return new(
+            "MySQL", engine, SqlDialect.MySql, settings,
+            text => new MySqlConnection(text) { RemoteCertificateValidationCallback = validate });
     }
 
     /// <summary>A mistyped path must not create an empty database, and a pool would keep reading a replaced file.</summary>
@@ -76,7 +124,7 @@ internal sealed record OutboxConnection(Func<DbConnection> Create, SqlDialect Di
     {
         var settings = new SqliteConnectionStringBuilder(connectionString) { Mode = SqliteOpenMode.ReadWrite, Pooling = false };
         settings.DataSource = Path.GetFullPath(settings.DataSource);
-        var text = settings.ConnectionString;
-        return new(() => new SqliteConnection(text), SqlDialect.Sqlite);
+        var engine = DatabaseEngine.Get(DatabaseProvider.Sqlite);
+        return new("SQLite file", engine, SqlDialect.Sqlite, settings.ConnectionString, text => new SqliteConnection(text));
     }
 }

@@ -139,10 +139,10 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
     {
         var openedAt = await connection.ExecuteAsync<long>(
             $"SELECT opened_at FROM {SweepTable.Name} WHERE id = {(int)Sweep.Checkpoints}", cancellationToken);
-        var leftovers = connection.GetTable<CheckpointRow>().Where(r => r.UpdatedAt < openedAt);
-        if (await leftovers.AnyAsync(cancellationToken))
+        var leftovers = $"{Name} WHERE updated_at < {openedAt}";
+        if (await connection.ExecuteAsync<long>($"SELECT COUNT(*) FROM {leftovers}", cancellationToken) > 0)
         {
-            await leftovers.DeleteAsync(cancellationToken);
+            await connection.ExecuteAsync($"DELETE FROM {leftovers}", cancellationToken);
         }
     }
 

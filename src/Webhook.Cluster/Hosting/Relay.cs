@@ -26,7 +26,7 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
         _settings = settings;
         _sender = sender;
         _log = log;
-        _table = new OutboxTable(settings.Database.Create, settings.Keep);
+        _table = settings.Database.CreateTable(settings.Keep, log);
         _dispatcher = new OutboxDispatcher(
             _table, new LessonOutbox([_table], outboxLog), sender, autoResend: true, DispatchTimes.Default, outboxLog);
     }
@@ -65,6 +65,7 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
 
     private async Task StartDispatcherAsync(CancellationToken stopping)
     {
+        LogConnecting(_settings.Database.Description);
         string? logged = null;
         while (await TryCreateTablesAsync(stopping) is { } error)
         {
@@ -136,6 +137,9 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
             await Task.Delay(CheckInterval, stopping);
         }
     }
+
+    [LoggerMessage(LogLevel.Information, "Connecting to the {Location}")]
+    private partial void LogConnecting(string location);
 
     [LoggerMessage(LogLevel.Information, "Relay is ready. Sending from {Database} to {Url}, and keeping events for {Keep}")]
     private partial void LogReady(string? database, string? url, TimeSpan keep);

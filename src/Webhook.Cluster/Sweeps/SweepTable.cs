@@ -91,11 +91,12 @@ public sealed class SweepTable(Database database, ISweepGate gate)
 
     private static async Task AddRowsAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
-        var known = await connection.GetTable<SweepRow>().Select(r => r.Id).ToListAsync(cancellationToken);
+        var known = await connection.QueryToListAsync(row => row.GetInt32(0), $"SELECT id FROM {Name}", cancellationToken);
         foreach (var id in Enum.GetValues<Sweep>().Select(sweep => (int)sweep).Except(known))
         {
-            await connection
-                .InsertAsync(new SweepRow { Id = id, OpenedAt = DateTimeOffset.UtcNow.UtcTicks }, token: cancellationToken);
+            await connection.ExecuteAsync(
+                $"INSERT INTO {Name} (id, opened_at, done_up_to, due_at) VALUES ({id}, {DateTimeOffset.UtcNow.UtcTicks}, '', 0)",
+                cancellationToken);
         }
     }
 

@@ -44,29 +44,36 @@ internal sealed class MySqlConnections : ConnectionInterceptor
                 ? seconds
                 : CommandTimeout);
 
-    /// <summary>Adds our defaults for options that the connection string does not set.</summary>
+    /// <summary>Adds a node's defaults for options that the connection string does not set.</summary>
     public static string ApplyDefaults(string connectionString)
     {
-        // NoBackslashEscapes must match the session's sql_mode.
-        var settings = new MySqlConnectionStringBuilder(connectionString) { ConnectionReset = false, NoBackslashEscapes = false };
-        SetDefault("Maximum Pool Size", PoolSize);
-        SetDefault("Default Command Timeout", CommandTimeout);
-        SetDefault("Application Name", "webhook");
+        var settings = ApplySharedDefaults(connectionString);
+        settings.ConnectionReset = false;
+        // This must match the session's sql_mode.
+        settings.NoBackslashEscapes = false;
+        SetDefault(settings, "Maximum Pool Size", PoolSize);
+        SetDefault(settings, "Default Command Timeout", CommandTimeout);
+        SetDefault(settings, "Application Name", "webhook");
+        return settings.ConnectionString;
+    }
+
+    /// <inheritdoc cref="DatabaseEngine.ApplySharedDefaults"/>
+    public static MySqlConnectionStringBuilder ApplySharedDefaults(string connectionString)
+    {
+        var settings = new MySqlConnectionStringBuilder(connectionString);
         if (settings.Server.Contains(',', StringComparison.Ordinal))
         {
             // With the default round robin, some reads would get stale data from a replica.
-            SetDefault("Load Balance", MySqlLoadBalance.FailOver);
+            SetDefault(settings, "Load Balance", MySqlLoadBalance.FailOver);
         }
 
-        return settings.ConnectionString;
-
-        void SetDefault(string keyword, object value)
+        if (settings.SslMode == MySqlSslMode.VerifyFull)
         {
-            if (!settings.ContainsKey(keyword))
-            {
-                settings[keyword] = value;
-            }
+            // AiaDownloadLimit=0 blocks revocation lists, so the check would fail for every public certificate.
+            SetDefault(settings, "SkipCertificateRevocationCheck", true);
         }
+
+        return settings;
     }
 
     public static HostList? ListHosts(string connectionString)
@@ -80,6 +87,7 @@ internal sealed class MySqlConnections : ConnectionInterceptor
     public static void ClearPool(string connectionString)
     {
         using var connection = new MySqlConnection(connectionString);
+        MySqlCaFile.Apply(connection);
         MySqlConnection.ClearPool(connection);
     }
 
@@ -89,6 +97,14 @@ internal sealed class MySqlConnections : ConnectionInterceptor
     public override Task ConnectionOpenedAsync(
         ConnectionEventData eventData, DbConnection connection, CancellationToken cancellationToken) =>
         SetUpAsync(connection, cancellationToken);
+
+    private static void SetDefault(MySqlConnectionStringBuilder settings, string keyword, object value)
+    {
+        if (!settings.ContainsKey(keyword))
+        {
+            settings[keyword] = value;
+        }
+    }
 
     private static async Task SetUpAsync(DbConnection connection, CancellationToken cancellationToken)
     {

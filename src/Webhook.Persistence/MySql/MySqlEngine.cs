@@ -63,6 +63,9 @@ internal sealed class MySqlEngine() : DatabaseEngine(DatabaseProvider.MySql, "my
             ? "has no server or no database. Include at least Server=…;Database=…;User ID=…."
             : null;
 
+    public override string ApplySharedDefaults(string connectionString) =>
+        MySqlConnections.ApplySharedDefaults(connectionString).ConnectionString;
+
     public override string DescribeLocation(string connectionString)
     {
         var settings = new MySqlConnectionStringBuilder(connectionString);

@@ -41,36 +41,36 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
         new(new NpgsqlConnectionStringBuilder(connectionString).MaxPoolSize);
 
     /// <summary>
-    /// Adds our defaults for options that the connection string does not set. None of them needs session state, so they work
-    /// behind a pooler.
+    /// Adds a node's defaults for options that the connection string does not set. None of them needs session state, so they
+    /// work behind a pooler.
     /// </summary>
     public static string ApplyDefaults(string connectionString)
     {
-        // Auto-prepare is off because PostgreSqlStatements prepares statements itself when that is safe. Multiplexing is off
-        // because that class needs exclusive use of a connection.
-        var settings = new NpgsqlConnectionStringBuilder(connectionString) { MaxAutoPrepare = 0, Multiplexing = false };
-        SetDefault("Maximum Pool Size", PoolSize);
-        SetDefault("Command Timeout", CommandTimeout);
-        // Skip the connection reset: we never change session state, and a reset costs seven statements.
-        SetDefault("No Reset On Close", true);
-        SetDefault("Application Name", "webhook");
+        var settings = ApplySharedDefaults(connectionString);
+        // PostgreSqlStatements prepares statements itself when that is safe, and needs exclusive use of a connection.
+        settings.MaxAutoPrepare = 0;
+        settings.Multiplexing = false;
+        SetDefault(settings, "Maximum Pool Size", PoolSize);
+        SetDefault(settings, "Command Timeout", CommandTimeout);
+        SetDefault(settings, "Application Name", "webhook");
+        return settings.ToString();
+    }
+
+    /// <inheritdoc cref="DatabaseEngine.ApplySharedDefaults"/>
+    public static NpgsqlConnectionStringBuilder ApplySharedDefaults(string connectionString)
+    {
+        var settings = new NpgsqlConnectionStringBuilder(connectionString);
+        // We never change session state. Behind a pooler, a reset would discard other clients' settings.
+        SetDefault(settings, "No Reset On Close", true);
         // Npgsql would try Kerberos first and print an error if that library is missing, as it is in the container image.
-        SetDefault("GSS Encryption Mode", GssEncryptionMode.Disable);
+        SetDefault(settings, "GSS Encryption Mode", GssEncryptionMode.Disable);
         if (settings.Host?.Contains(',', StringComparison.Ordinal) == true)
         {
             // For ReadOnlyDatabase, which leaves the choice of the host to Npgsql.
-            SetDefault("Target Session Attributes", "Primary");
+            SetDefault(settings, "Target Session Attributes", "Primary");
         }
 
-        return settings.ToString();
-
-        void SetDefault(string keyword, object value)
-        {
-            if (!IsSet(settings, keyword))
-            {
-                settings[keyword] = value;
-            }
-        }
+        return settings;
     }
 
     public static HostList? ListHosts(string connectionString)
@@ -110,6 +110,14 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
             : $"{SetIdleTimeout}{PrimaryHint}{command.CommandText}{SetDurableCommit}";
         TextSanitizer.Sanitize(command.Connection, command.Parameters);
         return command;
+    }
+
+    private static void SetDefault(NpgsqlConnectionStringBuilder settings, string keyword, object value)
+    {
+        if (!IsSet(settings, keyword))
+        {
+            settings[keyword] = value;
+        }
     }
 
     private static bool IsSet(NpgsqlConnectionStringBuilder settings, string keyword) =>

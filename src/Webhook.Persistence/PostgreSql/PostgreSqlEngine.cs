@@ -76,6 +76,9 @@ internal sealed class PostgreSqlEngine() : DatabaseEngine(DatabaseProvider.Postg
             ? "has no host. Include at least Host=…;Database=…;Username=…."
             : null;
 
+    public override string ApplySharedDefaults(string connectionString) =>
+        PostgreSqlConnections.ApplySharedDefaults(connectionString).ConnectionString;
+
     public override string DescribeLocation(string connectionString)
     {
         var settings = new NpgsqlConnectionStringBuilder(connectionString);

@@ -92,6 +92,19 @@ public sealed class PostgresServer : IReplicatedServer
         await Eventually.TrueAsync(AnswersAsync, () => $"PostgreSQL answers; it printed:\n{Output}", StartTimeout);
     }
 
+    /// <summary>Restarts the server with a PEM certificate chain and key, and lets it accept only TLS connections.</summary>
+    public async Task RequireTlsAsync(string chain, string key, string authentication = "scram-sha-256")
+    {
+        await StopAsync();
+        await File.WriteAllTextAsync(Path.Combine(DataFolder, "server.crt"), chain);
+        await File.WriteAllTextAsync(Path.Combine(DataFolder, "server.key"), key);
+        await File.WriteAllTextAsync(Path.Combine(DataFolder, "pg_hba.conf"), $"hostssl all all all {authentication}\n");
+        await File.AppendAllTextAsync(Path.Combine(DataFolder, "postgresql.conf"), "\nssl = on\n");
+        await ToolRun.OfAsync("chmod", "600", Path.Combine(DataFolder, "server.key"));
+        await ServiceUser.OwnAsync(DataFolder);
+        await StartAsync();
+    }
+
     /// <summary>Ends the server in order: sessions are cut, data is flushed.</summary>
     public Task StopAsync() => EndAsync(Signal.Interrupt);
 

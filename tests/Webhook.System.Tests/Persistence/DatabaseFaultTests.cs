@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Npgsql;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
@@ -42,13 +43,20 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
     [Theory]
     [InlineData("55P03", "lock_timeout")]
     [InlineData("57014", "statement_timeout")]
+    [InlineData("25P03", "CPU")]
     [InlineData("25P04", "transaction_timeout")]
-    public async Task Role_timeouts_are_named_and_treated_as_transient(string code, string expected)
+    public async Task Timeouts_are_named_and_treated_as_transient(string code, string expected)
     {
         var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExecuteAsync($"DO $$ BEGIN RAISE EXCEPTION USING ERRCODE = '{code}'; END $$"));
         Assert.Matches($"{expected}.*SQLSTATE {code}", DatabaseFault.Describe(refusal));
         Assert.True(DatabaseRetry.IsTransient(refusal));
     }
+
+    [Theory]
+    [InlineData(SocketError.ConnectionReset)]
+    [InlineData(SocketError.Shutdown)]
+    public void A_closed_connection_is_not_blamed_on_a_firewall(SocketError error) => Assert.Matches(
+        "closed the connection", DatabaseFault.Describe(new NpgsqlException("", new SocketException((int)error))));
 
     [Fact]
     public async Task Writes_wait_for_a_connection_when_the_server_allows_few()

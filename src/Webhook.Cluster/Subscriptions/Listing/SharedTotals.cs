@@ -85,9 +85,9 @@ public sealed class SharedTotals(
 
     private static async Task AddRowAsync(DataConnection connection, DatabaseEngine engine, CancellationToken cancellationToken)
     {
-        if (!await connection.GetTable<TotalsRecord>().AnyAsync(cancellationToken))
+        if (await connection.ExecuteAsync<long>($"SELECT COUNT(*) FROM {Name}", cancellationToken) == 0)
         {
-            await connection.InsertAsync(new TotalsRecord { Id = 1 }, token: cancellationToken);
+            await connection.ExecuteAsync($"INSERT INTO {Name} (id, due_at, totals) VALUES (1, 0, '')", cancellationToken);
         }
     }
 

@@ -10,8 +10,14 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://a%40b:p+%C3%A4@db_1:6432/my%20db", "Username=a@b;Password=p+ä;Host=db_1;Port=6432;Database=my db")]
     [InlineData(" PostgreSQL+psycopg://[::1]/d?pool=5&connect_timeout=3\n", "Host=::1;Database=d;Timeout=3")]
     [InlineData("postgresql:///d?host=/run/postgresql&user=u", "Host=/run/postgresql;Database=d;Username=u")]
-    [InlineData("postgres://h/d?channel_binding=require&schema=s", "Host=h;Database=d;Channel Binding=Require;Search Path=s")]
+    [InlineData("postgres://h/d?channel_binding=disable&schema=s", "Host=h;Database=d;Channel Binding=Disable;Search Path=s")]
     [InlineData("postgres://h/d?sslcert=c&sslkey=k", "Host=h;Database=d;SSL Certificate=c;SSL Key=k")]
+    [InlineData("postgres://h:6543/d?pgbouncer=true&connection_limit=1&supa=base-pooler.x", "Host=h;Port=6543;Database=d")]
+    [InlineData("postgres://a:1,b,[::1]:3/d?target_session_attrs=read-write", "Host=a:1,b,[::1]:3;Database=d")]
+    [InlineData("postgres://a,b/d?port=1", "Host=a,b;Port=1;Database=d")]
+    [InlineData("postgres://a,b/d", "Host=a,b;Database=d")]
+    [InlineData("postgres:///d?host=a,b&port=1,2", "Host=a:1,b:2;Database=d")]
+    [InlineData("postgres://h/d?target_session_attrs=primary", "Host=h;Database=d")]
     [InlineData("pgsql://h/d", "Host=h;Database=d")]
     [InlineData("postgis://h/d", "Host=h;Database=d")]
     public void PostgreSQL_URL_means_what_its_connection_string_means(string url, string expected) =>
@@ -21,6 +27,10 @@ public sealed class DatabaseUrlTests
     [InlineData("mysql2://u:p@h:3307/d?encoding=utf8mb4&reconnect=true", "Server=h;Port=3307;Database=d;User ID=u;Password=p")]
     [InlineData("mysql://localhost/d?socket=/run/my.sock", "Server=/run/my.sock;Database=d;Protocol=Unix")]
     [InlineData("mysql://h/d?ssl-cert=c&ssl-key=k&connect_timeout=3", "Server=h;Database=d;SslCert=c;SslKey=k;Connect Timeout=3")]
+    [InlineData("mysql://h/d?sslaccept=strict&sslcert=ca.pem", "Server=h;Database=d;SslMode=VerifyFull;SslCa=ca.pem")]
+    [InlineData("mysql://a:1,b:1/d", "Server=a,b;Port=1;Database=d")]
+    [InlineData("mysql://a,b:1/d", "Server=a,b;Port=1;Database=d")]
+    [InlineData("mysql://a,b/d", "Server=a,b;Database=d")]
     public void MySQL_URL_means_what_its_connection_string_means(string url, string expected) =>
         Assert.Equal(Pairs($"{new MySqlConnectionStringBuilder(expected)}"), Pairs($"{MySql(url)}"));
 
@@ -42,14 +52,37 @@ public sealed class DatabaseUrlTests
     [InlineData("sslca=ca.pem", SslMode.VerifyCA, MySqlSslMode.VerifyCA)]
     [InlineData("ssl_mode=verify_identity&ssl-ca=ca.pem", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
     [InlineData("sslrootcert=system", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("sslaccept=strict", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("sslaccept=strict&sslmode=require", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("sslmode=require&sslaccept=strict", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("ssl={\"rejectUnauthorized\":true}", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("ssl={rejectUnauthorized:%20true}", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
+    [InlineData("sslaccept=accept_invalid_certs", SslMode.Require, MySqlSslMode.Required)]
+    [InlineData("ssl={\"rejectUnauthorized\":false}", SslMode.Require, MySqlSslMode.Required)]
     [InlineData("ssl=true", SslMode.VerifyFull, MySqlSslMode.VerifyFull)]
     public void TLS_is_never_weaker_than_the_URL_asks(string query, SslMode postgreSql, MySqlSslMode mySql) =>
         Assert.Equal((postgreSql, mySql), (PostgreSql($"postgres://h/d?{query}").SslMode, MySql($"mysql://h/d?{query}").SslMode));
 
-    [Fact]
-    public void PGSSLMODE_applies_to_a_URL_without_a_mode() => Assert.Contains(
-        "VerifyFull", DatabaseUrl.Parse("postgres://h/d", name => name == "PGSSLMODE" ? "verify-full" : null)!.ConnectionString,
-        StringComparison.Ordinal);
+    [Theory]
+    [InlineData("PGSSLMODE", "verify-full", "", "SSL Mode=VerifyFull")]
+    [InlineData("PGSSLMODE", "no-verify", "", "SSL Mode=Require")]
+    [InlineData("PGSSLMODE", "no-verify", "sslmode=verify-full", "SSL Mode=VerifyFull")]
+    [InlineData("PGCHANNELBINDING", "require", "", "Channel Binding=require")]
+    [InlineData("PGCHANNELBINDING", "disable", "channel_binding=require", "Channel Binding=require")]
+    public void A_variable_applies_unless_the_URL_has_its_parameter(string variable, string value, string query, string expected)
+    {
+        var url = DatabaseUrl.Parse($"postgres://h/d?{query}", name => name == variable ? value : null)!;
+        Assert.Contains(expected, Pairs(url.ConnectionString));
+    }
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("SkipCertificateRevocationCheck=false", false)]
+    public void MySQL_checks_revocation_only_on_request(string option, bool skips)
+    {
+        using var connection = OutboxConnection.Parse($"Server=h;SSL Mode=VerifyFull;{option}").Create();
+        Assert.Equal(skips, new MySqlConnectionStringBuilder(connection.ConnectionString).SkipCertificateRevocationCheck);
+    }
 
     [Fact]
     public void Require_verifies_the_server_once_the_default_CA_file_exists()
@@ -81,6 +114,12 @@ public sealed class DatabaseUrlTests
     [InlineData("postgres://u:hush@h/d?pool=5?sslmode=verify-full", "malformed")]
     [InlineData("postgres://u:hush@h/d?sslcrl=list.pem", "sslcrl")]
     [InlineData("mysql://u:hush@h/d?sslcipher=x", "sslcipher")]
+    [InlineData("mysql://u:hush@h/d?tls=true", "ssl-mode=VERIFY_IDENTITY")]
+    [InlineData("mysql://u:hush@h/d?verifyServerCertificate=true", "ssl-mode=VERIFY_IDENTITY")]
+    [InlineData("mysql://h/d?ssl={\"rejectUnauthorized\":true,\"ca\":\"hush\"}", "ssl-ca")]
+    [InlineData("mysql://u:hush@a:1,b:2/d", "same port")]
+    [InlineData("postgres://u:hush@a,b/d?port=1,2,3", "each host")]
+    [InlineData("postgres://u:hush@a,b/d?target_session_attrs=standby", "writable")]
     [InlineData("postgres://u:hush@h/d?sslmode=", "sslmode")]
     [InlineData("postgres://u:hush@h/d?sslmode=verify-full&ssl=false", "conflicts")]
     [InlineData("postgres://u:hush@h/d&sslmode=require", "malformed")]
@@ -105,7 +144,7 @@ public sealed class DatabaseUrlTests
     [Fact]
     public void A_password_with_any_two_special_characters_is_read_exactly_or_rejected_without_being_quoted()
     {
-        const string Special = "@:/?#&=;'\" \\[]+%";
+        const string Special = "@:/?#&=;'\" \\[]+%,";
         foreach (var password in Special.SelectMany(first => Special.Select(second => $"12{first}hush{second}hush")))
         {
             Assert.Equal(password, MySql($"mysql://u:{Uri.EscapeDataString(password)}@h/d").Password);

@@ -21,7 +21,7 @@ internal static class EventReasons
     public const string UntilReplayed = "Parked events are kept, but not retried until you replay them.";
 
     public static string Filtered(bool hasPayload, Phase? phase) =>
-        "The filter that was set when this event arrived left it out, so it was not sent. " + (hasPayload, phase) switch
+        "The filter left this event out when it arrived, so it was not sent. " + (hasPayload, phase) switch
         {
             (false, _) => "Its payload has been deleted.",
             (_, Phase.Cancelled) => "The subscription is cancelled.",

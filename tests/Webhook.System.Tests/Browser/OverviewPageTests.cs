@@ -44,6 +44,11 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         await WriteCheckpointAsync(isIncomplete: false);
         await Expect(window.Page.GetByText("lms-1 is incomplete")).ToHaveCountAsync(0);
 
+        // Otherwise the outbox would go silent during the other tests of this cluster.
+        (await api.PostAsync("/v1/outboxes/lms-1/retire", null)).EnsureSuccessStatusCode();
+        await window.GoAsync("/cluster");
+        await Expect(window.Page.Locator("tr", new() { HasText = "lms-1" })).ToContainTextAsync("Retired");
+
         async Task WriteCheckpointAsync(bool isIncomplete)
         {
             const string path = "/v1/outboxes/lms-1/checkpoint";

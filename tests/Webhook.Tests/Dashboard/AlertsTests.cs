@@ -53,13 +53,25 @@ public sealed class AlertsTests
     }
 
     [Fact]
-    public void Only_an_incomplete_outbox_raises_an_alert()
+    public void Incomplete_is_the_only_outbox_status_that_raises_an_alert()
     {
         string[] statuses = ["current", "behind", "resending", "incomplete"];
         var outboxes = statuses.Select(status => new OutboxView($"lms-{status}", status, 0, default, "epoch", default));
         var alert = Assert.Single(In(Overview() with { Outboxes = [.. outboxes] }));
         Assert.Equal((Severity.Error, "cluster"), (alert.Severity, alert.Href));
         Assert.Contains("lms-incomplete", alert.Text, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(1, "lms-0 has been silent")]
+    [InlineData(2, "2 outboxes")]
+    public void Silent_outboxes_raise_one_alert(int count, string text)
+    {
+        var outboxes = Enumerable.Range(0, 3)
+            .Select(i => new OutboxView($"lms-{i}", "current", 0, default, "epoch", default) { Silent = i < count });
+        var alert = Assert.Single(In(Overview() with { Outboxes = [.. outboxes] }));
+        Assert.Equal((Severity.Error, "cluster"), (alert.Severity, alert.Href));
+        Assert.Contains(text, alert.Text, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -30,6 +30,23 @@ public class ProbeRulesTests
     }
 
     [Fact]
+    public void A_good_event_that_the_last_probe_missed_is_the_first_probe_after_new_data()
+    {
+        var subscription = Queue("1x 2x");
+        subscription.Endpoint = post => post.EventId == "3a" ? End.Ok : End.Broken;
+        subscription.Finish("1x", End.Broken);
+        subscription.Minutes(12);
+        subscription.Accept("3a", Timeline.Payload(3, "a"));
+        subscription.Accept("4x", Timeline.Payload(4, "x"));
+        subscription.Minutes(60);
+        Assert.Equal((true, 0), (subscription.Durable.IsSuspended, subscription.Durable.Delivered));
+
+        subscription.Accept("5x", Timeline.Payload(5, "x"));
+
+        Assert.Equal(1, subscription.Durable.Delivered);
+    }
+
+    [Fact]
     public void With_one_bad_event_the_lessons_do_not_change_the_order_of_any_queue_of_four()
     {
         // Two bits for each event choose its learner and its lesson.

@@ -30,17 +30,23 @@ internal static partial class LearnerList
         var lines = text.ReplaceLineEndings("\n").Split('\n').Index()
             .Select(line => (Number: line.Index + 1, Text: line.Item, Cells: ReadCells(line.Item)))
             .Where(line => line.Cells.Count > 0).ToList();
-        var isTable = lines.Exists(line => line.Cells.Count > 1 && line.Cells.Exists(EmailCell.IsMatch));
-        return
-        [
-            .. lines.SkipWhile(line => line.Cells.Exists(Heading.IsMatch) && !line.Text.Any(c => c == '@' || char.IsDigit(c)))
-                .Select(line =>
-                {
-                    var key = ParseLine(line.Number, line.Text, line.Cells, isTable);
-                    var words = line.Cells.SelectMany(cell => cell.Split());
-                    return new ListedLearner(line.Number, key, key.Email is not null && words.Any(word => !word.Contains('@')));
-                }),
-        ];
+        var headings = lines.TakeWhile(line => line.Cells.Exists(Heading.IsMatch) && !line.Text.Any(IsData)).ToList();
+        var hasEmailHeading = headings.Exists(line => HasEmailColumn(line.Cells));
+        var hasEmailColumn = lines.Exists(line => HasEmailColumn(line.Cells));
+        var learners = new List<ListedLearner>();
+        foreach (var (number, line, cells) in lines.Skip(headings.Count))
+        {
+            var isRow = hasEmailHeading || (hasEmailColumn && line.AsSpan().ContainsAny(',', ';', '\t'));
+            var key = ParseLine(number, line, cells, isRow);
+            var words = cells.SelectMany(cell => cell.Split());
+            learners.Add(new ListedLearner(number, key, key.Email is not null && words.Any(word => !word.Contains('@'))));
+        }
+
+        return learners;
+
+        static bool IsData(char c) => c == '@' || char.IsDigit(c);
+
+        static bool HasEmailColumn(List<string> cells) => cells.Count > 1 && cells.Exists(EmailCell.IsMatch);
     }
 
     private static List<string> ReadCells(string line) =>
@@ -49,7 +55,7 @@ internal static partial class LearnerList
             .Select(InvisibleCharacters.Trim).Where(cell => cell.Length > 0),
     ];
 
-    private static LearnerKey ParseLine(int number, string line, List<string> cells, bool isTable)
+    private static LearnerKey ParseLine(int number, string line, List<string> cells, bool isRow)
     {
         if (line.AsSpan().ContainsAny('\ufffd', '\0'))
         {
@@ -74,7 +80,7 @@ internal static partial class LearnerList
             return new LearnerKey(null, cell[IdPrefix.Length..]);
         }
 
-        if (isTable && line.AsSpan().ContainsAny(',', ';', '\t'))
+        if (isRow)
         {
             // The other column could hold ticket numbers, which would erase the wrong learners.
             throw Invalid($"The email column is empty. If the other column is the learner's id, write {IdPrefix} before it.");

@@ -97,7 +97,7 @@ internal sealed class RecoveryReport(RecoveryInput input)
         ("add the learners of these events to --erase, and run this command again", NotErased),
         ("check these lines of --erase for typos. They matched nothing, which is normal if an earlier run erased the learner",
             UnmatchedLines.Select(line => $"Line {line}")),
-        ("check the unused columns of --erase. If one has learners' ids, add each id on its own line, and run this command again",
+        ("check the unused columns of --erase. If one has learners' ids, add a line id:ID for each, and run this command again",
             ListUnusedColumns()),
         // Valid ids contain no quotes.
         ("run this in each sender's database, or the senders will resend discarded events",

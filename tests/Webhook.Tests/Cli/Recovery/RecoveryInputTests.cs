@@ -50,6 +50,7 @@ public sealed class RecoveryInputTests(SharedNode shared) : IClassFixture<Shared
 
     [Theory]
     [InlineData("id,email\n70002,")]
+    [InlineData("Request,Email\n70002")]
     [InlineData("ann@example.com\t70001\n\t70002")]
     public void A_row_without_its_email_address_is_not_erased_by_another_column(string text) =>
         Assert.Matches("line 2.*column", Assert.Throws<RecoveryException>(() => LearnerList.Parse(text)).Message);

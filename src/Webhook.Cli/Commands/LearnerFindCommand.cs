@@ -108,7 +108,7 @@ internal static class LearnerFindCommand
         }
         else if (found is { Unanswered.Count: 0, Events.Count: > 0 })
         {
-            Note("", "If a result is not listed, --output json has the possible causes in other_causes.");
+            Note("", found.Warning ?? "If a result is not listed, --output json has the possible causes in other_causes.");
         }
         else if (found.Unanswered.Count == 0)
         {

@@ -32,7 +32,7 @@ internal sealed class ClusterOperations(
             caller, Operation.FindLearner, OperationTarget.None, () => finder.FindAsync(query, after, cancellation));
         if (result.Value is { Next: null } found && await DescribeSilentOutboxesAsync(caller, cancellation) is { } cause)
         {
-            return found with { OtherCauses = [cause, .. found.OtherCauses] };
+            return found with { Warning = cause, OtherCauses = [cause, .. found.OtherCauses] };
         }
 
         return result;

@@ -17,6 +17,9 @@ public sealed record LearnerEvents(
     /// <summary>How many requests the CLI and the dashboard make before they ask whether to continue.</summary>
     internal const int MaxRequests = 12;
 
+    /// <summary>A current fault that may be holding up results, such as a silent outbox. It is also listed as a cause.</summary>
+    public string? Warning { get; init; }
+
     /// <summary>Combines these events with those of the next request.</summary>
     internal LearnerEvents Merge(LearnerEvents next, int limit)
     {

@@ -88,6 +88,10 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
 
         Assert.Matches(@"stopped\s+current.*true\s+false", await RunAsync("outbox", "list"));
         Assert.Matches("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
+        await node.CreateAsync("returning", "https://example.com/hook");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/returning/pause");
+        await node.SendAsync("returning", "earlier");
+        Assert.Matches("(?s)earlier.*stopped.*silent", await RunAsync("learner", "find", "--id", "1"));
         var session = CustomerSession.Create(new CustomerLink("a", 1, "ops", 0), DateTimeOffset.MaxValue, DateTimeOffset.UtcNow);
         var customer = new Caller(Via.Dashboard, () => Task.FromResult(new ClaimsPrincipal(session)));
         Assert.Null(await node.Services.GetRequiredService<ClusterOperations>().DescribeSilentOutboxesAsync(customer, default));
@@ -97,7 +101,7 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
         Assert.Matches(@"stopped\s+current.*false\s+true", await RunAsync("outbox", "list"));
         Assert.DoesNotMatch("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
         await Eventually.TrueAsync(
-            async () => (await node.GetAsync("/v1/audit")).GetProperty("changes").GetArrayLength() > 0, "the change is audited");
+            async () => $"{await node.GetAsync("/v1/audit")}".Contains("retire", StringComparison.Ordinal), "the change is audited");
         Assert.Matches(@"ops\s+retire an outbox.*stopped", await RunAsync("audit", "list"));
 
         async Task<string> RunAsync(params string[] command)

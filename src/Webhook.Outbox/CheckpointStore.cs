@@ -37,7 +37,9 @@ internal sealed class CheckpointStore(OutboxDatabase database)
                 sql => $"SELECT subscription_id, trace_parent, {sql.DatabaseName}, {sql.NowInMilliseconds} "
                     + "FROM lesson_outbox WHERE id = 0",
                 [], row => (row.GetString(0), row.IsDBNull(1) ? null : row.GetString(1), row.GetString(2), row.GetInt64(3)),
-                cancellation).ConfigureAwait(false)).Single();
+                cancellation).ConfigureAwait(false)) is [var found]
+                ? found
+                : throw new InvalidOperationException("Row 0 of lesson_outbox was deleted, so the outbox will get a new id.");
     }
 
     /// <summary>Does nothing if an operator has reset the id since it was read.</summary>

@@ -118,8 +118,8 @@ internal sealed class OutboxDispatcher(
                 else if (!_isFailing)
                 {
                     logger.LogWarning(
-                        "Cannot use the table lesson_outbox in {Database}; will retry. If a table does not exist, call "
-                            + "LessonOutbox.CreateTableAsync or restart the relay. {Error}",
+                        "Cannot use the table lesson_outbox in {Database}; will retry. {Error} (If a table does not exist, "
+                            + "restart the relay, or call LessonOutbox.CreateTableAsync in a .NET service.)",
                         table.DatabaseName ?? "the service's database", e.Message);
                 }
 

@@ -7,7 +7,8 @@ internal static partial class OutboxLog
 {
     [LoggerMessage(
         LogLevel.Warning,
-        "Event {Event} for {Subscription} was rejected and is kept in lesson_outbox for {Days} days. {Reason}: {Detail}")]
+        "Event {Event} for {Subscription} was rejected and is kept in lesson_outbox for {Days} days. {Reason}: {Detail} "
+            + "See the row's reason column")]
     public static partial void Rejected(
         ILogger logger, string @event, string subscription, int days, RejectReason reason, string detail);
 
@@ -130,6 +131,6 @@ internal static partial class OutboxLog
     [LoggerMessage(LogLevel.Information, "The outbox in {Database} is checking for lost events again")]
     public static partial void Detecting(ILogger logger, string? database);
 
-    [LoggerMessage(LogLevel.Error, "Cannot send events from {Database}. {Error}")]
+    [LoggerMessage(LogLevel.Error, "The outbox in {Database} cannot work. {Error}")]
     public static partial void Unsupported(ILogger logger, string? database, string error);
 }

@@ -40,7 +40,8 @@ internal sealed class SqlDialect
         NowInMilliseconds = "floor(extract(epoch FROM now()) * 1000)::bigint",
         DatabaseName = "current_database()::text",
         CountKeptTables = "SELECT count(to_regclass('lesson_outbox_kept'))",
-        FindWrongPayloadTypes = "SELECT attrelid::regclass::text, atttypid::regtype::text, 'bytea' FROM pg_attribute "
+        FindWrongPayloadTypes = "SELECT attrelid::regclass::text, atttypid::regtype::text, "
+            + "'bytea USING convert_to(payload::text, ''UTF8'')' FROM pg_attribute "
             + "WHERE attrelid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) "
             + "AND attname = 'payload' AND atttypid <> 'bytea'::regtype",
         LockRows = " FOR UPDATE",

@@ -50,7 +50,7 @@ internal static class OutboxCommands
     private static Command CreateRetire()
     {
         var id = ApiPath.OutboxArgument();
-        var retire = new Command("retire", "Stop reporting an unused outbox as silent. Its checkpoint is kept") { id };
+        var retire = new Command("retire", "Stop reporting an unused outbox as silent. Stop its relay or service first") { id };
         retire.SetAction(parsed => ApiConnection.RunAsync(
             parsed, api => api.PostAsync($"/v1/outboxes/{parsed.GetValue(id)}/retire"),
             _ => Console.WriteLine($"Retired {parsed.GetValue(id)}. Monitoring resumes if it writes another checkpoint.")));

@@ -28,6 +28,8 @@ internal sealed partial class DatabaseUrl
     /// <summary>The parameters that configure only the service's own framework.</summary>
     public IReadOnlyList<string> Ignored => _ignored;
 
+    public bool UsesSystemCas { get; private set; }
+
     private bool IsMySql => Provider == DatabaseProvider.MySql;
 
     private string CaKeyword => IsMySql ? "SslCa" : "Root Certificate";
@@ -248,7 +250,16 @@ internal sealed partial class DatabaseUrl
         }
 
         var authority = Get(CaKeyword) ?? environment("PGSSLROOTCERT");
-        if (authority == "system")
+        var hasDefaultCaFile = File.Exists($"{environment("HOME")}/.postgresql/root.crt");
+        UsesSystemCas = authority == "system";
+        if (UsesSystemCas && hasDefaultCaFile)
+        {
+            throw new InvalidSettingsException(
+                "~/.postgresql/root.crt would override sslrootcert=system. Move that file, or name the machine's CA bundle, "
+                    + "as in sslmode=verify-full&sslrootcert=/etc/ssl/certs/ca-certificates.crt.");
+        }
+
+        if (UsesSystemCas)
         {
             _settings.Remove(CaKeyword);
             Set(SslMode, "VerifyFull");
@@ -257,7 +268,7 @@ internal sealed partial class DatabaseUrl
         {
             Set(SslMode, "VerifyCA");
         }
-        else if (Get(SslMode) == "Require" && File.Exists($"{environment("HOME")}/.postgresql/root.crt"))
+        else if (Get(SslMode) == "Require" && hasDefaultCaFile)
         {
             Set(SslMode, "VerifyCA");
         }

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Data.Common;
+using System.Security.Authentication;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
 using Npgsql;
@@ -49,9 +50,9 @@ internal sealed class OutboxConnection(
                 Console.Error.WriteLine($"Ignoring these parameters of the database URL: {string.Join(", ", ignored)}.");
             }
 
-            if (url is not null && Environment.GetEnvironmentVariable("PGSSLROOTCERT") == "system")
+            if (url is { UsesSystemCas: true })
             {
-                // Npgsql would take this value for a file name.
+                // Npgsql would trust only the file that this variable names, even if it is "system".
                 Environment.SetEnvironmentVariable("PGSSLROOTCERT", null);
             }
 
@@ -97,6 +98,9 @@ internal sealed class OutboxConnection(
     private static string Explain(Exception failure) => failure switch
     {
         _ when DatabaseFault.IsRefusedWithoutTls(failure) => DatabaseFault.Describe(failure),
+        NpgsqlException { InnerException: AuthenticationException } =>
+            "TLS handshake failed; check that the server's certificate has this host name, has not expired, and is from the "
+                + "CA in sslrootcert, or otherwise from a CA that this machine trusts",
         // A PostgreSQL server waits for the client's greeting, and a MySQL client for the server's.
         MySqlException when failure.Message.Contains("Connect Timeout", StringComparison.Ordinal) =>
             $"{QuoteDriver(failure)}. If this is a PostgreSQL server, use a postgres:// URL, or Host= instead of Server=",

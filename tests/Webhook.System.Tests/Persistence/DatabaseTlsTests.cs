@@ -27,6 +27,7 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
     private int _port;
     private string? _password;
     private string? _machineCaFile;
+    private (string, string)[] _variables = [];
 
     public DatabaseTlsTests() => Linux.Require("SSL_CERT_FILE");
 
@@ -113,6 +114,24 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
         Assert.Matches(error, (await Record.ExceptionAsync(() => reader.OpenAsync(default)))?.Message ?? "");
         Assert.Matches(error, await ConnectNodeAsync($"{options};Server={OwnName},localhost") ?? "");
         Assert.Matches(error, await RunOutboxAsync($"{OwnName},localhost", $"ssl-ca={caFile}") ?? "");
+    }
+
+    [Fact]
+    public async Task PostgreSQL_URL_that_asks_for_the_machines_CAs_trusts_no_other_file()
+    {
+        await StartAsync(DatabaseProvider.PostgreSql);
+        using var unrelated = new EndpointAuthority(name: "Unrelated authority");
+        _machineCaFile = Save("machine.pem", _root.Pem);
+        _variables = [("PGSSLROOTCERT", Save("variable.pem", unrelated.Pem))];
+        Assert.Null(await RunOutboxAsync(OwnName, "sslrootcert=system"));
+
+        Save("machine.pem", unrelated.Pem);
+        Save("variable.pem", _root.Pem);
+        Assert.Matches("TLS.*host name", await RunOutboxAsync(OwnName, "sslrootcert=system"));
+
+        Directory.CreateDirectory(Path.Combine(_folder.Path, ".postgresql"));
+        Save(".postgresql/root.crt", _root.Pem);
+        Assert.Matches("root.crt", await RunOutboxAsync(OwnName, "sslrootcert=system"));
     }
 
     [Fact]
@@ -204,7 +223,7 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
             ? CommandRunner.RunAsync(arguments)
             : CommandRunner.RunProgramAsync(
                 "dotnet", _folder.Path, "", [typeof(Node).Assembly.Location, .. arguments],
-                ("SSL_CERT_FILE", _machineCaFile), ("HOME", _folder.Path)));
+                [("SSL_CERT_FILE", _machineCaFile), ("HOME", _folder.Path), .. _variables]));
         return code == 0 ? null : error;
     }
 

@@ -101,7 +101,8 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
         Assert.Matches(@"stopped\s+current.*false\s+true", await RunAsync("outbox", "list"));
         Assert.DoesNotMatch("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
         await Eventually.TrueAsync(
-            async () => $"{await node.GetAsync("/v1/audit")}".Contains("retire", StringComparison.Ordinal), "the change is audited");
+            async () => $"{await node.GetAsync("/v1/audit")}".Contains("retire", StringComparison.Ordinal),
+            "the change is audited");
         Assert.Matches(@"ops\s+retire an outbox.*stopped", await RunAsync("audit", "list"));
 
         async Task<string> RunAsync(params string[] command)

@@ -97,13 +97,16 @@ public class OutageHistoryTests
         Assert.Null(subscription.Durable.Outages);
     }
 
-    [Fact]
-    public void Short_retries_a_deferral_and_a_failed_transformation_leave_nothing_behind()
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void Short_retries_a_deferral_and_a_failed_transformation_leave_nothing_behind(int failures)
     {
         foreach (var response in new[] { End.Broken, End.Busy(null), End.Refused, End.TransformationFailed })
         {
             var subscription = Active();
-            subscription.Endpoint = post => post.EventId == "b" && subscription.Elapsed.TotalSeconds < 3 ? response : End.Ok;
+            var attempts = 0;
+            subscription.Endpoint = post => post.EventId == "b" && ++attempts <= failures ? response : End.Ok;
             subscription.AcceptAll("a", "b");
             subscription.Minutes(10);
             Assert.Null(subscription.Durable.Outages);

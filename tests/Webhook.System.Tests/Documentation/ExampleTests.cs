@@ -214,7 +214,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         var curl = GetPage(page).CodeIn("sh").First(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://127.0.0.1:8080/", shared.Node.Http.BaseAddress!.ToString(), StringComparison.Ordinal)
             .Replace("customer-1", subscription, StringComparison.Ordinal)
-            .Replace("docs/lesson.json", Repository.PathOf("docs", "lesson.json"), StringComparison.Ordinal);
+            .Replace("/opt/webhook/samples/lesson.json", Repository.PathOf("docs", "lesson.json"), StringComparison.Ordinal);
         return ToolRun.OfAsync("bash", "-c", curl);
     }
 }

@@ -28,7 +28,8 @@ public sealed class ProblemsApiTests(SharedNode shared) : IClassFixture<SharedNo
         await Eventually.TrueAsync(async () => await RowAsync(id, "filter_passes_nothing") is { } row && KindsOf(row) == KindsOf(view), "the list has both");
         Assert.Null(await RowAsync(id, "none"));
         Assert.Matches("status +rejected\\s+problem +rejected: 1 event.*\\s+problem +filter_passes_nothing: .*10 events", await RunAsync("show", id));
-        Assert.Matches($"{id}\trejected, filter_passes_nothing\t", await RunAsync("list", "--problem", "any", "--after", "problems-"));
+        Assert.Matches(
+            $"{id}\trejected, filter_passes_nothing\t", await RunAsync("list", "--problem", "any", "--after", "problems-"));
     }
 
     [Fact]

@@ -257,6 +257,22 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         Assert.Equal("j-1", Assert.Single(rejections, r => r.TryGetProperty("resolved", out var resolved) && resolved.GetBoolean()).GetProperty("event_id").GetString());
     }
 
+    [Theory]
+    [EachReleased("sqlite", Since = "0.11.0")]
+    [EachReleased("postgresql", Since = "0.11.0")]
+    [EachReleased(CopyOnPostgreSql, Since = "0.11.0")]
+    public async Task Retired_outbox_stays_retired(string version, string database)
+    {
+        var posts = new HeldPosts();
+        await using var node = await OpenAsync(
+            new ReleasedState(version), database, services => services.AddSingleton<IWebhookPoster>(posts));
+
+        var outboxes = (await node.GetAsync("/v1/outboxes")).GetProperty("outboxes").EnumerateArray();
+        var retired = Assert.Single(outboxes, outbox => outbox.GetProperty("retired").GetBoolean());
+        Assert.Equal("retired-1", retired.GetProperty("id").GetString());
+        posts.Release();
+    }
+
     /// <summary>
     /// A node on a copy of the database, a minute after its retry was due. By today's clock, what it holds would expire one day.
     /// </summary>

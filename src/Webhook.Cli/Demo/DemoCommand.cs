@@ -84,6 +84,11 @@ internal static class DemoCommand
         {
             await new Playground(stage).RunAsync(stop);
         }
+        else
+        {
+            Console.WriteLine();
+            Console.WriteLine("To explore the dashboard with live traffic, run the demo again with --keep-running.");
+        }
 
         return 0;
     }

@@ -17,7 +17,9 @@ public sealed class DemoCommandTests
             ("GITHUB_ACTIONS", "true"));
         Assert.True(code == 0, output + error);
         Assert.DoesNotContain('\e', output);
-        Assert.EndsWith("5 accepted, 5 delivered, 0 lost", output.TrimEnd(), StringComparison.Ordinal);
+        var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        Assert.EndsWith("5 accepted, 5 delivered, 0 lost", lines[^2], StringComparison.Ordinal);
+        Assert.Contains("--keep-running", lines[^1], StringComparison.Ordinal);
         Assert.Equal(3, OutageLines(output).Count(line => line.Contains("retry", StringComparison.Ordinal)));
         Assert.Equal(OutageLines(Repository.Read("README.md")), OutageLines(output));
         Assert.All(

@@ -77,10 +77,10 @@ jobs:
       - if: contains(steps.*.outcome, 'failure')
         run: echo "::warning::The quick tests or a demo failed on ${{ matrix.os }}."
 
-  # No test covers this optional build, so it is only compiled. A failure blocks neither a merge nor a release.
+  # The only check of this optional build. A failure blocks neither a merge nor a release.
   petabridge-cmd:
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 20
     steps:
       - uses: actions/checkout@v7
         with:
@@ -93,8 +93,24 @@ jobs:
         continue-on-error: true
         timeout-minutes: 10
         run: dotnet build src/Webhook.Cluster --configuration Release -p:PetabridgeCmd=true
+      - name: Start a node, and list its members with pbm
+        id: pbm
+        if: steps.compile.outcome == 'success'
+        continue-on-error: true
+        timeout-minutes: 5
+        shell: bash
+        run: |
+          dotnet tool install --global pbm --allow-roll-forward
+          dotnet src/Webhook.Cluster/bin/Release/net10.0/Webhook.Cluster.dll >node.log 2>&1 &
+          node=$!
+          trap 'kill "$node" || true; cat node.log' EXIT
+          curl --fail --silent --show-error --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8080/healthz/ready
+          ~/.dotnet/tools/pbm 127.0.0.1:9110 cluster show | tee members.txt
+          grep -i 'webhook@127.0.0.1:4053 .* up ' members.txt
       - if: steps.compile.outcome == 'failure'
         run: echo "::warning::The build with -p:PetabridgeCmd=true does not compile."
+      - if: steps.pbm.outcome == 'failure'
+        run: echo "::warning::The build with -p:PetabridgeCmd=true compiles, but pbm did not list its node."
 
   release:
     if: github.ref_type == 'tag'

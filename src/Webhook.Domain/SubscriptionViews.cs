@@ -32,17 +32,19 @@ public static class SubscriptionViews
             GetSettings => new StoredSettings(durable.Settings!, PhaseOf(durable, attempts, now)),
             GetHeldEvents q => Page(durable, q),
             GetEvent q => Find(durable, q, now),
-            GetGenerationStart => new GenerationStart(durable.CreationRecord)
-            {
-                Latest = durable.Sequence,
-                FollowUps = durable.FollowUps.IsEmpty ? null : [.. durable.FollowUps],
-                FollowUpsFrom = durable.FollowUpsFrom,
-            },
+            GetGenerationStart => StartOf(durable),
             FindAcceptedEvents q => AcceptedEvents.Find(durable, q.EventIds),
             GetAttempts => new AttemptList(durable.Attempts.Reverse().ToList()),
             _ => throw new ArgumentOutOfRangeException(nameof(query), query.GetType().Name, "Unknown query type."),
         };
     }
+
+    public static GenerationStart StartOf(SubscriptionState durable) => new(durable.CreationRecord)
+    {
+        Latest = durable.Sequence,
+        FollowUps = durable.FollowUps.IsEmpty ? null : [.. durable.FollowUps],
+        FollowUpsFrom = durable.FollowUpsFrom,
+    };
 
     private static EventList Page(SubscriptionState durable, GetHeldEvents query)
     {

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
 namespace Webhook.Domain;
@@ -229,7 +230,7 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
             _deletion = new Deletion(_expiry, new PayloadDeletion(
                 id, snapshot, _expiry?.EndedBefore - RetentionRules.LateAfter, _discarded, durable.Held)
             {
-                CreationRecord = durable.CreationRecord,
+                Start = SubscriptionViews.StartOf(durable),
             });
             (_expiry, _hasNewlyDiscarded) = (null, false);
         }
@@ -255,8 +256,11 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
 public sealed record PayloadDeletion(
     string SubscriptionId, long UpTo, DateTimeOffset? WrittenBefore, IReadOnlyList<StoredPayload> Discarded, EventQueue Held)
 {
+    /// <summary>Where the subscription's records start, and which of them can drop or erase an event.</summary>
+    public GenerationStart Start { get; init; } = new(0);
+
     /// <summary>The record that created the subscription. Earlier records belong to a previous owner of the id.</summary>
-    public long CreationRecord { get; init; }
+    public long CreationRecord => Start.Sequence;
 }
 
 /// <summary>The contents of a subscription's snapshot.</summary>

@@ -139,7 +139,8 @@ internal sealed class SimulatedJournal : IDisposable
                 id, new DataParameter("last", State.Sequence), new DataParameter("state", JournalRecords.Table.Write(snapshot)),
                 new DataParameter("manifest", JournalRecords.Table.ManifestOf(snapshot)));
         });
-        await _pruner.RunAsync(new PayloadDeletion(_id, State.Sequence, writtenBefore, [.. _discarded], State.Held) { CreationRecord = State.CreationRecord });
+        var deletion = new PayloadDeletion(_id, State.Sequence, writtenBefore, [.. _discarded], State.Held);
+        await _pruner.RunAsync(deletion with { Start = SubscriptionViews.StartOf(State) });
         _discarded.Clear();
     }
 

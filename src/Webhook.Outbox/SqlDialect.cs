@@ -84,7 +84,7 @@ internal sealed class SqlDialect
             );
             CREATE INDEX IF NOT EXISTS lesson_outbox_kept_received ON lesson_outbox_kept (received_at);
             """,
-        InsertLease = InsertRow0("datetime('now')"),
+        InsertLease = InsertRow0("datetime('now', '-1 second')"),
         Now = "strftime('%Y-%m-%d %H:%M:%f', 'now')",
         NowInMilliseconds = "CAST(round((julianday('now') - 2440587.5) * 86400000) AS integer)",
         DatabaseName = "(SELECT file FROM pragma_database_list WHERE name = 'main')",
@@ -137,7 +137,7 @@ internal sealed class SqlDialect
         InsertLease =
             """
             INSERT INTO lesson_outbox (subscription_id, event_id, payload, expires_at)
-              SELECT * FROM (SELECT '' AS s, '' AS e, '' AS p, UTC_TIMESTAMP() AS x) AS lease
+              SELECT * FROM (SELECT '' AS s, '' AS e, '' AS p, UTC_TIMESTAMP() - INTERVAL 1 SECOND AS x) AS lease
               WHERE NOT EXISTS (SELECT 1 FROM lesson_outbox WHERE id = 0);
             UPDATE IGNORE lesson_outbox SET id = 0 WHERE id = LAST_INSERT_ID() AND payload = ''
             """,
@@ -164,7 +164,7 @@ internal sealed class SqlDialect
     /// <summary>Creates <c>lesson_outbox_kept</c>, unless it exists.</summary>
     public required string CreateKeptTable { get; init; }
 
-    /// <summary>Inserts row 0, unless it exists.</summary>
+    /// <summary>Inserts row 0, unless it exists. Its lease has already expired, also on a clock of whole seconds.</summary>
     public required string InsertLease { get; init; }
 
     /// <summary>The database's current time, to the millisecond or better.</summary>

@@ -7,6 +7,7 @@ namespace Webhook.Tests.Domain;
 /// Hours of traffic with a five-minute interval, three retries and 50 ms responses. The endpoint cannot handle events whose ids
 /// start with "bad".
 /// </summary>
+[HasSystemTests]
 public class TimelineTests
 {
     private static readonly TimeSpan AnswerTime = TimeSpan.FromMilliseconds(50);
@@ -60,6 +61,7 @@ public class TimelineTests
     }
 
     [Fact]
+    [SystemTest]
     public void After_an_outage_under_load_everything_arrives()
     {
         var subscription = Live(Every(TimeSpan.FromSeconds(1), 8_000), (_, at) => at < 2 * Hour ? 500 : 200, 3 * Hour);

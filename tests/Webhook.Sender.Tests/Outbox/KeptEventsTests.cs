@@ -169,6 +169,7 @@ public sealed class KeptEventsTests(ServiceDatabases databases) : IClassFixture<
     }
 
     [Theory]
+    [SystemTest]
     [MemberData(nameof(Kinds))]
     public async Task No_kept_event_is_overwritten_after_the_id_sequence_was_reset(string kind)
     {

@@ -13,6 +13,7 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Tests.Actors;
 
 /// <summary>Another node continues a journal whose subscription is still in this node's memory.</summary>
+[HasSystemTests]
 public sealed class AnotherWriterTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -26,6 +27,7 @@ public sealed class AnotherWriterTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    [SystemTest]
     public Task The_events_of_both_writers_survive_whichever_journal_is_longer() =>
         Task.WhenAll(Enumerable.Range(1, 3).Select(async events =>
         {

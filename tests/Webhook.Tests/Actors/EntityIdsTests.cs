@@ -14,6 +14,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Actors;
 
 /// <summary>Subscription ids that are also the names of a shard's helper actors.</summary>
+[HasSystemTests]
 public sealed class EntityIdsTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Store = "RememberEntitiesStore";
@@ -61,6 +62,7 @@ public sealed class EntityIdsTests(SharedNode shared) : IClassFixture<SharedNode
     }
 
     [Fact]
+    [SystemTest]
     public async Task Shards_that_remember_these_names_start_and_hand_off_without_a_crash()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

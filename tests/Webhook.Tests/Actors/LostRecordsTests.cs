@@ -76,6 +76,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_quiet_subscription_does_not_reuse_the_sequence_numbers_of_lost_records()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -100,6 +101,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]

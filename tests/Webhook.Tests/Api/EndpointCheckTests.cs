@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class EndpointCheckTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -70,6 +71,7 @@ public sealed class EndpointCheckTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_throttled_request_is_retried()
     {
         var requests = 0;

@@ -8,6 +8,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Api;
 
 /// <summary>Showing, replaying and dropping events by id or sequence number.</summary>
+[HasSystemTests]
 public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -75,6 +76,7 @@ public sealed class EventReferenceTests(SharedNode shared) : IClassFixture<Share
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_lookup_that_stops_early_does_not_claim_that_the_event_is_missing()
     {
         const string path = "/v1/subscriptions/customer-1";

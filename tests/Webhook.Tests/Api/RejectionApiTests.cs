@@ -11,6 +11,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Id = "rejecting-1";
@@ -50,6 +51,7 @@ public sealed class RejectionApiTests(SharedNode shared) : IClassFixture<SharedN
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(SenderTransport.Remoting)]
     [InlineData(SenderTransport.Http)]
     public async Task Events_that_the_sender_rejects_itself_are_listed_too(SenderTransport transport)

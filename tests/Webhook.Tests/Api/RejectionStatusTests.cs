@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Payload = """{"user":{"id":"1","name":"Ann Lee","team":"Ops"},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-01T00:00:00Z"}""";
@@ -10,6 +11,7 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     private ApiNode Node => shared.Node;
 
     [Fact]
+    [SystemTest]
     public async Task Final_rejections_are_in_the_status_until_those_events_are_accepted()
     {
         const string id = "unresolved-1";
@@ -46,6 +48,7 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_resolved_rejection_whose_event_is_resent_later_counts_as_accepted()
     {
         const string id = "resolved-then-resent";

@@ -4,6 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class CertificateCommandTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -11,6 +12,7 @@ public sealed class CertificateCommandTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [SystemTest]
     public async Task Certificates_share_one_CA_and_only_the_owner_can_read_their_keys()
     {
         Assert.Equal(0, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-1", "sender", "--password", "trial")).Code);

@@ -8,9 +8,11 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class ClusterCommandTests
 {
     [Fact]
+    [SystemTest]
     public async Task Cluster_commands_show_members_leader_and_shards_and_remove_a_node()
     {
         using var folder = new TempFolder();

@@ -4,9 +4,11 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class DemoCommandTests
 {
     [Fact]
+    [SystemTest]
     public async Task Demo_delivers_every_event_and_ignores_the_machines_configuration()
     {
         using var folder = new TempFolder();

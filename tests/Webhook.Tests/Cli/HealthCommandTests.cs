@@ -34,6 +34,7 @@ public sealed class HealthCommandTests(KeyedNode keyed) : IClassFixture<KeyedNod
     }
 
     [Fact]
+    [SystemTest]
     public async Task Node_that_is_live_but_not_ready_fails_with_the_reason()
     {
         using var node = new NodeProcess(new NodeSetup { SeedNodes = [$"127.0.0.1:{Ports.Free()}"] });

@@ -6,6 +6,7 @@ using Webhook.Cluster.Hosting;
 namespace Webhook.Tests.Cli;
 
 /// <summary>An operator passes the customer's endpoint as <c>--url</c>.</summary>
+[HasSystemTests]
 public sealed class MistakenUrlTests
 {
     [Theory]
@@ -19,6 +20,7 @@ public sealed class MistakenUrlTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(200, "subscription", "set", "customer-1", "--authorization", "Bearer token")]
     [InlineData(401, "subscription", "test", "customer-1")]
     [InlineData(404, "event", "statement", "--subscription", "customer-1")]

@@ -6,9 +6,11 @@ using Webhook.Tests.Messages;
 
 namespace Webhook.Tests.Cli;
 
+[HasSystemTests]
 public sealed class SampleCommandTests
 {
     [Fact]
+    [SystemTest]
     public async Task The_sample_sender_creates_its_subscription_and_each_of_its_events_arrives_at_the_sample_endpoint()
     {
         await using var node = await ApiNode.StartAsync("--Webhook:Delivery:Interval=00:00:01");

@@ -10,6 +10,7 @@ namespace Webhook.Tests.Hosting;
 public sealed class DatabaseRepairTests
 {
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
@@ -84,6 +85,7 @@ public sealed class DatabaseRepairTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]

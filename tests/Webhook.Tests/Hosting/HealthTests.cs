@@ -5,6 +5,7 @@ using Webhook.Cluster.Hosting;
 
 namespace Webhook.Tests.Hosting;
 
+[HasSystemTests]
 public sealed class HealthTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -12,6 +13,7 @@ public sealed class HealthTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [SystemTest]
     public async Task A_node_whose_journal_cannot_be_written_is_alive_but_not_ready_until_it_can()
     {
         await using var node = await StartAsync();
@@ -24,6 +26,7 @@ public sealed class HealthTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Node_with_stale_reads_is_not_ready()
     {
         await using var node = await StartAsync();

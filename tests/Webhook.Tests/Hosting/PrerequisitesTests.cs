@@ -49,6 +49,7 @@ public sealed class PrerequisitesTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
@@ -69,6 +70,7 @@ public sealed class PrerequisitesTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     public async Task A_node_with_the_wrong_certificate_stays_out_until_an_operator_adds_a_key(string provider)

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 namespace Webhook.Tests.Hosting;
 
 /// <summary>A node that cannot start names the setting to check and exits with code 1.</summary>
+[HasSystemTests]
 public sealed class StartupErrorTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -25,6 +26,7 @@ public sealed class StartupErrorTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Remoting_port_in_use_is_reported_and_not_shared() =>
         await FailsAsync("Cannot listen on Webhook:Remoting:HostName and Port", $"--Webhook:Remoting:Port={TakenPort}");
 
@@ -33,6 +35,7 @@ public sealed class StartupErrorTests : IDisposable
         await FailsAsync("Cannot listen on Webhook:Remoting:HostName and Port", "--Webhook:Remoting:HostName=192.0.2.1", "--Webhook:Remoting:PublicHostName=127.0.0.1");
 
     [Fact]
+    [SystemTest]
     public async Task HTTP_port_in_use_is_reported() =>
         await FailsAsync($"Cannot listen on Webhook:Http:Url: Failed to bind to address http://127.0.0.1:{TakenPort}", $"--Webhook:Http:Url=http://127.0.0.1:{TakenPort}");
 
@@ -44,6 +47,7 @@ public sealed class StartupErrorTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Missing_certificate_or_wrong_password_is_reported()
     {
         string[] settings = ["--Webhook:Http:Url=https://127.0.0.1:0", $"--Kestrel:Certificates:Default:Path={_folder.Path}/node.pfx"];

@@ -13,6 +13,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Security;
 
+[HasSystemTests]
 public sealed class AuditLogTests
 {
     [Theory]
@@ -116,6 +117,7 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Audit_entry_is_written_after_a_database_failure_and_deleted_when_it_expires()
     {
         await using var node = await ApiNode.StartAsync();

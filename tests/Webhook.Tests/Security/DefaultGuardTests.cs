@@ -9,6 +9,7 @@ using Webhook.Harness.Nodes;
 namespace Webhook.Tests.Security;
 
 /// <summary>The guards of a node that nobody has configured. Other fixtures allow plain HTTP and loopback endpoints.</summary>
+[HasSystemTests]
 public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : IClassFixture<DefaultGuardTests.DefaultNode>
 {
     private readonly ApiNode _node = fixture.Node;
@@ -93,6 +94,7 @@ public sealed class DefaultGuardTests(DefaultGuardTests.DefaultNode fixture) : I
     }
 
     [Fact]
+    [SystemTest]
     public async Task Environment_variables_of_ASP_NET_Core_neither_trust_forwarded_headers_nor_add_a_listener()
     {
         var port = Ports.Free();

@@ -11,6 +11,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Security;
 
 /// <summary>Errors that quote a learner, followed through the API, the log and the journal.</summary>
+[HasSystemTests]
 public sealed class ErrorTextTests : IDisposable
 {
     private const string Learner = "sample@example.com";
@@ -37,6 +38,7 @@ public sealed class ErrorTextTests : IDisposable
 
     // compat: 0.6
     [Theory]
+    [SystemTest]
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, false)]
     [InlineData(Outcome.TransformationFailed, ErrorKind.Other, true)]
     [InlineData(Outcome.Failed, ErrorKind.WrongAuthorization, false)]

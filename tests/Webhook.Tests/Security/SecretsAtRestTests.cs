@@ -9,6 +9,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Security;
 
+[HasSystemTests]
 public sealed class SecretsAtRestTests
 {
     private const string Authorization = "Bearer planted-header-value-1";
@@ -20,6 +21,7 @@ public sealed class SecretsAtRestTests
     private const int Events = 250;
 
     [Fact]
+    [SystemTest]
     public async Task Database_files_keys_and_trace_logs_contain_no_secret()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-0" ? 500 : 200);

@@ -9,6 +9,7 @@ using Webhook.Tests.Domain;
 
 namespace Webhook.Tests.Subscriptions;
 
+[HasSystemTests]
 public sealed class FailoverRepairTests
 {
     private const string Id = TestSubscription.Id;
@@ -33,6 +34,7 @@ public sealed class FailoverRepairTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_subscription_that_sharding_has_forgotten_is_started_to_restore_its_state()
     {
         await using var node = await ApiNode.StartAsync();
@@ -41,6 +43,7 @@ public sealed class FailoverRepairTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(false)]
     [InlineData(true)]
     public async Task Lost_events_are_resent_to_an_incarnation_that_did_not_get_the_state_unless_the_id_was_reused(bool isReused)
@@ -60,6 +63,7 @@ public sealed class FailoverRepairTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Lost_events_of_a_cancelled_subscription_are_counted_and_named()
     {
         var log = new LogLines();

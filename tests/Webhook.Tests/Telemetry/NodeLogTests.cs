@@ -13,6 +13,7 @@ namespace Webhook.Tests.Telemetry;
 public sealed partial class NodeLogTests
 {
     [Fact]
+    [SystemTest]
     public async Task Startup_logs_the_dashboard_URL_and_neither_a_disconnecting_sender_nor_SIGHUP_logs_an_error()
     {
         Linux.RequireOnWindows("SIGHUP");

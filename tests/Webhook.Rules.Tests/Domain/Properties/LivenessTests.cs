@@ -4,6 +4,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Domain.Properties;
 
 /// <summary>Checks <see cref="Liveness"/> on every small queue, and on a sample of larger ones.</summary>
+[HasSystemTests]
 public abstract class LivenessTests(bool hasQuickRetries)
 {
     private static readonly int[] Responses = [200, 404, 500, 429, Timeline.Unreached];
@@ -15,20 +16,20 @@ public abstract class LivenessTests(bool hasQuickRetries)
     private readonly DeliveryPolicy _policy = TestSubscription.Standard with { HasQuickRetries = hasQuickRetries };
 
     [Fact]
-    public void Sending_ends_for_every_queue_of_up_to_four_events() => AssertNoViolation(
-        4_680,
-        from responses in Sequences(Responses, 4)
-        from gap in Gaps
-        from maxInFlight in Concurrency
-        select ($"{string.Join(' ', responses)}, {gap} s apart, {maxInFlight} in flight", RunQueue(responses, gap, maxInFlight)));
+    public void Sending_ends_for_every_queue_of_up_to_two_events() => AssertNoViolation(180, RunQueues(maxLength: 2));
 
     [Fact]
-    public void Good_event_is_delivered_behind_every_queue_of_up_to_seven_bad_events() => AssertNoViolation(
-        1_524,
-        from responses in Sequences(Errors, 7)
-        from gap in Gaps[..2]
-        from learner in new[] { 0, responses.Length - 1, responses.Length }
-        select ($"{string.Join(' ', responses)}, {gap} s apart, learner {learner}", RunGoodEvent(responses, gap, learner)));
+    [SystemTest]
+    public void Sending_ends_for_every_queue_of_up_to_four_events() => AssertNoViolation(4_680, RunQueues(maxLength: 4));
+
+    [Fact]
+    public void Good_event_is_delivered_behind_every_queue_of_up_to_four_bad_events() =>
+        AssertNoViolation(180, RunGoodEvents(maxLength: 4));
+
+    [Fact]
+    [SystemTest]
+    public void Good_event_is_delivered_behind_every_queue_of_up_to_seven_bad_events() =>
+        AssertNoViolation(1_524, RunGoodEvents(maxLength: 7));
 
     [Fact]
     public void Sending_ends_and_the_newest_event_is_tried_in_random_timelines() =>
@@ -40,6 +41,18 @@ public abstract class LivenessTests(bool hasQuickRetries)
         from replayed in Enumerable.Range(1, 7)
         from maxInFlight in Concurrency
         select ($"{replayed} replayed, {maxInFlight} in flight", RunReplay(replayed, maxInFlight)));
+
+    private IEnumerable<(string, string?)> RunQueues(int maxLength) =>
+        from responses in Sequences(Responses, maxLength)
+        from gap in Gaps
+        from maxInFlight in Concurrency
+        select ($"{string.Join(' ', responses)}, {gap} s apart, {maxInFlight} in flight", RunQueue(responses, gap, maxInFlight));
+
+    private IEnumerable<(string, string?)> RunGoodEvents(int maxLength) =>
+        from responses in Sequences(Errors, maxLength)
+        from gap in Gaps[..2]
+        from learner in new[] { 0, responses.Length - 1, responses.Length }
+        select ($"{string.Join(' ', responses)}, {gap} s apart, learner {learner}", RunGoodEvent(responses, gap, learner));
 
     private string? RunReplay(int replayed, int maxInFlight)
     {

@@ -5,18 +5,27 @@ namespace Webhook.Tests.Domain.Properties;
 /// <summary>
 /// Checks the rules against random sequences of commands, outcomes, late confirmations, crashes and clock jumps.
 /// </summary>
+[HasSystemTests]
 public class SubscriptionPropertyTests
 {
     private static readonly Gen<Step[]> Steps =
         Gen.Select(Gen.Int[0, 99], Gen.Int[0, 9_999], static (kind, number) => new Step(kind, number)).Array[0, 80];
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void All_rules_hold_in_a_small_sample(bool jumps) => Sample(Gen.Int[1, 3], jumps, times: 30);
+
     [Fact]
+    [SystemTest]
     public void All_rules_hold_without_concurrency() => Sample(Gen.Const(1), jumps: false, times: 500);
 
     [Fact]
+    [SystemTest]
     public void All_rules_hold_with_concurrency() => Sample(Gen.Int[2, 5], jumps: false, times: 500);
 
     [Fact]
+    [SystemTest]
     public void Clock_jumps_lose_block_and_reorder_no_events() => Sample(Gen.Int[1, 3], jumps: true, times: 300);
 
     [Fact]

@@ -3,6 +3,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Domain;
 
 /// <summary>Throttling of an endpoint that worked recently and may only be busy.</summary>
+[HasSystemTests]
 public class ThrottlingTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
@@ -49,6 +50,7 @@ public class ThrottlingTests
     private delegate int Answer(int number, TimeSpan at, TimeSpan sinceDelivery);
 
     [Theory]
+    [SystemTest]
     [MemberData(nameof(Names))]
     public void A_busy_endpoint_gets_all_good_events_quickly_with_few_extra_POSTs(string name)
     {

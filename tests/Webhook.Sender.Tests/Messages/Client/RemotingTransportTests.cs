@@ -4,6 +4,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
+[HasSystemTests]
 public sealed class RemotingTransportTests
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
@@ -25,6 +26,7 @@ public sealed class RemotingTransportTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_quarantined_sender_reconnects_and_gets_its_receipts()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
@@ -75,6 +77,7 @@ public sealed class RemotingTransportTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Contact_point_that_differs_from_the_public_host_name_is_diagnosed()
     {
         await using var node = await GatewayNode.StartAsync(Accept);
@@ -90,6 +93,7 @@ public sealed class RemotingTransportTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Silence_after_a_receipt_is_not_blamed_on_the_settings()
     {
         await using var node = await GatewayNode.StartAsync(e => e.EventId == "event-1" ? Accept(e) : null);

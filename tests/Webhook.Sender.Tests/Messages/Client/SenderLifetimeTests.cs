@@ -7,6 +7,7 @@ using Webhook.Messages;
 namespace Webhook.Tests.Messages;
 
 /// <summary>The sender's lifetime in desktop applications, command-line tools and services with dependency injection.</summary>
+[HasSystemTests]
 public abstract class SenderLifetimeTests(SenderTransport transport)
 {
     private const string Id = "customer-1";
@@ -61,6 +62,7 @@ public abstract class SenderLifetimeTests(SenderTransport transport)
     }
 
     [Fact]
+    [SystemTest]
     public async Task Lost_and_restored_connection_are_each_logged_once()
     {
         int port;

@@ -5,6 +5,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Cli.Recovery;
 
 /// <summary>Checks each promise for every order of two changes, the backup and the export, with and without each file.</summary>
+[HasSystemTests]
 public sealed class RestoreRulesTests
 {
     private const int FirstRun = 500;
@@ -15,6 +16,7 @@ public sealed class RestoreRulesTests
     private static readonly List<Incident> FarApart = [.. ListIncidents(step: 60, skew: 0)];
 
     [Theory]
+    [SystemTest]
     [InlineData(60, 0)]
     [InlineData(1, 0)]
     [InlineData(1, 2)]
@@ -55,6 +57,7 @@ public sealed class RestoreRulesTests
         });
 
     [Theory]
+    [SystemTest]
     [InlineData("cancel")]
     [InlineData("cancel create")]
     [InlineData("callback_url")]

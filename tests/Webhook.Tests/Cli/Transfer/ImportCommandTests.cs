@@ -3,6 +3,7 @@ using System.Text.Json;
 
 namespace Webhook.Tests.Cli.Transfer;
 
+[HasSystemTests]
 public sealed class ImportCommandTests : IDisposable
 {
     private const string Url = "https://example.com/hook";
@@ -61,6 +62,7 @@ public sealed class ImportCommandTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Importing_an_export_restores_settings_and_states_and_names_the_missing_secrets()
     {
         await using var node = await ApiNode.StartAsync();

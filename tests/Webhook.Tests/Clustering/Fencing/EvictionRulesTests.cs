@@ -3,6 +3,7 @@ using Webhook.Cluster.Clustering;
 
 namespace Webhook.Tests.Clustering;
 
+[HasSystemTests]
 public sealed class EvictionRulesTests
 {
     private const int Seeds = 300;
@@ -33,6 +34,7 @@ public sealed class EvictionRulesTests
         Assert.Null(FindViolation(nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits)));
 
     [Fact]
+    [SystemTest]
     public void Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost() =>
         Assert.Null(FindViolation(nameof(Node_without_a_database_leaves_only_if_a_peer_can_take_over_and_nothing_is_lost)));
 
@@ -53,6 +55,7 @@ public sealed class EvictionRulesTests
     }
 
     [Fact]
+    [SystemTest]
     public void No_node_downs_itself_with_a_record_that_the_live_primary_lacks() =>
         Assert.Null(FindViolation(nameof(No_node_downs_itself_with_a_record_that_the_live_primary_lacks)));
 
@@ -70,6 +73,7 @@ public sealed class EvictionRulesTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(nameof(Silence.HeartbeatUnchangedFor))]
     [InlineData(nameof(Silence.UnreachableFor))]
     [InlineData(nameof(Silence.HasOlderMember))]

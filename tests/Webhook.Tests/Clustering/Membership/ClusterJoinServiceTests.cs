@@ -12,6 +12,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Clustering;
 
 [SuppressMessage("Design", "CA1001", Justification = "Disposed by DisposeAsync.")]
+[HasSystemTests]
 public sealed class ClusterJoinServiceTests : IAsyncLifetime
 {
     // Sorts after every loopback address, so that the cluster sizes decide.
@@ -107,6 +108,7 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
     }
 
     [Fact]
+    [SystemTest]
     public async Task Time_in_which_the_database_was_read_only_does_not_count_against_its_members()
     {
         await _table.HeartbeatAsync(B, B);

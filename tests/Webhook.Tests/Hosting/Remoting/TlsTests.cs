@@ -12,6 +12,7 @@ using Webhook.Tests.Messages;
 namespace Webhook.Tests.Hosting.Remoting;
 
 /// <summary>With TLS enabled, only certificates from the cluster's CA are accepted.</summary>
+[HasSystemTests]
 public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
 {
     private Address Address => cluster.Address;
@@ -24,6 +25,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(true)]
     [InlineData(false)]
     public async Task Peer_without_a_certificate_from_the_cluster_CA_cannot_join_or_send(bool withStrangeCertificate)

@@ -7,6 +7,7 @@ using Webhook.Cluster.Security.Encryption;
 
 namespace Webhook.Tests.Security.Encryption;
 
+[HasSystemTests]
 public sealed class HttpsCertificateTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -19,6 +20,7 @@ public sealed class HttpsCertificateTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public void Certificate_is_reloaded_when_its_symbolic_link_is_replaced()
     {
         Linux.RequireOnWindows("symbolic links without administrator rights");

@@ -9,6 +9,7 @@ using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Subscriptions.History;
 
+[HasSystemTests]
 public sealed class ReplayerTests
 {
     private const int Events = 300;
@@ -69,6 +70,7 @@ public sealed class ReplayerTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Replay_larger_than_the_queue_limit_completes_and_leaves_room_for_new_events()
     {
         const int limit = 40;

@@ -21,6 +21,7 @@ public sealed class AddressSpellingTests
     public static TheoryData<string> Providers => [.. DatabaseProvider.All];
 
     [Theory]
+    [SystemTest]
     [MemberData(nameof(Providers))]
     public async Task Another_spelling_finds_and_erases_payloads_and_the_hashes_of_summaries_and_rejections(string provider)
     {

@@ -81,6 +81,7 @@ public sealed class LearnerErasureTests(SharedPostgres postgres) : IDisposable, 
     }
 
     [Fact]
+    [SystemTest]
     public async Task The_byte_filter_keeps_the_encoded_payload_of_a_late_delivery()
     {
         var database = _folder.OpenDatabase();

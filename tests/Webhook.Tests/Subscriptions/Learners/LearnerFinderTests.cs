@@ -8,11 +8,13 @@ using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.Learners;
 
+[HasSystemTests]
 public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Search = "/v1/learners/search";
 
     [Fact]
+    [SystemTest]
     public async Task An_email_address_finds_each_result_with_its_cause_until_the_learner_is_erased()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(

@@ -27,6 +27,7 @@ public sealed class LearnerJournalTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]

@@ -21,6 +21,7 @@ public sealed class ProblemQueryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [SystemTest]
     [MemberData(nameof(Providers))]
     public async Task The_filters_the_counts_and_the_order_agree_with_the_status_rules(string provider)
     {

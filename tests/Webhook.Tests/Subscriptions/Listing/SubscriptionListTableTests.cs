@@ -7,6 +7,7 @@ using static Webhook.Tests.Subscriptions.Listing.ListRows;
 
 namespace Webhook.Tests.Subscriptions.Listing;
 
+[HasSystemTests]
 public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -49,6 +50,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Older_row_never_replaces_a_newer_row_regardless_of_order_and_batching()
     {
         var rows = Gen.Select(Gen.Int[0, 2], Gen.Int[1, 3], Gen.Long[1, 4], Gen.Int[0, 1000])

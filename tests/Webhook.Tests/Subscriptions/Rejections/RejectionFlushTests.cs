@@ -6,6 +6,7 @@ using Webhook.Cluster.Subscriptions.Rejections;
 
 namespace Webhook.Tests.Subscriptions.Rejections;
 
+[HasSystemTests]
 public sealed class RejectionFlushTests
 {
     [Fact]
@@ -16,6 +17,7 @@ public sealed class RejectionFlushTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task An_erasure_includes_the_rejections_that_another_node_has_not_stored_yet()
     {
         const string discovery = "--Webhook:Cluster:Discovery=Database";

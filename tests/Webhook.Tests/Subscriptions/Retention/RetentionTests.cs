@@ -160,6 +160,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
@@ -200,6 +201,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     }
 
     [Fact]
+    [SystemTest]
     public async Task Erasure_finds_an_old_queued_event_regardless_of_how_many_events_followed_it()
     {
         await using var node = await StartAsync(DatabaseProvider.Sqlite);

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using System.Text.RegularExpressions;
 using Microsoft.Data.Sqlite;
 using MySqlConnector;
@@ -83,6 +84,9 @@ public static class DatabaseFault
                 "the synchronous standby did not confirm a commit; start the standby, or correct synchronous_standby_names",
             WriteGateException held => held.Reason,
             SqliteException error => $"{DescribeSqlite(error)} (SQLite error {error.SqliteErrorCode})",
+            MySqlException { InnerException: AuthenticationException handshake } => DescribeTls(handshake),
+            NpgsqlException { InnerException: FileNotFoundException or DirectoryNotFoundException or CryptographicException } =>
+                "TLS handshake failed: cannot read a certificate; check Root Certificate, SSL Certificate and SSL Key",
             MySqlException { ErrorCode: MySqlErrorCode.UnableToConnectToHost } unreachable => DescribeMySqlConnection(
                 unreachable.Message),
             MySqlException { ErrorCode: MySqlErrorCode.UnknownError } error
@@ -103,11 +107,17 @@ public static class DatabaseFault
                 "the server or a proxy closed the connection; see its log, and check whether this machine is overloaded",
             SocketException unreachable =>
                 $"cannot connect to the server ({unreachable.SocketErrorCode}); check Host, Port and any firewall",
-            AuthenticationException =>
-                "TLS handshake failed; check SSL Mode and the server's certificate",
+            AuthenticationException handshake => DescribeTls(handshake),
             TimeoutException or OperationCanceledException => "timed out waiting for the server",
             _ => null,
         };
+
+    /// <summary>The drivers' own checks do not say which test the certificate failed.</summary>
+    private static string DescribeTls(AuthenticationException failure) =>
+        failure.GetBaseException() is ServerCertificateException refused
+            ? $"TLS handshake failed: {refused.Reason}; check SSL CA and Server in the connection string"
+            : "TLS handshake failed; check SSL Mode, and that the server's certificate has this host name, has not expired, and "
+                + "is from a root CA in the CA file, or otherwise from a CA that this machine trusts";
 
     private static string DescribePostgreSql(PostgresException error) =>
         error.SqlState switch

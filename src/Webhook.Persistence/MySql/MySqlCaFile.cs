@@ -19,7 +19,9 @@ public static class MySqlCaFile
 
     /// <summary>Returns a connection string that must only be used with the callback, which is null without a CA file.</summary>
     /// <param name="connectionString">The configured connection string.</param>
-    /// <param name="isStrict">Whether to refuse the machine's CAs and expired certificates, which the driver accepts.</param>
+    /// <param name="isStrict">
+    /// Whether to refuse expired certificates, and the machine's CAs even with <c>VerifyFull</c>. The driver accepts both.
+    /// </param>
     public static (string Text, RemoteCertificateValidationCallback? Validate) Extract(string connectionString, bool isStrict)
     {
         var settings = new MySqlConnectionStringBuilder(connectionString);
@@ -41,19 +43,20 @@ public static class MySqlCaFile
             if (certificate is not X509Certificate2 server || chain is null
                 || (checksName && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)))
             {
-                throw new AuthenticationException("The server has no certificate for this host name.");
+                throw new ServerCertificateException("the server has no certificate for this host name");
             }
 
             chain.ChainPolicy.RevocationMode = checksRevocation ? X509RevocationMode.Online : X509RevocationMode.NoCheck;
-            if (!isStrict && chain.Build(server))
+            // Without a host name check, the machine's CAs would admit any public certificate.
+            if (!isStrict && checksName && chain.Build(server))
             {
                 return true;
             }
 
-            TrustOnly(path, chain.ChainPolicy);
+            chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             chain.ChainPolicy.VerificationFlags = isStrict ? default : X509VerificationFlags.IgnoreNotTimeValid;
-            return chain.Build(server) ? true : throw new AuthenticationException(
-                $"The CA file does not verify the server's certificate ({chain.ChainStatus.FirstOrDefault().Status}).");
+            VerifyChain(chain, server, Read(path));
+            return true;
         }
     }
 
@@ -68,21 +71,38 @@ public static class MySqlCaFile
         }
     }
 
-    /// <summary>Reads the PEM or DER file for each handshake, so that a rotated CA needs no restart.</summary>
-    private static void TrustOnly(string path, X509ChainPolicy policy)
+    private static void VerifyChain(X509Chain chain, X509Certificate2 server, List<X509Certificate2> authorities)
     {
-        policy.TrustMode = X509ChainTrustMode.CustomRootTrust;
+        // OpenSSL tries only the first CA with the issuer's name. MySQL's generated CAs share a name, and have no key identifier.
+        var namesakes = authorities.GroupBy(ca => ca.Subject).Where(group => group.Count() > 1).SelectMany(group => group);
+        var stores = namesakes.Select(chosen => authorities.FindAll(ca => ca == chosen || ca.Subject != chosen.Subject));
+        foreach (var store in stores.Prepend(authorities))
+        {
+            chain.ChainPolicy.CustomTrustStore.Clear();
+            chain.ChainPolicy.CustomTrustStore.AddRange(store.ToArray());
+            if (chain.Build(server))
+            {
+                return;
+            }
+        }
+
+        var status = chain.ChainStatus.FirstOrDefault().Status;
+        var advice = status == X509ChainStatusFlags.PartialChain ? "; the file must contain the server's root CA" : "";
+        throw new ServerCertificateException($"the CA file does not verify the server's certificate ({status}){advice}");
+    }
+
+    /// <summary>Reads the PEM or DER file for each handshake, so that a rotated CA needs no restart.</summary>
+    private static List<X509Certificate2> Read(string path)
+    {
         try
         {
-            policy.CustomTrustStore.ImportFromPemFile(path);
-            if (policy.CustomTrustStore.Count == 0)
-            {
-                policy.CustomTrustStore.Add(X509CertificateLoader.LoadCertificateFromFile(path));
-            }
+            var authorities = new X509Certificate2Collection();
+            authorities.ImportFromPemFile(path);
+            return authorities.Count > 0 ? [.. authorities] : [X509CertificateLoader.LoadCertificateFromFile(path)];
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
         {
-            throw new AuthenticationException($"Cannot read a certificate from the CA file {path}.");
+            throw new ServerCertificateException("cannot read a certificate from the CA file", path);
         }
     }
 
@@ -97,4 +117,13 @@ public static class MySqlCaFile
             return Task.CompletedTask;
         }
     }
+}
+
+/// <summary>The server's certificate was refused.</summary>
+/// <param name="reason">A description in the form of <see cref="DatabaseFault.Describe"/>.</param>
+/// <param name="path">The file that the description ends with, which only the message names.</param>
+internal sealed class ServerCertificateException(string reason, string? path = null)
+    : AuthenticationException($"{char.ToUpperInvariant(reason[0])}{reason[1..]}{(path is null ? "" : $" {path}")}.")
+{
+    public string Reason { get; } = reason;
 }

@@ -47,7 +47,7 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
         _folder.Dispose();
     }
 
-    /// <summary>Each row holds for both modes and both names, except that VerifyFull never accepts another name.</summary>
+    /// <summary>Each row holds for both modes and both names, except where the test's body says otherwise.</summary>
     [Theory]
     [InlineData(DatabaseProvider.PostgreSql, Certificate.FromCaFile, Accepts.Both, Accepts.Neither)]
     [InlineData(DatabaseProvider.PostgreSql, Certificate.FromMachineCa, Accepts.Neither, Accepts.Both)]
@@ -82,6 +82,7 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
             {
                 ("VerifyFull", OtherName, _) => Accepts.Neither,
                 (_, _, "") => withoutCaFile,
+                ("VerifyCA", _, _) when certificate == Certificate.FromMachineCa => Accepts.Neither,
                 _ => withCaFile,
             };
             var options = $"Server={host};SSL Mode={mode};{(IsMySql ? "SSL CA" : "Root Certificate")}={caFile}";
@@ -114,6 +115,24 @@ public sealed class DatabaseTlsTests : IAsyncLifetime, IDisposable
         Assert.Matches(error, (await Record.ExceptionAsync(() => reader.OpenAsync(default)))?.Message ?? "");
         Assert.Matches(error, await ConnectNodeAsync($"{options};Server={OwnName},localhost") ?? "");
         Assert.Matches(error, await RunOutboxAsync($"{OwnName},localhost", $"ssl-ca={caFile}") ?? "");
+    }
+
+    [Fact]
+    public async Task MySQL_tries_each_CA_of_the_same_name_and_a_node_says_why_none_fits()
+    {
+        await StartAsync(DatabaseProvider.MySql);
+        using var namesake = new EndpointAuthority();
+        using var another = new EndpointAuthority();
+
+        Assert.Null(await ConnectAsync(namesake.Pem, _root.Pem));
+        Assert.Null(await ConnectAsync(_root.Pem, namesake.Pem));
+        Assert.Null(await RunOutboxAsync(OwnName, $"ssl-ca={Save("url.pem", $"{namesake.Pem}\n{_root.Pem}")}"));
+        Assert.Matches("CA file does not verify", await ConnectAsync(namesake.Pem, another.Pem));
+        Assert.Matches("cannot read .* CA file", await ConnectAsync("no certificate"));
+        Assert.DoesNotContain(_folder.Path, await ConnectAsync("no certificate"), StringComparison.Ordinal);
+
+        Task<string?> ConnectAsync(params string[] pems) =>
+            ConnectNodeAsync($"SSL Mode=VerifyCA;SSL CA={Save("bundle.pem", string.Join('\n', pems))}");
     }
 
     [Fact]

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Security.Authentication;
 
 namespace Webhook.Messages;
 
@@ -61,12 +60,26 @@ internal sealed class RequestFailedException(string message) : Exception(message
         {
             { HttpRequestError: HttpRequestError.ProxyTunnelError, StatusCode: { } status } =>
                 $"the proxy returned HTTP {(int)status}",
-            _ when failure.GetBaseException() is (SocketException or AuthenticationException) and var inner => inner.Message,
+            // No response has been read yet. The cause can be local, such as an unusable certificate store.
+            { HttpRequestError: HttpRequestError.SecureConnectionError, InnerException: { } handshake } =>
+                $"the TLS handshake failed. {DescribeCauses(handshake)}",
+            _ when failure.GetBaseException() is SocketException inner => inner.Message,
             _ => $"{failure.HttpRequestError}",
         };
         return new RequestFailedException($"{request.RequestUri} is unreachable: {cause.TrimEnd('.')}.")
         {
             MayConcernBody = failure.HttpRequestError is HttpRequestError.Unknown or HttpRequestError.ResponseEnded,
         };
+    }
+
+    private static string DescribeCauses(Exception failure)
+    {
+        List<string> messages = [];
+        for (var cause = failure; cause is not null; cause = cause.InnerException)
+        {
+            messages.Add(cause.Message.ReplaceLineEndings(" ").TrimEnd('.', ' '));
+        }
+
+        return string.Join(". ", messages.Distinct());
     }
 }

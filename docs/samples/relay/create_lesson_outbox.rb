@@ -1,6 +1,19 @@
 # Creates the outbox's tables on PostgreSQL, MySQL, MariaDB or SQLite.
 class CreateLessonOutbox < ActiveRecord::Migration[6.1]
-  def change
+  # A relay that has already run has created the same tables.
+  def up
+    create_outbox unless table_exists?(:lesson_outbox)
+    create_kept unless table_exists?(:lesson_outbox_kept)
+  end
+
+  def down
+    drop_table :lesson_outbox_kept
+    drop_table :lesson_outbox
+  end
+
+  private
+
+  def create_outbox
     create_table :lesson_outbox do |t|
       event_columns t
       t.text :reason, **ascii
@@ -11,7 +24,9 @@ class CreateLessonOutbox < ActiveRecord::Migration[6.1]
         t.index [:id, :subscription_id], name: "lesson_outbox_waiting", where: "expires_at IS NULL"
       end
     end
+  end
 
+  def create_kept
     # A kept row has the id of its outbox row, so this table generates no ids.
     create_table :lesson_outbox_kept, id: (sqlite? ? :integer : :bigint), default: nil do |t|
       event_columns t
@@ -20,8 +35,6 @@ class CreateLessonOutbox < ActiveRecord::Migration[6.1]
       t.index (mysql? || sqlite? ? [:received_at] : [:received_at, :id]), name: "lesson_outbox_kept_received"
     end
   end
-
-  private
 
   def event_columns(table)
     # MySQL's default collation would merge ids that differ in case.

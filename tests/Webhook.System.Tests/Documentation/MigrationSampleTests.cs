@@ -1,5 +1,6 @@
 using Webhook.Cli;
 using Webhook.Harness.Nodes;
+using Webhook.Outbox;
 using Webhook.Tests.Outbox;
 
 namespace Webhook.Tests.Documentation;
@@ -92,6 +93,12 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
         await RunAsync("bin/rails db:schema:load", loaded);
         Assert.Equal(WithoutTimeZones(expected), WithoutTimeZones(await ReadSchemaAsync(loaded)));
         await AssertRelayedAsync(RailsLesson, loaded);
+
+        using var trial = new TempFolder();
+        var tried = await RelaySampleTests.NewDatabaseAsync(scheme, trial);
+        await new OutboxTable(Open(tried).Connect, TimeSpan.FromDays(2)).CreateAsync(default);
+        await RunAsync("bin/rails db:migrate", tried);
+        Assert.Equal(expected, await ReadSchemaAsync(tried));
 
         // Before Rails 7, schema.rb has no timestamptz.
         static string WithoutTimeZones(string schema) => schema.Replace("timestamptz", "timestamp", StringComparison.Ordinal);

@@ -41,18 +41,12 @@ internal sealed class CheckpointService(CheckpointTable table, IServiceProvider 
         CheckCluster() is { } rejection ? rejection : await table.ListAsync(cancellationToken);
 
     /// <summary>Returns the silent outboxes' ids, or null if the table is unreadable.</summary>
-    public async Task<List<string>?> TryListSilentAsync(CancellationToken cancellationToken)
-    {
-        try
-        {
-            return await table.ListSilentAsync(cancellationToken).WaitAsync(ReadTimeout, cancellationToken);
-        }
-        catch (Exception) when (!cancellationToken.IsCancellationRequested)
-        {
-            // The database health check logs the cause.
-            return null;
-        }
-    }
+    public Task<List<string>?> TryListSilentAsync(CancellationToken cancellationToken) =>
+        TryListAsync(table.ListSilentAsync, cancellationToken);
+
+    /// <summary>Returns the incomplete outboxes' ids, or null if the table is unreadable.</summary>
+    public Task<List<string>?> TryListIncompleteAsync(CancellationToken cancellationToken) =>
+        TryListAsync(table.ListIncompleteAsync, cancellationToken);
 
     public async Task<Result<OutboxView>> RetireAsync(string id, CancellationToken cancellationToken)
     {
@@ -64,6 +58,20 @@ internal sealed class CheckpointService(CheckpointTable table, IServiceProvider 
         return await table.RetireAsync(id, cancellationToken) is { } outbox
             ? outbox
             : new CommandRejected(CommandError.NotFound, "outbox", "No outbox has this id. `webhook outbox list` shows the ids.");
+    }
+
+    private static async Task<List<string>?> TryListAsync(
+        Func<CancellationToken, Task<List<string>>> list, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await list(cancellationToken).WaitAsync(ReadTimeout, cancellationToken);
+        }
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The database health check logs the cause.
+            return null;
+        }
     }
 
     private static CommandRejected? Validate(CheckpointRequest request) =>

@@ -106,6 +106,15 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
         return [.. rows.Where(IsSilent).Select(r => r.Outbox)];
     }
 
+    /// <summary>Returns the incomplete outboxes' ids, even if they are still resending, unless they are retired.</summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<List<string>> ListIncompleteAsync(CancellationToken cancellationToken)
+    {
+        var rows = await database.ReadAsync(
+            c => c.GetTable<CheckpointRow>().Where(r => r.Incomplete == 1).ToListAsync(cancellationToken), cancellationToken);
+        return [.. rows.Where(r => r.RetiredFor != r.UpdatedAt).Select(r => r.Outbox)];
+    }
+
     /// <returns>Null if the outbox has no checkpoint.</returns>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public Task<OutboxView?> RetireAsync(string outbox, CancellationToken cancellationToken) => RunAsync(

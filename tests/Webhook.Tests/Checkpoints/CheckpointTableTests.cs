@@ -157,6 +157,26 @@ public sealed class CheckpointTableTests : IDisposable
     }
 
     [Fact]
+    public async Task Gauge_counts_an_incomplete_outbox_even_while_it_is_resending_until_it_is_retired()
+    {
+        var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
+        var clock = new FakeTimeProvider(DateTimeOffset.UtcNow);
+        var table = new CheckpointTable(database, EpochOf(database), clock);
+        var checkpoint = new Checkpoint(Noon, (await table.ReadAsync("a", default)).Epoch);
+        await table.WriteAsync("a", checkpoint with { Incomplete = true, Resending = 1 }, default);
+        await table.WriteAsync("b", checkpoint, default);
+        var meters = new Measured().Meters;
+        using var values = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.outboxes.incomplete");
+        using var gauge = new IncompleteOutboxGauge(meters, new CheckpointService(table, services: null!), clock);
+        await gauge.StartAsync(default);
+
+        await UntilGaugeAsync(values, clock, 1);
+        await table.RetireAsync("a", default);
+        await UntilGaugeAsync(values, clock, 0);
+        await gauge.StopAsync(default);
+    }
+
+    [Fact]
     public async Task Gauge_counts_silent_outboxes_and_is_absent_while_the_table_is_unreadable()
     {
         var database = await AnyDatabase.OpenAsync(DatabaseProvider.Sqlite, _folder);
@@ -168,23 +188,13 @@ public sealed class CheckpointTableTests : IDisposable
         using var gauge = new SilentOutboxGauge(meters, new CheckpointService(table, services: null!), clock);
         await gauge.StartAsync(default);
 
-        await UntilAsync(1);
+        await UntilGaugeAsync(values, clock, 1);
         await database.ExecuteAsync("ALTER TABLE webhook_checkpoints RENAME TO unreadable", []);
-        await UntilAsync(null);
+        await UntilGaugeAsync(values, clock, null);
         await database.ExecuteAsync("ALTER TABLE unreadable RENAME TO webhook_checkpoints", []);
         await table.RetireAsync("a", default);
-        await UntilAsync(0);
+        await UntilGaugeAsync(values, clock, 0);
         await gauge.StopAsync(default);
-
-        Task UntilAsync(int? expected) => Eventually.TrueAsync(
-            () =>
-            {
-                clock.Advance(TimeSpan.FromMinutes(1));
-                values.Clear();
-                values.RecordObservableInstruments();
-                return values.LastMeasurement?.Value == expected;
-            },
-            $"the gauge is {expected}");
     }
 
     [Fact]
@@ -225,4 +235,15 @@ public sealed class CheckpointTableTests : IDisposable
     private DatabaseEpoch EpochOf(Database database) => new(database, _losses, CheckpointTable.CreateRewind(TimeProvider.System));
 
     private CheckpointTable TableOf(Database database) => new(database, EpochOf(database), TimeProvider.System);
+
+    private static Task UntilGaugeAsync(MetricCollector<int> values, FakeTimeProvider clock, int? expected) =>
+        Eventually.TrueAsync(
+            () =>
+            {
+                clock.Advance(TimeSpan.FromMinutes(1));
+                values.Clear();
+                values.RecordObservableInstruments();
+                return values.LastMeasurement?.Value == expected;
+            },
+            $"the gauge is {expected}");
 }

@@ -20,7 +20,7 @@ internal static class CommandLine
     {
         Description = $"URL of a node, not of an endpoint (environment variable: {UrlVariable})",
         Recursive = true,
-        DefaultValueFactory = result => Environment.GetEnvironmentVariable(UrlVariable) is { Length: > 0 } text
+        DefaultValueFactory = result => EnvironmentValue.Read(UrlVariable) is { Length: > 0 } text
             ? ParseUrl(result, text, $"The environment variable {UrlVariable}")
             : new Uri("http://127.0.0.1:8080"),
         // System.CommandLine has no built-in conversion to Uri.

@@ -37,6 +37,9 @@ internal sealed class BacklogAge
         return new BacklogAge(marks);
     }
 
+    /// <summary>When the unsent event with this row id was first seen.</summary>
+    public DateTimeOffset SeenAt(long id) => DateTimeOffset.FromUnixTimeSeconds(_marks.Find(mark => mark.Id >= id).Seconds);
+
     /// <summary>Records the lowest and highest id that are unsent now.</summary>
     public BacklogAge Observe(long oldest, long newest, DateTimeOffset now)
     {

@@ -12,6 +12,9 @@ namespace Webhook.Outbox;
 internal sealed class CheckpointKeeper(
     KeptTable kept, CheckpointStore store, ICheckpointClient cluster, DispatchTimes times, ILogger logger)
 {
+    /// <summary>Limits the counting of copies that are not moving to this fraction of the time: 1 in 500.</summary>
+    private const int RecountFactor = 500;
+
     /// <summary>After an outage, the first receipts can arrive before the first check. They are no unchecked period.</summary>
     private static readonly TimeSpan FirstCheckDelay = TimeSpan.FromMinutes(1);
 
@@ -25,6 +28,10 @@ internal sealed class CheckpointKeeper(
     /// <summary>The time in the checkpoint that this instance has written since its last read; null if there is none.</summary>
     private DateTimeOffset? _confirmed;
     private int _overwrites;
+
+    /// <summary>The session's latest <see cref="DispatchSession.CopiesFrom"/>, which the final check uses too.</summary>
+    private long _copiesFrom = PollRange.Beginning;
+    private (long From, long Count, long At, TimeSpan Took) _counted;
 
     /// <summary>Checks periodically until <paramref name="end"/>. Holds up the session's first step for the first read.</summary>
     public async Task RunAsync(DispatchSession session, CancellationToken end)
@@ -135,7 +142,8 @@ internal sealed class CheckpointKeeper(
             await store.SetIncompleteAsync(incompleteAt, end).ConfigureAwait(false);
         }
 
-        var resending = await kept.CountUnsentCopiesAsync(end).ConfigureAwait(false);
+        _copiesFrom = decision.ResendSince is null ? session?.CopiesFrom ?? _copiesFrom : PollRange.Beginning;
+        var resending = await CountCopiesAsync(end).ConfigureAwait(false);
         var next = new Checkpoint(decision.Time, state.Epoch, resending, Incomplete: incompleteAt is not null);
         if (!await AskAsync(token => cluster.WriteCheckpointAsync(local.OutboxId, next, token), end).ConfigureAwait(false))
         {
@@ -152,6 +160,20 @@ internal sealed class CheckpointKeeper(
         return true;
 
         Task PauseAsync() => session?.PauseAsync() ?? Task.CompletedTask;
+    }
+
+    /// <summary>Reuses a slow count while the copies are not moving, as when they are waiting for a full queue.</summary>
+    private async Task<long> CountCopiesAsync(CancellationToken end)
+    {
+        var isStanding = _counted.Count > 0 && _counted.From == _copiesFrom && _copiesFrom != PollRange.Beginning;
+        if (!isStanding || Stopwatch.GetElapsedTime(_counted.At) >= RecountFactor * _counted.Took)
+        {
+            var start = Stopwatch.GetTimestamp();
+            var count = await kept.CountUnsentCopiesAsync(_copiesFrom, end).ConfigureAwait(false);
+            _counted = (_copiesFrom, count, start, Stopwatch.GetElapsedTime(start));
+        }
+
+        return _counted.Count;
     }
 
     /// <summary>Returns whether another outbox is using this id, and logs when that starts.</summary>

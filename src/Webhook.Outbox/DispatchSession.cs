@@ -13,26 +13,26 @@ namespace Webhook.Outbox;
 /// <param name="table">The outbox table.</param>
 /// <param name="sender">Sends events to the cluster.</param>
 /// <param name="reporter">Logs and counts the receipts.</param>
+/// <param name="fullQueueBackoff">How long to back off from a subscription whose queue is full and not draining.</param>
 /// <param name="end">
 /// Stops the session. Events whose receipts have not been recorded stay in the table, and are sent again later; the cluster
 /// deduplicates them.
 /// </param>
 internal sealed class DispatchSession(
-    OutboxTable table, ILessonEventSender sender, ReceiptReporter reporter, CancellationToken end) : IDisposable
+    OutboxTable table, ILessonEventSender sender, ReceiptReporter reporter, TimeSpan fullQueueBackoff, CancellationToken end)
+    : IDisposable
 {
     /// <summary>The maximum number of active subscriptions, and also of events buffered in memory.</summary>
     private const int MaxInMemory = 10_000;
 
     private const int MaxBufferedBytes = 4 * OutboxTable.MaxBytesPerRead;
 
-    /// <summary>How long to back off from a subscription whose queue is full and not draining.</summary>
-    private static readonly TimeSpan FullQueueBackoff = TimeSpan.FromMinutes(5);
-
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RewindInterval = TimeSpan.FromSeconds(1);
 
     private readonly Dictionary<string, SubscriptionQueue> _queues = new(StringComparer.Ordinal);
     private readonly ConcurrentQueue<SentEvent> _receipts = [];
+    private readonly PollRange _range = new();
 
     // Events that have a receipt but may still be in the table, because stopping can cancel their DELETE.
     private readonly List<SentEvent> _done = [];
@@ -46,6 +46,10 @@ internal sealed class DispatchSession(
     private int _inFlight;
     private long _sendingSince;
     private long _lastReceiptAt;
+    private long _copiesFrom = PollRange.Beginning;
+
+    /// <summary>A row id below which this session knows of no resent event without a receipt.</summary>
+    public long CopiesFrom => Volatile.Read(ref _copiesFrom);
 
     /// <summary>The <see cref="Stopwatch"/> timestamp of the latest receipt; 0 if there was none.</summary>
     public long LastReceiptAt => Volatile.Read(ref _lastReceiptAt);
@@ -87,6 +91,7 @@ internal sealed class DispatchSession(
             _receipts.Clear();
             _done.Clear();
             _rejected.Clear();
+            _range.MoveBack(PollRange.Beginning);
         }
         finally
         {
@@ -109,12 +114,14 @@ internal sealed class DispatchSession(
     private async Task<bool> StepCoreAsync()
     {
         // Note the positions first, so that every event before them has left the table when they are compared with it.
-        var positions = table.Kept is not null && Stopwatch.GetElapsedTime(_rewoundAt) >= RewindInterval
+        var positions = Stopwatch.GetElapsedTime(_rewoundAt) >= RewindInterval
             ? _queues.ToDictionary(queue => queue.Key, queue => queue.Value.Position, StringComparer.Ordinal)
             : null;
         var hasReceipts = await RecordReceiptsAsync(end).ConfigureAwait(false);
         var hasRewound = positions is { Count: > 0 } && await RewindAsync(positions).ConfigureAwait(false);
         var hasEvents = await SendMoreAsync().ConfigureAwait(false);
+        var resending = _queues.Values.Where(queue => queue.HasCopies).Select(queue => queue.ResumeAt);
+        Volatile.Write(ref _copiesFrom, resending.Append(_range.Start).Min());
         IsWorking |= hasReceipts || _queues.Count == 0;
         return hasEvents || hasReceipts || hasRewound;
     }
@@ -163,6 +170,7 @@ internal sealed class DispatchSession(
             // Rethrows if sending failed.
             await queue.Sending.ConfigureAwait(false);
             _queues.Remove(subscription);
+            _range.MoveBack(queue.ResumeAt);
             queue.Stop.Dispose();
         }
 
@@ -171,17 +179,22 @@ internal sealed class DispatchSession(
 
     /// <summary>
     /// Stops each queue that is past its subscription's oldest row, so that resent events go ahead of newer events that are
-    /// already in memory. The table is polled, because another instance or plain SQL may have resent them.
+    /// already in memory. The table is polled, because another instance or plain SQL may have resent them. A full scan also finds
+    /// the rows that have appeared below the <see cref="PollRange"/>.
     /// </summary>
     private async Task<bool> RewindAsync(Dictionary<string, long> positions)
     {
         _rewoundAt = Stopwatch.GetTimestamp();
         var hasRewound = false;
-        var oldest = await table.ReadOldestAsync(positions.Values.Max(), MaxInMemory, end).ConfigureAwait(false);
-        foreach (var (subscription, id) in oldest)
+        foreach (var (subscription, id, _) in await ReadOldestAsync(positions.Values.Max()).ConfigureAwait(false))
         {
-            if (id < positions.GetValueOrDefault(subscription) && _queues.TryGetValue(subscription, out var queue))
+            if (!_queues.TryGetValue(subscription, out var queue))
             {
+                _range.MoveBack(id);
+            }
+            else if (id < positions[subscription])
+            {
+                queue.RewindTo = Math.Min(queue.RewindTo, id);
                 queue.Unsent.Clear();
                 await queue.Stop.CancelAsync().ConfigureAwait(false);
                 hasRewound = true;
@@ -189,6 +202,18 @@ internal sealed class DispatchSession(
         }
 
         return hasRewound;
+    }
+
+    private async Task<List<(string Subscription, long Id, long Count)>> ReadOldestAsync(long before)
+    {
+        if (!_range.IsFullScanDue)
+        {
+            return await table.ReadOldestAsync(_range.Horizon, before, MaxInMemory, end).ConfigureAwait(false);
+        }
+
+        var oldest = await table.ReadOldestAsync(PollRange.Beginning, long.MaxValue, MaxInMemory, end).ConfigureAwait(false);
+        _range.NoteFullScan(oldest.Sum(subscription => subscription.Count));
+        return oldest;
     }
 
     private async Task<bool> SendMoreAsync()
@@ -208,7 +233,7 @@ internal sealed class DispatchSession(
             }
         }
 
-        var events = await table.ReadAsync(_queues.Keys, end).ConfigureAwait(false);
+        var events = await PollAsync().ConfigureAwait(false);
         if (events.FindAll(stored => stored.Kept == KeptRow.OtherEvent) is { Count: > 0 } reused)
         {
             reporter.ReportIdReset(table.DatabaseName);
@@ -225,6 +250,20 @@ internal sealed class DispatchSession(
         return events.Count > 0;
     }
 
+    private async Task<List<StoredEvent>> PollAsync()
+    {
+        await _range.UpdateHorizonAsync(table, end).ConfigureAwait(false);
+        var events = await table.ReadAsync(_range.Start, _queues.Keys, end).ConfigureAwait(false);
+        if (_range.Start != PollRange.Beginning && events.Exists(stored => stored.IsResent))
+        {
+            // The same resend may have put older events below the range, and they must go first.
+            events = await table.ReadAsync(PollRange.Beginning, _queues.Keys, end).ConfigureAwait(false);
+        }
+
+        _range.Advance(events);
+        return events;
+    }
+
     private async Task SendAsync(SubscriptionQueue queue, CancellationToken stop)
     {
         try
@@ -235,12 +274,15 @@ internal sealed class DispatchSession(
                 var start = Stopwatch.GetTimestamp();
                 var receipt = await SendOneAsync(next.Event, stop).ConfigureAwait(false);
                 reporter.Observe(next, receipt);
+                table.FullQueues.Observe(receipt);
                 if (receipt is Rejected { Reason: RejectReason.OutboxFull or RejectReason.Overloaded })
                 {
                     // Leave the event in the table and retry after the backoff.
                     queue.Unsent.Clear();
-                    await Task.Delay(FullQueueBackoff, stop).ConfigureAwait(false);
-                    return;
+                    await Task.Delay(fullQueueBackoff, stop).ConfigureAwait(false);
+                    // Read only this row, which may have been erased. Ending the queue would make a poll scan the backlog.
+                    (await table.ReadRowsAsync([next.Id], stop).ConfigureAwait(false)).ForEach(queue.Unsent.Enqueue);
+                    continue;
                 }
 
                 _receipts.Enqueue(new SentEvent(next, receipt));
@@ -286,6 +328,14 @@ internal sealed class DispatchSession(
         public ConcurrentQueue<StoredEvent> Unsent { get; } = new(events);
 
         public long BytesRead { get; } = events.Sum(stored => stored.Event.Payload.Length);
+
+        public bool HasCopies { get; } = events.Any(stored => stored.IsResent);
+
+        /// <summary>The id of an older row that has appeared since the queue was read.</summary>
+        public long RewindTo { get; set; } = long.MaxValue;
+
+        /// <summary>The lowest row id that the subscription's unsent events can have.</summary>
+        public long ResumeAt => Math.Min(RewindTo, Position);
 
         public CancellationTokenSource Stop => stop;
 

@@ -20,8 +20,9 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     /// <summary>Subtracted from a kept row's id when a new event needs it. Moved rows still sort first, and in order.</summary>
     private const long IdShift = 1L << 48;
 
-    /// <summary>Spares a backlog of new events the lookup in <see cref="KeptAs"/>.</summary>
-    private const string MayBeKept = "e.id <= (SELECT max(id) FROM lesson_outbox_kept)";
+    /// <summary>Spares the events outside the kept range the lookup in <see cref="KeptAs"/>.</summary>
+    private const string MayBeKept =
+        "e.id BETWEEN (SELECT min(id) FROM lesson_outbox_kept) AND (SELECT max(id) FROM lesson_outbox_kept)";
 
     private const string IsOtherEvent = "k.subscription_id <> e.subscription_id OR k.event_id <> e.event_id";
 
@@ -66,6 +67,7 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     public async Task<(int Queued, Dictionary<string, int> Skipped)> ResendAsync(
         DateTimeOffset since, IReadOnlySet<string>? subscriptions, CancellationToken cancellation)
     {
+        await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
         var skipped = new Dictionary<string, int>(StringComparer.Ordinal);
         return (await CopyAsync(since, DateTimeOffset.MaxValue, IsWanted, cancellation).ConfigureAwait(false), skipped);
 
@@ -90,12 +92,12 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
             sql => $"SELECT id FROM lesson_outbox_kept WHERE {Between(sql, since, until)} ORDER BY received_at LIMIT 1",
             cancellation).ConfigureAwait(false) is not [];
 
-    /// <summary>Counts the resent events that have no receipt yet.</summary>
-    public async Task<long> CountUnsentCopiesAsync(CancellationToken cancellation) =>
-        (await database.ReadIdsAsync(
-            _ => "SELECT count(*) FROM lesson_outbox e WHERE e.expires_at IS NULL "
+    /// <summary>Counts the resent events that have no receipt yet, from a row id on. Each row costs a lookup.</summary>
+    public async Task<long> CountUnsentCopiesAsync(long from, CancellationToken cancellation) =>
+        (await database.ReadAsync(
+            _ => "SELECT count(*) FROM lesson_outbox e WHERE e.expires_at IS NULL AND e.id >= @from "
                 + $"AND {MayBeKept} AND {KeptAs} < {(int)KeptRow.OtherEvent}",
-            cancellation).ConfigureAwait(false))[0];
+            [("from", from)], row => row.GetInt64(0), cancellation).ConfigureAwait(false))[0];
 
     /// <summary>Frees the ids of kept rows for new events, which got the same ids after the id sequence was reset.</summary>
     public async Task MoveAsideAsync(IReadOnlyCollection<long> ids, CancellationToken cancellation)
@@ -119,9 +121,10 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     public async Task<bool> PurgeBatchAsync(CancellationToken cancellation)
     {
         // Spare rows whose copy is still unsent. The copy would otherwise look like a new event, and be kept all over again.
+        // PostgreSQL could run NOT EXISTS by reading the outbox's whole backlog.
         var ids = await database.ReadIdsAsync(
             sql => $"SELECT id FROM lesson_outbox_kept k WHERE received_at < {sql.NowPlus(-retention)} "
-                + "AND NOT EXISTS (SELECT 1 FROM lesson_outbox e WHERE e.id = k.id AND e.expires_at IS NULL) "
+                + "AND (SELECT 1 FROM lesson_outbox e WHERE e.id = k.id AND e.expires_at IS NULL) IS NULL "
                 + $"ORDER BY received_at LIMIT {OutboxDatabase.BatchSize}",
             cancellation).ConfigureAwait(false);
         if (ids.Count > 0)
@@ -138,22 +141,13 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
     private async Task<int> CopyAsync(
         DateTimeOffset since, DateTimeOffset until, Func<string, bool, bool> isWanted, CancellationToken cancellation)
     {
-        // A copy would be skipped if an unsent event had its id.
-        while (await database.ReadIdsAsync(
-                _ => $"SELECT e.id FROM lesson_outbox e WHERE {MayBeKept} AND {KeptAs} = {(int)KeptRow.OtherEvent} "
-                    + $"LIMIT {OutboxDatabase.BatchSize}",
-                cancellation).ConfigureAwait(false) is { Count: > 0 } taken)
+        // Fix the range first, or events that are kept meanwhile could prolong the loop indefinitely.
+        var (next, last) = await FindRangeAsync(since, until, cancellation).ConfigureAwait(false);
+        if (await FreeIdsAsync(next, last, cancellation).ConfigureAwait(false))
         {
-            await MoveAsideAsync(taken, cancellation).ConfigureAwait(false);
+            (next, last) = await FindRangeAsync(since, until, cancellation).ConfigureAwait(false);
         }
 
-        // Fix the range first, or events that are kept meanwhile could prolong the loop indefinitely. Counting makes
-        // PostgreSQL use the index on received_at instead of scanning by id for the first match.
-        var range = await database.ReadAsync(
-            sql => "SELECT coalesce(min(id), 1), coalesce(max(id), 0), count(*) FROM lesson_outbox_kept "
-                + $"WHERE {Between(sql, since, until)}",
-            [], row => (row.GetInt64(0), row.GetInt64(1)), cancellation).ConfigureAwait(false);
-        var (next, last) = range[0];
         var queued = 0;
         while (next <= last)
         {
@@ -174,6 +168,31 @@ internal sealed class KeptTable(OutboxDatabase database, TimeSpan retention)
         }
 
         return queued;
+    }
+
+    /// <summary>Counting makes PostgreSQL use the index on received_at, instead of scanning by id for the first match.</summary>
+    private async Task<(long First, long Last)> FindRangeAsync(
+        DateTimeOffset since, DateTimeOffset until, CancellationToken cancellation) =>
+        (await database.ReadAsync(
+            sql => "SELECT coalesce(min(id), 1), coalesce(max(id), 0), count(*) FROM lesson_outbox_kept "
+                + $"WHERE {Between(sql, since, until)}",
+            [], row => (row.GetInt64(0), row.GetInt64(1)), cancellation).ConfigureAwait(false))[0];
+
+    /// <summary>Renumbers kept rows whose id another event has, which would block their copy. Returns whether any were.</summary>
+    private async Task<bool> FreeIdsAsync(long first, long last, CancellationToken cancellation)
+    {
+        var hasMoved = false;
+        while (await database.ReadAsync(
+                _ => $"SELECT e.id FROM lesson_outbox e WHERE e.id BETWEEN @first AND @last "
+                    + $"AND {KeptAs} = {(int)KeptRow.OtherEvent} LIMIT {OutboxDatabase.BatchSize}",
+                [("first", first), ("last", last)], row => row.GetInt64(0),
+                cancellation).ConfigureAwait(false) is { Count: > 0 } taken)
+        {
+            await MoveAsideAsync(taken, cancellation).ConfigureAwait(false);
+            hasMoved = true;
+        }
+
+        return hasMoved;
     }
 
     private static string Between(SqlDialect sql, DateTimeOffset since, DateTimeOffset until) =>

@@ -14,6 +14,8 @@ internal sealed class LearnerEraser(OutboxDatabase database, bool keepsEvents)
     /// <summary>Returns the number of deleted events. A kept event and its resent copy count once.</summary>
     public async Task<int> EraseAsync(LearnerFilter learner, CancellationToken cancellation)
     {
+        await database.RequireAllRowsAsync(cancellation).ConfigureAwait(false);
+
         // Other instances may keep events even if this one does not.
         var hasKept = keepsEvents
             || await database.ReadIdsAsync(sql => sql.CountKeptTables, cancellation).ConfigureAwait(false) is [> 0];

@@ -163,6 +163,29 @@ public sealed class LessonOutbox
     }
 
     /// <summary>
+    /// Queues the events that were rejected as <see cref="RejectReason.Invalid"/> again, with their ids and payloads. Use it once
+    /// the nodes accept them, as after an upgrade that adds a field. An event that is still invalid is rejected again.
+    /// </summary>
+    /// <remarks>
+    /// Rejected events are kept for 30 days. If a subscription id has passed to another customer since, that customer gets the
+    /// events; name the subscriptions to avoid that. If the call fails, it is safe to repeat it.
+    /// </remarks>
+    /// <param name="cancellation">Stops queuing events.</param>
+    /// <returns>The number of events queued in all databases.</returns>
+    /// <exception cref="InvalidOperationException">Row-level security can hide events.</exception>
+    public Task<int> RetryAsync(CancellationToken cancellation = default) => QueueInvalidAsync(null, cancellation);
+
+    /// <summary>Queues the named subscriptions' events that were rejected as <see cref="RejectReason.Invalid"/> again.</summary>
+    /// <param name="subscriptions">The subscription ids. No other subscription's events are queued.</param>
+    /// <param name="cancellation">Stops queuing events.</param>
+    /// <inheritdoc cref="RetryAsync(CancellationToken)"/>
+    public Task<int> RetryAsync(IEnumerable<string> subscriptions, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(subscriptions);
+        return QueueInvalidAsync(subscriptions.ToHashSet(StringComparer.Ordinal), cancellation);
+    }
+
+    /// <summary>
     /// Deletes a learner's unsent, rejected and kept events from each registered database, for an erasure request. Give the
     /// learner's email address, id or both.
     /// </summary>
@@ -175,7 +198,9 @@ public sealed class LessonOutbox
     /// <param name="cancellation">Stops deleting events.</param>
     /// <returns>The number of events deleted in all databases.</returns>
     /// <exception cref="ArgumentException">Both are blank, or <paramref name="email"/> is not one address.</exception>
-    /// <exception cref="InvalidOperationException">New events of the learner keep arriving.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// New events of the learner keep arriving, or row-level security can hide events.
+    /// </exception>
     public async Task<int> EraseLearnerAsync(string? email = null, string? id = null, CancellationToken cancellation = default)
     {
         var learner = new LearnerFilter(email, id);
@@ -254,6 +279,20 @@ public sealed class LessonOutbox
             {
                 OutboxLog.ResendIncomplete(_logger, since, kept.DatabaseName, kept.Retention);
             }
+        }
+
+        return total;
+    }
+
+    private async Task<int> QueueInvalidAsync(HashSet<string>? subscriptions, CancellationToken cancellation)
+    {
+        var total = 0;
+        foreach (var table in _tables)
+        {
+            var queued = await table.Invalid.RetryAsync(subscriptions, cancellation).ConfigureAwait(false);
+            SignalAdded();
+            OutboxLog.Retrying(_logger, queued, table.DatabaseName);
+            total += queued;
         }
 
         return total;

@@ -77,6 +77,27 @@ internal sealed class OutboxDatabase(Func<DbConnection> connect, ConnectionOpeni
     public Task<List<long>> ReadIdsAsync(Func<SqlDialect, string> query, CancellationToken cancellation) =>
         ReadAsync(query, [], row => row.GetInt64(0), cancellation);
 
+    /// <summary>Returns an error message if row-level security may hide rows from this user; otherwise null.</summary>
+    public async Task<string?> DescribeHiddenRowsAsync(CancellationToken cancellation)
+    {
+        var tables = await ReadAsync(sql => sql.FindTablesWithHiddenRows, [], row => row.GetString(0), cancellation)
+            .ConfigureAwait(false);
+        return tables.Count == 0
+            ? null
+            : $"Row-level security can hide rows of {string.Join(" and ", tables)} from this database user. Connect as the "
+                + "tables' owner or as a user with BYPASSRLS, or give this user a policy FOR ALL with USING (true).";
+    }
+
+    /// <summary>Call this before an operation that would otherwise report success for rows that it cannot see.</summary>
+    /// <exception cref="InvalidOperationException">Row-level security may hide rows from this user.</exception>
+    public async Task RequireAllRowsAsync(CancellationToken cancellation)
+    {
+        if (await DescribeHiddenRowsAsync(cancellation).ConfigureAwait(false) is { } problem)
+        {
+            throw new InvalidOperationException(problem);
+        }
+    }
+
     /// <summary>Executes statements in an explicit transaction, because autocommit may be disabled.</summary>
     /// <returns>The number of affected rows.</returns>
     public async Task<int> WriteAsync(

@@ -37,6 +37,7 @@ internal sealed class OutboxDispatcher(
     private bool _isUndetectedLogged;
     private bool _isIdLogged;
     private bool _isPayloadTypeLogged;
+    private bool _isRowSecurityChecked;
     private long _purgedAt;
     private bool _isFailing;
     private long _leaseCheckedAt;
@@ -105,6 +106,7 @@ internal sealed class OutboxDispatcher(
         {
             try
             {
+                await CheckRowSecurityAsync(stoppingToken).ConfigureAwait(false);
                 await DispatchAsync(stoppingToken).ConfigureAwait(false);
                 NoteSuccess();
                 await Task.Delay(LeaseInterval, stoppingToken).ConfigureAwait(false);
@@ -145,6 +147,17 @@ internal sealed class OutboxDispatcher(
         }
     }
 
+    /// <summary>Only warns, because the user's policies may still cover every row.</summary>
+    private async Task CheckRowSecurityAsync(CancellationToken cancellation)
+    {
+        if (!_isRowSecurityChecked && await table.DescribeHiddenRowsAsync(cancellation).ConfigureAwait(false) is { } problem)
+        {
+            OutboxLog.RowsHidden(logger, table.DatabaseName, problem);
+        }
+
+        _isRowSecurityChecked = true;
+    }
+
     private async Task LogIdAsync(CancellationToken cancellation)
     {
         var local = await table.Checkpoints.ReadAsync(cancellation).ConfigureAwait(false);
@@ -156,7 +169,7 @@ internal sealed class OutboxDispatcher(
     private async Task DispatchAsync(CancellationToken stopping)
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(stopping);
-        using var session = new DispatchSession(table, sender, _reporter, end.Token);
+        using var session = new DispatchSession(table, sender, _reporter, times.FullQueueBackoff, end.Token);
         Task? checking = null;
         try
         {
@@ -278,4 +291,7 @@ internal sealed record DispatchTimes(TimeSpan CheckpointInterval, TimeSpan Check
 {
     public static readonly DispatchTimes Default =
         new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(30));
+
+    /// <summary>How long to back off from a subscription whose queue is full and not draining.</summary>
+    public TimeSpan FullQueueBackoff { get; init; } = TimeSpan.FromMinutes(5);
 }

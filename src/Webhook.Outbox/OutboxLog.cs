@@ -125,6 +125,12 @@ internal static partial class OutboxLog
             + "UPDATE lesson_outbox SET subscription_id = '' WHERE id = 0")]
     public static partial void SharedId(ILogger logger, string outbox, string? database);
 
+    [LoggerMessage(LogLevel.Warning, "The outbox in {Database} may not see all its events. {Error}")]
+    public static partial void RowsHidden(ILogger logger, string? database, string error);
+
+    [LoggerMessage(LogLevel.Information, "Queued {Count} rejected events again in {Database}")]
+    public static partial void Retrying(ILogger logger, int count, string? database);
+
     [LoggerMessage(LogLevel.Information, "Erased {Count} events of a learner in {Database}")]
     public static partial void Erased(ILogger logger, int count, string? database);
 

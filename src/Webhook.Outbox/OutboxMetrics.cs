@@ -45,9 +45,12 @@ internal static class OutboxMetrics
             while (true)
             {
                 var start = Stopwatch.GetTimestamp();
+                var count = 0L;
                 try
                 {
-                    Backlogs[table] = await table.MeasureBacklogAsync(DateTimeOffset.UtcNow, stopping).ConfigureAwait(false);
+                    var backlog = await table.MeasureBacklogAsync(DateTimeOffset.UtcNow, stopping).ConfigureAwait(false);
+                    Backlogs[table] = backlog;
+                    count = backlog.Count;
                 }
                 catch (Exception) when (!stopping.IsCancellationRequested)
                 {
@@ -58,6 +61,10 @@ internal static class OutboxMetrics
                 // Counting a large backlog is slow, and every instance does it.
                 var pause = Math.Clamp(20 * Stopwatch.GetElapsedTime(start).Ticks, MinInterval.Ticks, MaxInterval.Ticks);
                 await Task.Delay(TimeSpan.FromTicks(pause), stopping).ConfigureAwait(false);
+                while (Stopwatch.GetElapsedTime(start) < PollRange.ScanInterval(count) && !table.FullQueues.HasGrown)
+                {
+                    await Task.Delay(MinInterval, stopping).ConfigureAwait(false);
+                }
             }
         }
         finally
@@ -72,11 +79,15 @@ internal static class OutboxMetrics
         meter.CreateObservableGauge(
             "webhook.outbox.unsent", () => Observe(backlog => backlog.Count), "{event}", "Outbox events without a receipt");
         meter.CreateObservableGauge(
-            "webhook.outbox.oldest_age",
-            () => Observe(backlog => Math.Max(0, (DateTimeOffset.UtcNow - backlog.OldestSeenAt)?.TotalSeconds ?? 0)),
+            "webhook.outbox.oldest_age", () => Observe(backlog => SecondsSince(backlog.OldestSeenAt)),
             "s", "How long the oldest outbox event has been waiting for its receipt");
+        meter.CreateObservableGauge(
+            "webhook.outbox.stalled_age", () => Observe(backlog => SecondsSince(backlog.StalledSeenAt)),
+            "s", "The age of the oldest unsent outbox event, not counting events that are waiting for a full queue");
         return meter;
     }
+
+    private static double SecondsSince(DateTimeOffset? time) => Math.Max(0, (DateTimeOffset.UtcNow - time)?.TotalSeconds ?? 0);
 
     private static IEnumerable<Measurement<T>> Observe<T>(Func<Backlog, T> value)
         where T : struct =>

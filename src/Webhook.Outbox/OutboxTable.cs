@@ -7,7 +7,8 @@ namespace Webhook.Outbox;
 
 /// <summary>
 /// Accesses the table <c>lesson_outbox</c>. Each row is an event, except row 0, which holds the dispatcher's lease, the
-/// <see cref="BacklogAge"/> and the <see cref="LocalCheckpoint"/>. <c>expires_at</c> is null until an event is rejected.
+/// <see cref="BacklogAge"/>, the <see cref="FullQueues"/> and the <see cref="LocalCheckpoint"/>. <c>expires_at</c> is null until
+/// an event is rejected.
 /// </summary>
 internal sealed class OutboxTable
 {
@@ -34,11 +35,16 @@ internal sealed class OutboxTable
         Kept = keepAccepted > TimeSpan.Zero ? new KeptTable(_database, keepAccepted) : null;
         Checkpoints = new CheckpointStore(_database);
         Eraser = new LearnerEraser(_database, keepsEvents: Kept is not null);
+        Invalid = new InvalidRows(_database);
     }
 
     public CheckpointStore Checkpoints { get; }
 
     public LearnerEraser Eraser { get; }
+
+    public InvalidRows Invalid { get; }
+
+    public FullQueues FullQueues { get; } = new();
 
     /// <summary>Null unless <see cref="LessonOutboxOptions.KeepAccepted"/> is set.</summary>
     public KeptTable? Kept { get; }
@@ -93,6 +99,10 @@ internal sealed class OutboxTable
                 + "and insert the JSON as UTF-8 bytes.",
             cancellation);
 
+    /// <inheritdoc cref="OutboxDatabase.DescribeHiddenRowsAsync"/>
+    public Task<string?> DescribeHiddenRowsAsync(CancellationToken cancellation) =>
+        _database.DescribeHiddenRowsAsync(cancellation);
+
     /// <summary>Acquires or renews the lease, unless another instance holds it.</summary>
     public async Task<bool> TryLeaseAsync(string owner, CancellationToken cancellation)
     {
@@ -130,60 +140,73 @@ internal sealed class OutboxTable
         do
         {
             ids = await _database.ReadIdsAsync(
-                sql => $"SELECT id FROM lesson_outbox WHERE id <> 0 AND expires_at < {sql.NowPlus(TimeSpan.Zero)} "
-                    + $"LIMIT {OutboxDatabase.BatchSize}",
+                sql => $"SELECT id FROM lesson_outbox WHERE id <> 0 AND {IsExpired(sql)} LIMIT {OutboxDatabase.BatchSize}",
                 cancellation).ConfigureAwait(false);
             if (ids.Count > 0)
             {
-                await _database.WriteAsync(sql => Delete(sql, ids), [], cancellation).ConfigureAwait(false);
+                // The condition is repeated, because a retry may have queued a row again meanwhile.
+                await _database.WriteAsync(
+                    sql => sql.ForRows(ids, rows => $"DELETE FROM lesson_outbox WHERE {rows} AND {IsExpired(sql)}"), [],
+                    cancellation).ConfigureAwait(false);
             }
         }
         while (ids.Count == OutboxDatabase.BatchSize);
+
+        static string IsExpired(SqlDialect sql) => $"expires_at < {sql.NowPlus(TimeSpan.Zero)}";
     }
 
-    /// <summary>Reads the oldest unsent events, excluding the subscriptions in <paramref name="excluded"/>.</summary>
-    public async Task<List<StoredEvent>> ReadAsync(IReadOnlyCollection<string> excluded, CancellationToken cancellation)
+    /// <summary>Reads the oldest unsent events from a row id on, except the <paramref name="excluded"/> subscriptions'.</summary>
+    public async Task<List<StoredEvent>> ReadAsync(
+        long from, IReadOnlyCollection<string> excluded, CancellationToken cancellation)
     {
-        var names = string.Join(", ", excluded.Select((_, i) => $"@s{i}"));
         // The subquery reads only the index, because an excluded subscription may have a large backlog to skip.
         var sizes = await _database.ReadAsync(
             sql => $"SELECT e.id, length(payload) FROM lesson_outbox e JOIN (SELECT id FROM lesson_outbox "
-                + $"WHERE expires_at IS NULL {(excluded.Count == 0 ? "" : $"AND {sql.SubscriptionId} NOT IN ({names}) ")}"
+                + $"WHERE expires_at IS NULL AND id >= @from AND {IsNotAmong(sql, excluded)} "
                 + $"ORDER BY id LIMIT {MaxEventsPerRead}) next ON next.id = e.id ORDER BY e.id",
-            excluded.Select((subscription, i) => ($"s{i}", (object?)subscription)),
+            [("from", from), .. ToParameters(excluded)],
             row => (Id: row.GetInt64(0), Bytes: Math.Min(row.GetInt64(1), MaxPayloadBytes)), cancellation).ConfigureAwait(false);
         var total = 0L;
         var ids = sizes.Where(row => row.Id != 0).TakeWhile(row => (total += row.Bytes) <= MaxBytesPerRead)
-            .Select(row => row.Id.ToString(CultureInfo.InvariantCulture)).ToList();
-        if (ids.Count == 0)
-        {
-            return [];
-        }
-
-        var keptAs = Kept is null ? "NULL" : KeptTable.KeptAs;
-        var events = await _database.ReadAsync(
-            sql => $"SELECT id, subscription_id, event_id, {sql.TruncatedPayload}, trace_parent, {keptAs} "
-                + $"FROM lesson_outbox e WHERE id IN ({string.Join(',', ids)})",
-            [],
-            row => new StoredEvent(
-                row.GetInt64(0),
-                // SQLite's substr returns null for an empty payload.
-                new RenderedEvent(row.GetString(1), row.GetString(2), row.IsDBNull(3) ? null : row.GetFieldValue<byte[]>(3))
-                {
-                    TraceParent = row.IsDBNull(4) ? null : row.GetString(4),
-                },
-                row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5)),
-            cancellation).ConfigureAwait(false);
-        // Sorted here, because a large payload may not fit into MySQL's sort buffer.
-        return [.. events.OrderBy(stored => stored.Id)];
+            .Select(row => row.Id).ToList();
+        return ids.Count == 0 ? [] : await ReadRowsAsync(ids, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>Reads the id of each subscription's oldest unsent event, if it is below <paramref name="before"/>.</summary>
-    public Task<List<(string Subscription, long Id)>> ReadOldestAsync(long before, int limit, CancellationToken cancellation) =>
+    /// <summary>Reads the given rows in order, if they are still unsent.</summary>
+    public async Task<List<StoredEvent>> ReadRowsAsync(IEnumerable<long> ids, CancellationToken cancellation)
+    {
+        var list = string.Join(',', ids.Select(id => id.ToString(CultureInfo.InvariantCulture)));
+        var keptAs = Kept is null ? "NULL" : KeptTable.KeptAs;
+        var events = await _database.ReadAsync(
+            sql => $"SELECT id, subscription_id, event_id, {sql.TruncatedPayload}, trace_parent, {keptAs}, expires_at IS NULL "
+                + $"FROM lesson_outbox e WHERE id IN ({list})",
+            [], row => row.GetBoolean(6) ? ToEvent(row) : null, cancellation).ConfigureAwait(false);
+        // Sorted here, because a large payload may not fit into MySQL's sort buffer.
+        return [.. events.OfType<StoredEvent>().OrderBy(stored => stored.Id)];
+
+        StoredEvent ToEvent(DbDataReader row) => new(
+            row.GetInt64(0),
+            // SQLite's substr returns null for an empty payload.
+            new RenderedEvent(row.GetString(1), row.GetString(2), row.IsDBNull(3) ? null : row.GetFieldValue<byte[]>(3))
+            {
+                TraceParent = row.IsDBNull(4) ? null : row.GetString(4),
+            }.AsOutboxRow(FullQueues.Observe),
+            row.IsDBNull(5) ? KeptRow.None : (KeptRow)row.GetInt32(5));
+    }
+
+    /// <summary>Reads each subscription's oldest unsent row and its number of unsent rows, within a range of ids.</summary>
+    public Task<List<(string Subscription, long Id, long Count)>> ReadOldestAsync(
+        long from, long before, int limit, CancellationToken cancellation) =>
         _database.ReadAsync(
-            _ => "SELECT subscription_id, min(id) FROM lesson_outbox WHERE expires_at IS NULL AND id < @before "
-                + $"GROUP BY subscription_id ORDER BY 2 LIMIT {limit}",
-            [("before", before)], row => (row.GetString(0), row.GetInt64(1)), cancellation);
+            _ => "SELECT subscription_id, min(id), count(*) FROM lesson_outbox "
+                + $"WHERE expires_at IS NULL AND id >= @from AND id < @before GROUP BY subscription_id ORDER BY 2 LIMIT {limit}",
+            [("from", from), ("before", before)], row => (row.GetString(0), row.GetInt64(1), row.GetInt64(2)), cancellation);
+
+    /// <summary>Returns the id of the unsent row before the newest <paramref name="count"/>; null if there is none.</summary>
+    public async Task<long?> FindIdBeforeNewestAsync(int count, CancellationToken cancellation) =>
+        await _database.ReadIdsAsync(
+            _ => $"SELECT id FROM lesson_outbox WHERE expires_at IS NULL ORDER BY id DESC LIMIT 1 OFFSET {count}",
+            cancellation).ConfigureAwait(false) is [var id] ? id : null;
 
     /// <summary>Deletes events that have a receipt. If events are kept, the same transaction keeps them.</summary>
     public async Task RemoveAsync(IEnumerable<SentEvent> events, CancellationToken cancellation)
@@ -206,28 +229,40 @@ internal sealed class OutboxTable
             [("reason", ToAscii($"{rejection.Reason}{field}: {rejection.Detail}")), ("id", id)], cancellation);
     }
 
-    /// <summary>Counts the unsent events, and updates the <see cref="BacklogAge"/> in row 0.</summary>
+    /// <summary>Counts the unsent events, and updates the <see cref="BacklogAge"/> and the full queues in row 0.</summary>
     public async Task<Backlog> MeasureBacklogAsync(DateTimeOffset now, CancellationToken cancellation)
     {
+        var stored = (await _database.ReadAsync(
+            _ => "SELECT payload FROM lesson_outbox WHERE id = 0", [],
+            row => Encoding.ASCII.GetString(row.GetFieldValue<byte[]>(0)), cancellation).ConfigureAwait(false)).FirstOrDefault();
+        var (full, fullText) = FullQueues.Merge(stored ?? "", now);
         var rows = await _database.ReadAsync(
-            _ => "SELECT count(*), coalesce(min(id), 0), coalesce(max(id), 0), (SELECT payload FROM lesson_outbox WHERE id = 0) "
-                + "FROM lesson_outbox WHERE expires_at IS NULL",
-            [],
-            row => (
-                row.GetInt64(0), row.GetInt64(1), row.GetInt64(2),
-                row.IsDBNull(3) ? null : Encoding.ASCII.GetString(row.GetFieldValue<byte[]>(3))),
+            sql => "SELECT count(*), coalesce(min(id), 0), coalesce(max(id), 0), "
+                + $"min(CASE WHEN {IsNotAmong(sql, full)} THEN id END) FROM lesson_outbox WHERE expires_at IS NULL",
+            ToParameters(full),
+            row => (row.GetInt64(0), row.GetInt64(1), row.GetInt64(2), row.IsDBNull(3) ? (long?)null : row.GetInt64(3)),
             cancellation).ConfigureAwait(false);
-        var (count, oldest, newest, stored) = rows[0];
+        var (count, oldest, newest, stalled) = rows[0];
         var age = count == 0 ? BacklogAge.Empty : BacklogAge.Parse(stored ?? "").Observe(oldest, newest, now);
-        if (stored is not null && age.ToString() != stored)
+        var state = $"{age}{fullText}";
+        if (stored is not null && state != stored)
         {
             await _database.WriteAsync(
-                _ => "UPDATE lesson_outbox SET payload = @age WHERE id = 0",
-                [("age", Encoding.ASCII.GetBytes(age.ToString()))], cancellation).ConfigureAwait(false);
+                _ => "UPDATE lesson_outbox SET payload = @state WHERE id = 0",
+                [("state", Encoding.ASCII.GetBytes(state))], cancellation).ConfigureAwait(false);
         }
 
-        return new Backlog(count, age.OldestSeenAt);
+        return new Backlog(count, age.OldestSeenAt, stalled is { } id ? age.SeenAt(id) : null);
     }
+
+    /// <summary>A condition on the subscription, for use with <see cref="ToParameters"/>.</summary>
+    private static string IsNotAmong(SqlDialect sql, IReadOnlyCollection<string> subscriptions) =>
+        subscriptions.Count == 0
+            ? "TRUE"
+            : $"{sql.SubscriptionId} NOT IN ({string.Join(", ", subscriptions.Select((_, i) => $"@s{i}"))})";
+
+    private static IEnumerable<(string, object?)> ToParameters(IEnumerable<string> subscriptions) =>
+        subscriptions.Select((subscription, i) => ($"s{i}", (object?)subscription));
 
     private static string Delete(SqlDialect sql, IEnumerable<long> ids) =>
         sql.ForRows(ids, rows => $"DELETE FROM lesson_outbox WHERE {rows}");
@@ -257,5 +292,7 @@ internal enum KeptRow
 /// <summary>An event with its final receipt.</summary>
 internal sealed record SentEvent(StoredEvent Stored, Receipt Receipt);
 
-/// <summary>The number of unsent events, and when the oldest of them was first seen.</summary>
-internal sealed record Backlog(long Count, DateTimeOffset? OldestSeenAt);
+/// <param name="Count">The number of unsent events.</param>
+/// <param name="OldestSeenAt">When the oldest of them was first seen.</param>
+/// <param name="StalledSeenAt">When the oldest event that is not waiting for a full queue was first seen.</param>
+internal sealed record Backlog(long Count, DateTimeOffset? OldestSeenAt, DateTimeOffset? StalledSeenAt);

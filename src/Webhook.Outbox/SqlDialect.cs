@@ -44,6 +44,15 @@ internal sealed class SqlDialect
             + "'bytea USING convert_to(payload::text, ''UTF8'')' FROM pg_attribute "
             + "WHERE attrelid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) "
             + "AND attname = 'payload' AND atttypid <> 'bytea'::regtype",
+        // Only a policy of USING (true) for all commands, without a restrictive one, provably hides nothing.
+        FindTablesWithHiddenRows =
+            """
+            SELECT c.relname::text FROM pg_class c
+            WHERE c.oid IN (to_regclass('lesson_outbox'), to_regclass('lesson_outbox_kept')) AND row_security_active(c.oid)
+              AND (SELECT bool_and(polpermissive) AND bool_or(polcmd = '*' AND pg_get_expr(polqual, polrelid) = 'true')
+                FROM pg_policy, unnest(polroles) AS grantee
+                WHERE polrelid = c.oid AND CASE WHEN grantee = 0 THEN true ELSE pg_has_role(grantee, 'USAGE') END) IS NOT TRUE
+            """,
         LockRows = " FOR UPDATE",
         InSeconds = seconds => $"now() + interval '{seconds} seconds'",
         // The cast also suits columns without a time zone, which some ORMs' schema dumps produce. They hold local times.
@@ -181,6 +190,9 @@ internal sealed class SqlDialect
 
     /// <summary>A query for the table, the actual type and the expected type of each unsuitable <c>payload</c>.</summary>
     public required string FindWrongPayloadTypes { get; init; }
+
+    /// <summary>A query for the tables in which row-level security may hide rows from this user.</summary>
+    public string FindTablesWithHiddenRows { get; private init; } = "SELECT 1 LIMIT 0";
 
     public string SubscriptionId { get; private init; } = "subscription_id";
 

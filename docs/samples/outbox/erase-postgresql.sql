@@ -11,7 +11,12 @@ CREATE OR REPLACE FUNCTION pg_temp.is_learner(payload bytea) RETURNS boolean LAN
       THEN replace(convert_from(decode(head, 'escape'), 'UTF8'), '\u0000', '\u0020') || '}}' END AS json) fields
 $$;
 
+-- Makes the script fail if row-level security would hide rows from this user.
+SET row_security = off;
+
 DELETE FROM lesson_outbox WHERE pg_temp.is_learner(payload);
 
 -- Only needed with KeepAccepted.
 DELETE FROM lesson_outbox_kept WHERE pg_temp.is_learner(payload);
+
+RESET row_security;

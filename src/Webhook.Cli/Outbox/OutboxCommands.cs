@@ -8,7 +8,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Cli;
 
-/// <summary><c>outbox list | retire | relay | resend | erase</c>.</summary>
+/// <summary><c>outbox list | retire | relay | resend | retry | erase</c>.</summary>
 internal static class OutboxCommands
 {
     public static Command Create(RelayRunner? runRelay)
@@ -17,7 +17,8 @@ internal static class OutboxCommands
         list.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync("/v1/outboxes"), ConsoleOutput.OutboxList));
         return new Command("outbox", "Run and manage the senders' outboxes")
         {
-            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(runRelay), CreateResend(), CreateErase(),
+            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(runRelay), CreateResend(),
+            RetryCommand.Create(), CreateErase(),
         };
     }
 
@@ -45,6 +46,15 @@ internal static class OutboxCommands
 
         Console.Error.WriteLine(TerminalText.Escape(error));
         return 1;
+    }
+
+    /// <exception cref="InvalidSettingsException">A value of <c>--subscription</c> is not a valid id.</exception>
+    public static void CheckSubscriptions(string[] subscriptions)
+    {
+        if (subscriptions.Select(Ids.CheckSubscriptionId).FirstOrDefault(error => error is not null) is { } invalid)
+        {
+            throw new InvalidSettingsException($"--subscription: {invalid}");
+        }
     }
 
     private static Command CreateRetire()
@@ -77,21 +87,18 @@ internal static class OutboxCommands
 
     private static async Task ResendAsync(ParseResult parsed, DateTimeOffset since, string[] subscriptions)
     {
-        if (subscriptions.Select(Ids.CheckSubscriptionId).FirstOrDefault(error => error is not null) is { } invalid)
-        {
-            throw new InvalidSettingsException($"--subscription: {invalid}");
-        }
-
+        CheckSubscriptions(subscriptions);
         var log = new StandardErrorLogger("Warning");
         // Only a dispatcher purges, so the real keep period is not needed.
         var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.MaxValue, log);
         var outbox = new LessonOutbox([table], log);
-        if (!await table.Kept!.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, default))
+        var reachesBack = await table.Kept!.HasReceiptsAsync(DateTimeOffset.UnixEpoch, since, default);
+        var count = await (subscriptions is [] ? outbox.ResendAsync(since) : outbox.ResendAsync(since, subscriptions));
+        if (!reachesBack)
         {
             Console.Error.WriteLine("Warning: No kept event is as old as --since. Events past the keep period cannot be resent.");
         }
 
-        var count = await (subscriptions is [] ? outbox.ResendAsync(since) : outbox.ResendAsync(since, subscriptions));
         Print(parsed, "Queued", count, "for resending. A running relay or service sends them.");
     }
 

@@ -37,7 +37,7 @@ internal sealed class OutboxConnection(
 
     /// <inheritdoc cref="Parse"/>
     public static OutboxConnection From(ParseResult parsed) =>
-        Parse(parsed.GetValue(Option) ?? Environment.GetEnvironmentVariable(Variable) ?? "");
+        Parse(parsed.GetValue(Option) ?? EnvironmentValue.Read(Variable) ?? "");
 
     /// <exception cref="InvalidSettingsException">The database is missing or invalid.</exception>
     public static OutboxConnection Parse(string text)

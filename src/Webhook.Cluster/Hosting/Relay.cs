@@ -128,7 +128,7 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
                 _isClusterUsable = false;
                 if (e.Message != logged)
                 {
-                    LogClusterFailed(e.Message);
+                    LogClusterFailed($"{e.Message}{DescribeQuotedKey()}");
                 }
 
                 logged = e.Message;
@@ -137,6 +137,11 @@ internal sealed partial class Relay : BackgroundService, IHealthCheck
             await Task.Delay(CheckInterval, stopping);
         }
     }
+
+    /// <summary>The quotes are not removed, because the nodes may have got the same key with its quotes.</summary>
+    private string DescribeQuotedKey() => _settings.Cluster.ApiKey is { } key && EnvironmentValue.Unquote(key) != key
+        ? " The value of WEBHOOK_KEY is enclosed in quotes, which Docker's --env-file keeps. Remove the quotes."
+        : "";
 
     [LoggerMessage(LogLevel.Information, "Connecting to the {Location}")]
     private partial void LogConnecting(string location);

@@ -81,7 +81,9 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
     public Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(rendered);
-        var (canonical, rejection) = EventCheck.Check(rendered);
+        var (canonical, rejection) = rendered.OutboxCallback is null
+            ? EventCheck.Check(rendered)
+            : EventCheck.CheckOutboxRow(rendered);
         if (canonical is not null && canonical.Payload.Equals(rendered.Payload))
         {
             // Copy the payload: the caller may reuse its buffer before the last retry has been serialized.
@@ -223,6 +225,7 @@ public sealed class LessonEventSender : ILessonEventSender, ICheckpointClient, I
                 return receipt;
             }
 
+            rendered.OutboxCallback?.Invoke(rejected);
             if (Stopwatch.GetElapsedTime(sentAt) > 2 * _options.FirstWait)
             {
                 // A node holds an event while its shard moves. That wait was the backoff; a longer one would miss the recovery.

@@ -15,6 +15,20 @@ public sealed record RenderedEvent(string SubscriptionId, string EventId, ReadOn
     /// </summary>
     public string? TraceParent { get; init; }
 
+    /// <summary>Null unless <see cref="AsOutboxRow"/> created the event. Not serialized.</summary>
+    internal Action<Rejected>? OutboxCallback { get; private init; }
+
+    /// <summary>
+    /// Returns a copy for an outbox to send. If unknown fields are the copy's only fault, <see cref="LessonEventSender"/> sends
+    /// it anyway, because the nodes may be newer than the outbox. This also works through a wrapper around the sender.
+    /// </summary>
+    /// <param name="onTemporaryRejection">Called for each rejection that the sender retries by itself.</param>
+    public RenderedEvent AsOutboxRow(Action<Rejected> onTemporaryRejection)
+    {
+        ArgumentNullException.ThrowIfNull(onTemporaryRejection);
+        return this with { OutboxCallback = onTemporaryRejection };
+    }
+
     /// <summary>Compares the ids and the payload bytes.</summary>
     public bool Equals(RenderedEvent? other) =>
         other is not null

@@ -37,6 +37,21 @@ public static class EventCheck
     public static Rejected? CheckIds(RenderedEvent rendered) =>
         ValidateIds(rendered, SubscriptionId, EventId) is { } errors ? Reject(rendered, LessonPayload.Join(errors)) : null;
 
+    /// <summary>
+    /// Like <see cref="Check(RenderedEvent)"/>, but passes an event whose only faults are unknown fields, because newer nodes may
+    /// know them. Its payload is then not canonical.
+    /// </summary>
+    internal static (RenderedEvent? Sendable, Rejected? Fault) CheckOutboxRow(RenderedEvent rendered)
+    {
+        var (canonical, fault) = Check(rendered);
+        if (fault?.Problem == FieldProblem.Unknown && LessonPayload.CompactWithUnknownFields(rendered.Payload) is { } json)
+        {
+            return (rendered with { Payload = json, TraceParent = Tracing.Checked(rendered.TraceParent) }, null);
+        }
+
+        return (canonical, fault);
+    }
+
     /// <summary>Validates an event, and reports errors in its ids under the given field names.</summary>
     internal static (RenderedEvent? Canonical, Rejected? Fault) Check(
         RenderedEvent rendered,

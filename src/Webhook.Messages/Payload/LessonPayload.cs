@@ -92,6 +92,32 @@ public static class LessonPayload
     }
 
     /// <summary>
+    /// Returns the payload as strict UTF-8 JSON with all its fields, which is safe to embed in a batch. Returns null if it has
+    /// any error other than an unknown field, or exceeds the size limit.
+    /// </summary>
+    internal static byte[]? CompactWithUnknownFields(ReadOnlyMemory<byte> json)
+    {
+        if (Read(json, out _).Any(error => error.Problem != FieldProblem.Unknown)
+            || PayloadText.TryDecode(json, out var text) is not null)
+        {
+            return null;
+        }
+
+        try
+        {
+            using var document = JsonDocument.Parse(text, new JsonDocumentOptions { AllowTrailingCommas = true });
+            document.WriteTo(PayloadBuffer.Begin());
+            var written = PayloadBuffer.End();
+            return written.Length <= Limits.PayloadBytes ? written.ToArray() : null;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
+        {
+            // An unknown field's value is nested too deeply, or is unreadable.
+            return null;
+        }
+    }
+
+    /// <summary>
     /// Merges one or more errors into a single error, with the first error's field and a message that lists them all.
     /// </summary>
     internal static PayloadFault Join(IReadOnlyList<PayloadFault> errors)

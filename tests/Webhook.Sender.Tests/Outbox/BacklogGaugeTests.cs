@@ -17,17 +17,42 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
     {
         var database = await databases.NewAsync(kind);
         var outbox = new LessonOutbox(database.Connect);
-        Assert.Equal(new Backlog(0, null), await MeasureAsync(database, Start));
+        Assert.Equal(new Backlog(0, null, null), await MeasureAsync(database, Start));
         await new OutboxTable(database.Connect).TryLeaseAsync("owner", CancellationToken.None);
 
         await database.CommitAsync(outbox, Lessons.Sample("customer-1", "first"));
-        Assert.Equal(new Backlog(1, Start), await MeasureAsync(database, Start));
+        Assert.Equal(new Backlog(1, Start, Start), await MeasureAsync(database, Start));
         await database.CommitAsync(outbox, Lessons.Sample("customer-1", "second"));
-        Assert.Equal(new Backlog(2, Start), await MeasureAsync(database, Start.AddMinutes(1)));
+        Assert.Equal(new Backlog(2, Start, Start), await MeasureAsync(database, Start.AddMinutes(1)));
         await database.ExecuteAsync("DELETE FROM lesson_outbox WHERE event_id = 'first'");
-        Assert.Equal(new Backlog(1, Start.AddMinutes(1)), await MeasureAsync(database, Start.AddMinutes(2)));
+        var second = Start.AddMinutes(1);
+        Assert.Equal(new Backlog(1, second, second), await MeasureAsync(database, Start.AddMinutes(2)));
         await database.ExecuteAsync("UPDATE lesson_outbox SET expires_at = '2100-01-01 00:00:00' WHERE event_id = 'second'");
-        Assert.Equal(new Backlog(0, null), await MeasureAsync(database, Start.AddMinutes(3)));
+        Assert.Equal(new Backlog(0, null, null), await MeasureAsync(database, Start.AddMinutes(3)));
+    }
+
+    [Theory]
+    [InlineData(ServiceDatabases.Sqlite)]
+    [InlineData(ServiceDatabases.PostgreSql)]
+    [InlineData(ServiceDatabases.MariaDb)]
+    public async Task Rows_for_a_full_queue_are_not_stalled_on_any_instance_while_their_subscription_gets_receipts(string kind)
+    {
+        var database = await databases.NewAsync(kind);
+        var outbox = new LessonOutbox(database.Connect);
+        var holder = new OutboxTable(database.Connect);
+        await holder.TryLeaseAsync("holder", default);
+        await database.CommitAsync(outbox, Lessons.Sample("full", "old"));
+        Assert.Equal(new Backlog(1, Start, Start), await holder.MeasureBacklogAsync(Start, default));
+
+        holder.FullQueues.Observe(new Rejected("full", "old", RejectReason.OutboxFull, null, ""));
+        holder.FullQueues.Observe(new Accepted("other", "earlier"));
+        var now = Start.AddHours(1);
+        Assert.Equal(new Backlog(1, Start, null), await holder.MeasureBacklogAsync(now, default));
+        Assert.Equal(new Backlog(1, Start, null), await MeasureAsync(database, now));
+
+        await database.CommitAsync(outbox, Lessons.Sample("other", "new"));
+        Assert.Equal(new Backlog(2, Start, now), await MeasureAsync(database, now));
+        Assert.Equal(new Backlog(2, Start, Start), await MeasureAsync(database, now.AddHours(1)));
     }
 
     [Fact]
@@ -43,10 +68,11 @@ public sealed class BacklogGaugeTests(ServiceDatabases databases) : IClassFixtur
         var cluster = new FakeLessonEventSender { Answer = e => new Rejected(e.SubscriptionId, e.EventId, RejectReason.Overloaded, null, "Busy.") };
         await using (await ServiceInstance.StartAsync(database.Connect, cluster))
         {
-            await Eventually.TrueAsync(() => Scrape(table.DatabaseName).Count == 2, "both gauges are reported");
+            await Eventually.TrueAsync(() => Scrape(table.DatabaseName).Count == 3, "the gauges are reported");
             var gauges = Scrape(table.DatabaseName);
             Assert.Equal(2, gauges["webhook.outbox.unsent {event}"]);
             Assert.InRange(gauges["webhook.outbox.oldest_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
+            Assert.InRange(gauges["webhook.outbox.stalled_age s"], 3_600, (DateTimeOffset.UtcNow - Start).TotalSeconds);
         }
 
         Assert.Empty(Scrape(table.DatabaseName));

@@ -52,11 +52,11 @@ public sealed class ForeignRowsTests(ServiceDatabases databases) : IClassFixture
         }
 
         var table = new OutboxTable(database.Connect);
-        var events = (await table.ReadAsync([], default)).ConvertAll(stored => stored.Event);
+        var events = (await table.ReadAsync(PollRange.Beginning, [], default)).ConvertAll(stored => stored.Event);
 
         Assert.Equal(Enumerable.Repeat(("42", "42"), 15), events.Select(read => (read.SubscriptionId, read.EventId)));
         Assert.Equal(6, events.Count(read => EventCheck.Check(read).Fault is null));
-        Assert.Empty(await table.ReadAsync(["42"], default));
+        Assert.Empty(await table.ReadAsync(PollRange.Beginning, ["42"], default));
         Assert.Equal(6, await new LessonOutbox(database.Connect).EraseLearnerAsync(id: "7"));
     }
 
@@ -67,7 +67,7 @@ public sealed class ForeignRowsTests(ServiceDatabases databases) : IClassFixture
         var database = await databases.NewAsync(kind);
         await InsertAsync(database, "a", "huge", new byte[300_000], count: 70);
 
-        var events = await new OutboxTable(database.Connect).ReadAsync([], default);
+        var events = await new OutboxTable(database.Connect).ReadAsync(PollRange.Beginning, [], default);
 
         Assert.InRange(events.Sum(stored => stored.Event.Payload.Length), 1, OutboxTable.MaxBytesPerRead);
         Assert.Equal(Enumerable.Range(1, events.Count), events.Select(stored => (int)stored.Id));
@@ -99,7 +99,7 @@ public sealed class ForeignRowsTests(ServiceDatabases databases) : IClassFixture
 
         await database.ExecuteAsync("UPDATE lesson_outbox SET reason = NULL, expires_at = NULL");
 
-        Assert.Empty(await table.ReadAsync([], default));
+        Assert.Empty(await table.ReadAsync(PollRange.Beginning, [], default));
         Assert.True(await table.TryLeaseAsync("second", default));
     }
 

@@ -50,7 +50,7 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         await table.TryLeaseAsync("lease", default);
         var others = Others.Select(user => EventOf("other", user)).ToList();
         await database.CommitAsync(outbox, [EventOf("resent", Ann), EventOf("kept", Ann), EventOf("former-address", Ann with { Email = "lee@example.com" }), .. others]);
-        await table.RemoveAsync((await table.ReadAsync([], default)).Select(ReceiptOf), default);
+        await table.RemoveAsync((await table.ReadAsync(PollRange.Beginning, [], default)).Select(ReceiptOf), default);
         await table.Kept!.ResendAsync(DateTimeOffset.UnixEpoch, new HashSet<string> { "resent" }, default);
         var truncated = Ann with { CustomFields = new CustomFields().Add("notes", new string('€', 100_000)) };
         await database.CommitAsync(outbox, [EventOf("unsent", Ann), EventOf("rejected", truncated), .. others]);
@@ -95,7 +95,7 @@ public sealed class OutboxErasureTests(ServiceDatabases databases) : IClassFixtu
         var database = await databases.NewAsync(ServiceDatabases.PostgreSql, Keep);
         var outbox = new LessonOutbox(database.Connect);
         await database.CommitAsync(outbox, EventOf("customer-1", Ann));
-        var sent = (await new OutboxTable(database.Connect).ReadAsync([], default)).ConvertAll(ReceiptOf);
+        var sent = (await new OutboxTable(database.Connect).ReadAsync(PollRange.Beginning, [], default)).ConvertAll(ReceiptOf);
         await using var connection = await database.OpenAsync();
         await using var dispatcher = await connection.BeginTransactionAsync();
         await using var keep = OutboxDatabase.CreateCommand(connection, dispatcher, KeptTable.Keep(SqlDialect.PostgreSql, sent), []);

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Webhook.Messages;
+using Webhook.Outbox;
 
 namespace Webhook.Tests.Messages;
 
@@ -54,6 +56,47 @@ public abstract class SenderTests(SenderTransport transport)
         Assert.All(full, sending => Assert.False(sending.IsCompleted));
         Volatile.Write(ref hasRoom, true);
         Assert.All(await Task.WhenAll(full).WaitAsync(WaitTimeout), receipt => Assert.IsType<Accepted>(receipt));
+    }
+
+    [Fact]
+    public async Task The_node_judges_an_outbox_rows_unknown_fields_but_no_other_fault_and_no_direct_call()
+    {
+        const string Known = """
+            "lesson":{"id":1,"title":"T"},"completed_at":"2026-03-01T09:30:00Z"
+            """;
+        const string Newer = $$"""{"user":{"id":7,"name":"Zoë","zone":2.50},{{Known}}}""";
+        await using var node = await StartNodeAsync(Accept);
+        await using var sender = Connect(node.Port);
+
+        Assert.IsType<Rejected>(await sender.SendAsync(new RenderedEvent(Id, "direct", Encoding.UTF8.GetBytes(Newer))));
+        Assert.IsType<Rejected>(await SendRowAsync("not an id", Newer));
+        Assert.IsType<Rejected>(await SendRowAsync("missing", $$"""{"zone":1,{{Known}}}"""));
+        Assert.IsType<Rejected>(await SendRowAsync("malformed", Newer + "}"));
+        Assert.IsType<Rejected>(await SendRowAsync("large", Newer[..^1] + $",\"x\":\"{new string('x', 70_000)}\"}}"));
+        Assert.IsType<Rejected>(await SendRowAsync("deep", Newer[..^1] + $",\"x\":{new string('[', 99)}{new string(']', 99)}}}"));
+        Assert.IsType<Accepted>(await SendRowAsync("plain", Newer));
+        Assert.IsType<Accepted>(await SendRowAsync("repaired", $"\uFEFF {Newer[..^1]}, }}", Encoding.Unicode));
+
+        Assert.Equal(["plain", "repaired"], _arrived.Select(e => e.EventId).Distinct());
+        Assert.All(_arrived, e => Assert.Equal(Newer, Encoding.UTF8.GetString(e.Payload.Span)));
+
+        Task<Receipt> SendRowAsync(string eventId, string json, Encoding? encoding = null) => sender
+            .SendAsync(new RenderedEvent(Id, eventId, (encoding ?? Encoding.UTF8).GetBytes(json)).AsOutboxRow(_ => { }))
+            .WaitAsync(WaitTimeout);
+    }
+
+    [Fact]
+    public async Task An_outbox_learns_of_a_full_queue_that_the_sender_is_retrying()
+    {
+        var full = new FullQueues();
+        await using var node = await StartNodeAsync(e => full.HasGrown
+            ? Accept(e)
+            : new Rejected(Id, e.EventId, RejectReason.OutboxFull, null, "Later.") { RetryAfter = TimeSpan.FromMilliseconds(1) });
+        await using var sender = Connect(node.Port);
+
+        var row = LessonPayload.ToRendered(Lessons.Sample(Id, "event-1")).AsOutboxRow(full.Observe);
+
+        Assert.IsType<Accepted>(await sender.SendAsync(row).WaitAsync(WaitTimeout));
     }
 
     [Fact]

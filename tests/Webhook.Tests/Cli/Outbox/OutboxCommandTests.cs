@@ -19,6 +19,8 @@ public sealed class OutboxCommandTests : IDisposable
     [InlineData("resend", "--since")]
     [InlineData("resend --since 2h --subscription a,b", "--subscription")]
     [InlineData("resend --since 2h", "unable to open")]
+    [InlineData("retry --subscription a,b", "--subscription")]
+    [InlineData("retry", "unable to open")]
     [InlineData("erase", "learner")]
     [InlineData("erase --email 7", "email address")]
     [InlineData("erase 7", "unable to open")]
@@ -54,6 +56,37 @@ public sealed class OutboxCommandTests : IDisposable
         Assert.Equal([1L, 3L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox_kept ORDER BY id", default));
         Assert.Contains("keep period", (await RunAsync("resend --since 2000-01-01")).Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task Retry_lists_and_queues_only_invalid_events_and_warns_of_reused_ids()
+    {
+        await File.WriteAllBytesAsync(_folder.File, []);
+        var database = new OutboxDatabase(OutboxConnection.Parse($"sqlite:{_folder.File}").Create);
+        const string Rows = """
+            INSERT INTO lesson_outbox (subscription_id, event_id, payload, reason, expires_at) VALUES
+              ('a', '1', '{}', 'Invalid (zone): ', '2100-01-01'), ('b', '1', '{}', 'Invalid: ', '2100-01-01'),
+              ('b', '2', '{}', 'Invalid: ', '2100-01-01'), ('c', '1', '{}', 'Conflict: ', '2100-01-01')
+            """;
+        await database.WriteAsync(sql => sql.CreateTable + Rows, [], default);
+
+        var named = await RunAsync("retry --subscription a --yes --output json");
+        Assert.Equal("""{"queued":1,"subscriptions":[{"id":"a","rejected":1}]}""", named.Output.TrimEnd());
+        var (code, output, error) = await RunAsync("retry --yes");
+
+        Assert.Equal(0, code);
+        Assert.StartsWith("Queued 2 events ", output, StringComparison.Ordinal);
+        Assert.Matches(@"(?s)\n +b +2\s.*another customer", error);
+        Assert.Equal([4L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox WHERE reason IS NOT NULL", default));
+        Assert.Contains("no events", (await RunAsync("retry")).Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("\"sqlite:a b\"", "sqlite:a b")]
+    [InlineData("'https://h' ", "https://h")]
+    [InlineData("Host=h;Password='a;b'", "Host=h;Password='a;b'")]
+    [InlineData("\"", "\"")]
+    public void Quotes_that_Docker_keeps_around_a_variable_are_removed(string value, string expected) =>
+        Assert.Equal(expected, EnvironmentValue.Unquote(value));
 
     [Fact]
     public void The_health_check_of_a_relays_container_asks_the_relay_and_never_the_cluster()

@@ -27,6 +27,7 @@ internal static class AllScenarios
         new Unknown(),
         new FromOutbox(),
         new FromRelay(),
+        new WaitingRows(),
         new Hanging(1),
         new Hanging(200),
         new Attack(),

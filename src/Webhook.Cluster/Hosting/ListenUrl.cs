@@ -25,10 +25,8 @@ internal static class ListenUrl
 
         try
         {
-            // Reloading would take one of the host's few inotify instances.
-            string[] args = ["--hostBuilder:reloadConfigOnChange=false", .. CommandLine.StartsNode(container) ? container : []];
-            var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
-            using var configuration = WebApplication.CreateBuilder(host).Configuration;
+            var args = CommandLine.StartsNode(container) ? container : [];
+            using var configuration = SettingsFiles.CreateBuilder(args).Configuration;
             SettingsFiles.AddWorkingFolder(configuration);
             SettingsFiles.AddFolder(configuration);
             return configuration[Setting]?.Trim() is { Length: > 0 } url ? ToLocal(url) : null;

@@ -32,8 +32,7 @@ public static partial class Node
     {
         try
         {
-            var host = new WebApplicationOptions { Args = args, ContentRootPath = AppContext.BaseDirectory };
-            using var configuration = WebApplication.CreateBuilder(host).Configuration;
+            using var configuration = SettingsFiles.CreateBuilder(args).Configuration;
             return ReadOptions(args, configuration, argumentsOnly: false, adjust, leavesSqlite).Options;
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)

@@ -100,13 +100,7 @@ public static partial class Node
         string[] args, Action<IServiceCollection> replace, bool isOwnProcess = false, bool argumentsOnly = false,
         Action<WebhookOptions>? adjust = null)
     {
-        var builder = WebApplication.CreateBuilder(new WebApplicationOptions
-        {
-            Args = args,
-            ContentRootPath = AppContext.BaseDirectory,
-            // The static asset manifest is named after this assembly. The default is the entry assembly, which differs in tests.
-            ApplicationName = typeof(Node).Assembly.GetName().Name,
-        });
+        var builder = SettingsFiles.CreateBuilder(args);
         var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly, adjust);
 
         // A standalone node needs no pause guard, because no other node could take over its shards.

@@ -14,6 +14,18 @@ internal static class SettingsFiles
 {
     private const string Name = "appsettings.json";
 
+    /// <summary>
+    /// Creates a host builder that does not watch its settings file. Settings are read only once, and a watcher fails on a host
+    /// that has run out of inotify instances.
+    /// </summary>
+    public static WebApplicationBuilder CreateBuilder(string[] args) => WebApplication.CreateBuilder(new WebApplicationOptions
+    {
+        Args = ["--hostBuilder:reloadConfigOnChange=false", .. args],
+        ContentRootPath = AppContext.BaseDirectory,
+        // The static asset manifest is named after this assembly. The default is the entry assembly, which differs in tests.
+        ApplicationName = typeof(SettingsFiles).Assembly.GetName().Name,
+    });
+
     /// <summary>Adds the working directory's settings file. Environment variables and arguments override it.</summary>
     /// <exception cref="InvalidDataException">The file is not valid JSON.</exception>
     public static void AddWorkingFolder(ConfigurationManager configuration)

@@ -12,7 +12,7 @@ scrape_configs:
     static_configs:
       - targets: [node-1:8080, node-2:8080, node-3:8080]
 
-  # If you run relays, list their --listen addresses. WebhookRelayDown depends on this job name.
+  # If you run relays, list their hosts, with the port of --listen. WebhookRelayDown depends on this job name.
   # - job_name: webhook-relay
   #   static_configs:
   #     - targets: [relay-1:8090]

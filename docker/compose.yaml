@@ -68,8 +68,8 @@ services:
     build:
       context: ..
       dockerfile: docker/Dockerfile
-    # Otherwise "up" would first look for the image in a registry.
-    pull_policy: build
+    # The image is in no registry. With "build", every "run" and "up" would rebuild it, and could upgrade during a restore.
+    pull_policy: never
     ports: ["127.0.0.1:8081:8080"]
     environment:
       <<: *node-environment

@@ -46,12 +46,12 @@ public sealed class ComposeTests
     [Fact]
     public void Only_one_service_builds_the_shared_image()
     {
-        // Parallel builds with the same tag can fail. Without "never", Compose would try to pull the image.
+        // Parallel builds with the same tag can fail. Without "never", Compose would pull or rebuild the image unasked.
         var own = File.Services.Where(s => s.Value.Image == Nodes.First().Value.Image).ToList();
         var build = Assert.Single(own, s => s.Value.Build is not null).Value.Build!;
         Assert.Equal(Repository.PathOf("docker", "Dockerfile"), Path.GetFullPath(Path.Combine(Repository.PathOf("docker"), build.Context!, build.Dockerfile!)));
         Assert.True(System.IO.File.Exists(Repository.PathOf("docker", "Dockerfile")));
-        Assert.All(own.Where(s => s.Value.Build is null), s => Assert.Equal("never", s.Value.PullPolicy));
+        Assert.All(own, s => Assert.Equal("never", s.Value.PullPolicy));
         Assert.Equal(["postgres"], File.Services.Keys.Except(own.Select(s => s.Key)));
     }
 

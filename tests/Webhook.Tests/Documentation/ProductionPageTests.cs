@@ -30,14 +30,12 @@ public sealed class ProductionPageTests
     [Fact]
     public void Single_node_keeps_its_database_in_the_state_directory_of_the_unit()
     {
-        var settings = JsonNode.Parse(SampleSettings())!;
-        var section = settings["Webhook"]!.AsObject();
-        Assert.All(new[] { "Remoting", "Cluster", "Secrets" }, name => Assert.True(section.Remove(name)));
-        section["Persistence"] = JsonNode.Parse(CodeBlock("production.md", "json", "Data Source"))!["Persistence"]!.DeepClone();
+        var script = Repository.Read("packaging", "install");
+        var template = Regex.Match(script, @"(?ms)^\{$.*?^\}$").Value;
+        var keys = JsonNode.Parse(SampleSettings())!["Webhook"]!["ApiKeys"]!.ToJsonString().Trim('[', ']');
 
-        AssertValid(settings.ToJsonString());
-        Assert.StartsWith(
-            $"Data Source=/var/lib/{UnitValue("StateDirectory")}/", (string?)section["Persistence"]!["ConnectionString"], StringComparison.Ordinal);
+        AssertValid(template.Replace("$entries", keys, StringComparison.Ordinal));
+        Assert.Contains($"Data Source=/var/lib/{UnitValue("StateDirectory")}/", template, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -4,9 +4,11 @@ using Webhook.Domain.Events;
 namespace Webhook.Tests.Domain;
 
 /// <summary>Refusals by an endpoint that refused everything are forgotten when new data ends the suspension.</summary>
+[HasSystemTests]
 public class ForgottenRefusalTests
 {
     [Theory]
+    [SystemTest]
     [InlineData(1, 0)]
     [InlineData(1, 60)]
     [InlineData(4, 0)]

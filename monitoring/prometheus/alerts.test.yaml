@@ -271,13 +271,31 @@ tests:
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="a"}', values: '0+60x20' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/stuck",instance="b"}', values: '0+60x20' }
       - { series: 'webhook_outbox_oldest_age_seconds{database="db/busy",instance="a"}', values: '5x20' }
+      - { series: 'webhook_outbox_oldest_age_seconds{database="db/abandoned",instance="a"}', values: '9000000+60x20' }
+      - { series: 'webhook_outbox_stalled_age_seconds{database="db/abandoned",instance="a"}', values: '0x13 90000x1 0x4' }
+      - { series: 'webhook_outbox_oldest_age_seconds{database="db/both",instance="a"}', values: '9000000+60x20' }
+      - { series: 'webhook_outbox_stalled_age_seconds{database="db/both",instance="a"}', values: '0+60x20' }
     alert_rule_test:
       - { eval_time: 14m, alertname: WebhookOutboxStuck, exp_alerts: [] }
       - eval_time: 16m
         alertname: WebhookOutboxStuck
         exp_alerts:
           - exp_labels: { severity: critical, database: db/stuck }
-            exp_annotations: { summary: 'The oldest event in the outbox in db/stuck has been unsent for 16m 0s.', runbook: docs/monitoring.md#webhookoutboxstuck }
+            exp_annotations: { summary: 'An event in the outbox in db/stuck has been unsent for 16m 0s.', runbook: docs/monitoring.md#webhookoutboxstuck }
+          - exp_labels: { severity: critical, database: db/both }
+            exp_annotations: { summary: 'An event in the outbox in db/both has been unsent for 16m 0s.', runbook: docs/monitoring.md#webhookoutboxstuck }
+
+  - interval: 1m
+    input_series:
+      - { series: 'webhook_outboxes_incomplete{instance="a"}', values: '0x4 1x10' }
+      - { series: 'webhook_outboxes_incomplete{instance="b"}', values: '0x4 1x10' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: WebhookOutboxIncomplete, exp_alerts: [] }
+      - eval_time: 8m
+        alertname: WebhookOutboxIncomplete
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: 'Incomplete outboxes: 1. The cluster may have lost events that were not resent, or may be running on an empty database.', runbook: docs/monitoring.md#webhookoutboxincomplete }
 
   - interval: 1m
     input_series:

@@ -175,6 +175,14 @@ groups:
           summary: "Silent outboxes: {{ $value }}. A relay or service has stopped writing checkpoints, and may not be sending events."
           runbook: docs/monitoring.md#webhookoutboxsilent
 
+      - alert: WebhookOutboxIncomplete
+        expr: max(webhook_outboxes_incomplete) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: "Incomplete outboxes: {{ $value }}. The cluster may have lost events that were not resent, or may be running on an empty database."
+          runbook: docs/monitoring.md#webhookoutboxincomplete
+
       - alert: WebhookRelayDown
         # A relay reports this gauge only while it is running and can read its database.
         expr: up{job="webhook-relay"} unless on (job, instance) webhook_outbox_oldest_age_seconds
@@ -186,10 +194,13 @@ groups:
 
       - alert: WebhookOutboxStuck
         # Exported by services that use LessonOutbox, not by nodes. All instances of a service report the same value.
-        expr: max by (database) (webhook_outbox_oldest_age_seconds) > 900
+        # Instances older than 0.12.0 have only oldest_age, which also counts rows that wait for a full queue.
+        # The delay lets resent and retried rows, which look old, get their receipts.
+        expr: max by (database) (webhook_outbox_stalled_age_seconds or webhook_outbox_oldest_age_seconds) > 720
+        for: 3m
         labels: { severity: critical }
         annotations:
-          summary: "The oldest event in the outbox in {{ $labels.database }} has been unsent for {{ $value | humanizeDuration }}."
+          summary: "An event in the outbox in {{ $labels.database }} has been unsent for {{ $value | humanizeDuration }}."
           runbook: docs/monitoring.md#webhookoutboxstuck
 
       - alert: WebhookOutboxRecoveredEvents

@@ -20,6 +20,7 @@ internal static class SweepSetup
             .AddHostedService<WakeSweep>()
             .AddHostedService<FailoverRepair>()
             .AddHostedService<SilentOutboxGauge>()
+            .AddHostedService<IncompleteOutboxGauge>()
             .AddHostedService<RejectionResolver>()
             .AddHostedService<RejectionReconciler>();
         if (!options.Delivery.Enabled)

@@ -63,8 +63,8 @@ public interface ISubscriptionEffects
     void SetEvictable(bool isEvictable);
 
     /// <summary>Releases the subscription's memory immediately.</summary>
-    /// <param name="recoverAfter">The time until the next attempt is due; null if none is scheduled.</param>
-    void Evict(TimeSpan? recoverAfter);
+    /// <param name="nextRetry">The wait before the next attempt is due; null if none is scheduled.</param>
+    void Evict(Backoff? nextRetry);
 
     /// <summary>Stops the actor at the end of a <see cref="SubscriptionMachine.HandOff"/>.</summary>
     void Stop();

@@ -8,7 +8,8 @@ public sealed partial class SubscriptionMachine
 {
     private static readonly TimeSpan HandOffTimeout = TimeSpan.FromSeconds(15);
 
-    private bool _isEvictable;
+    /// <summary>What the memory budget was last told; null after its eviction request, which it waits to see settled.</summary>
+    private bool? _isEvictable = false;
 
     /// <summary>The last record that a database check has found; 0 if the subscription has been used since.</summary>
     private long _verifiedRecord;
@@ -37,6 +38,11 @@ public sealed partial class SubscriptionMachine
     /// <summary>Whether no POST and no journal write is in progress.</summary>
     private bool IsQuiet => !HasOpenAttempts && !_writes.IsWriting && !_isTesting;
 
+    /// <summary>The timers that retry a notification or a deletion would not survive an eviction.</summary>
+    private bool IsEvictable =>
+        IsQuiet && !_memory.IsEmpty && !_snapshots.IsBusy && !_snapshots.HasDiscarded && !InFlight.IsStopping
+        && !_notifications.HasWork(Durable);
+
     /// <summary>Starts recovery from a snapshot that covers all records up to <paramref name="sequence"/>.</summary>
     public void Recover(SubscriptionSnapshot snapshot, long sequence)
     {
@@ -55,13 +61,20 @@ public sealed partial class SubscriptionMachine
     /// <summary>Resumes delivery after recovery. A pending retry keeps its number and due time.</summary>
     /// <param name="writeFailureBackoff">Delays all POSTs if the previous incarnation failed to record an attempt.</param>
     /// <param name="now">The current time.</param>
-    public void Recovered(Backoff? writeFailureBackoff, DateTimeOffset now)
+    /// <param name="evicted">What the subscription kept during an eviction; null if it was not evicted.</param>
+    public void Recovered(Backoff? writeFailureBackoff, DateTimeOffset now, EvictedState? evicted = null)
     {
         _writes.Ahead = Durable;
         if (writeFailureBackoff is not null)
         {
             // Copy only when needed, so that idle subscriptions keep sharing one InFlightAttempts instance.
             InFlight = InFlight with { WriteFailureBackoff = writeFailureBackoff };
+        }
+
+        if (evicted is not null)
+        {
+            InFlight = InFlight.With(evicted.Throttle);
+            InFlight = evicted.IsDue ? InFlight.MarkDue(Durable, evicted.DueAt, now) : InFlight;
         }
 
         _readySince = Durable.Attempts is [.., var last] ? last.EndedAt : DateTimeOffset.MinValue;
@@ -101,7 +114,11 @@ public sealed partial class SubscriptionMachine
     public void OlderSnapshotsDeleted(long sequence) => _snapshots.ContinueDeletion(sequence);
 
     /// <summary>The snapshot store failed to delete older snapshots.</summary>
-    public void SnapshotDeletionFailed() => _snapshots.SnapshotDeletionFailed();
+    public void SnapshotDeletionFailed()
+    {
+        _snapshots.SnapshotDeletionFailed();
+        UpdateEvictable();
+    }
 
     /// <summary>A deletion of payloads from the journal has ended.</summary>
     public void PayloadsDeleted(bool succeeded)
@@ -140,18 +157,21 @@ public sealed partial class SubscriptionMachine
     /// <summary>Handles the memory budget's request to evict this subscription. Ignored if work has become due since.</summary>
     public void EvictionRequested(DateTimeOffset now)
     {
-        _isEvictable = false;
+        _isEvictable = null;
         var plan = Plan(now);
-        if (_memory.ShouldBeEvicted && IsQuiet && !_snapshots.IsBusy && !HasWorkNow(plan))
+        if (_memory.ShouldBeEvicted && IsEvictable && !HasWorkNow(plan))
         {
             _list.CorrectCount(Durable, now);
-            _effects.Evict(plan.NextRetry?.Remaining(now));
+            _effects.Evict(plan.NextRetry);
         }
         else
         {
             Drive(now);
         }
     }
+
+    /// <summary>What to keep during an eviction that ends at <paramref name="dueAt"/>.</summary>
+    public EvictedState CreateEvictedState(DateTimeOffset dueAt) => new(_memory.Bytes, dueAt, InFlight.Throttle);
 
     /// <summary>The shard is moving to another node: lets the POSTs in flight finish, records them, and then stops.</summary>
     public void HandOff(DateTimeOffset now)
@@ -177,7 +197,7 @@ public sealed partial class SubscriptionMachine
 
     private void UpdateLifecycle(DeliveryPlan plan, DateTimeOffset now)
     {
-        _memory.Hold(Ahead.Held, _writes.BufferedBytes);
+        ChargeMemory();
         if (!InFlight.IsStopping)
         {
             // An actor with a pending retry must stay alive: after a crash, the shard restarts only entities that it remembers.
@@ -197,10 +217,11 @@ public sealed partial class SubscriptionMachine
         _effects.Stop();
     }
 
+    private void ChargeMemory() => _memory.Hold(Ahead.Held, _writes.BufferedBytes, Ahead.Deduplication.Bytes);
+
     private void UpdateEvictable()
     {
-        var isEvictable =
-            _memory.Bytes > 0 && IsQuiet && !_snapshots.IsBusy && !InFlight.IsStopping && !_notifications.HasWork(Durable);
+        var isEvictable = IsEvictable;
         if (isEvictable != _isEvictable)
         {
             _isEvictable = isEvictable;

@@ -114,7 +114,7 @@ public sealed partial class SubscriptionMachine
                 if (isBuffered)
                 {
                     // The state is unchanged, so skip Drive. Most events of a busy subscription take this path.
-                    _memory.Hold(Ahead.Held, _writes.BufferedBytes);
+                    ChargeMemory();
                     return;
                 }
 
@@ -163,6 +163,7 @@ public sealed partial class SubscriptionMachine
 
         _snapshots.NoteDiscarded(Durable, record);
         Durable = after;
+        _memory.NoteWrite(now);
         _effects.Recorded(record, write.Deliveries ?? (write.DeliveredProbe is { } probe ? [probe] : []));
         CompleteWrite(write, now);
         _writes.Continue(now);

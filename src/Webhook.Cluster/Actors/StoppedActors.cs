@@ -8,7 +8,7 @@ namespace Webhook.Cluster.Actors;
 /// when its remember-entities write fails.
 /// </summary>
 /// <param name="maxBackoff">The longest that POSTs are delayed.</param>
-/// <param name="memory">Charged with the events of each state.</param>
+/// <param name="memory">Charged with the events and the deduplication window of each state.</param>
 public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
 {
     /// <summary>Keeps the exponential backoff from overflowing.</summary>
@@ -141,7 +141,7 @@ public sealed class StoppedActors(TimeSpan maxBackoff, MemoryBudget memory)
     private UnverifiedState Retain(string id, SubscriptionSnapshot snapshot, Lineage lineage, DateTimeOffset stoppedAt)
     {
         var state = new UnverifiedState(id, snapshot, lineage, stoppedAt, new MemoryBudget.Share(memory, isRetained: true));
-        state.Memory.Hold(snapshot.State.Held, 0);
+        state.Memory.Hold(snapshot.State.Held, 0, snapshot.State.Deduplication.Bytes);
         return state;
     }
 

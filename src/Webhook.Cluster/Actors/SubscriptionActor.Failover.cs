@@ -26,6 +26,8 @@ public sealed partial class SubscriptionActor
     /// <summary>The round in which the latest database check started; null before the first check.</summary>
     private int? _checkRound;
 
+    protected override bool HasStateToRepair => _services.Stopped.FindState(_id) is not null;
+
     private RepairRounds Rounds => _services.Stopped.Rounds;
 
     private bool IsChecking =>
@@ -159,7 +161,7 @@ public sealed partial class SubscriptionActor
 
         (_lifecycle, _recoveredRecord) = (Lifecycle.Running, LastSequenceNr);
         Rounds.SetChecked(this, _checkRound ?? Rounds.Current);
-        _machine.Recovered(backoff, Now);
+        _machine.Recovered(backoff, Now, Evicted);
     }
 
     private void OnMessageDuringRepair(object message)
@@ -268,8 +270,8 @@ public sealed partial class SubscriptionActor
         }
     }
 
-    private void RepeatCheckLater(Lifecycle check) =>
-        Timers.StartSingleTimer(nameof(RepeatCheck), new RepeatCheck(check), CheckRetryDelay);
+    /// <summary>Each kind of check has its own timer, because the memory budget does not repeat its request.</summary>
+    private void RepeatCheckLater(Lifecycle check) => Timers.StartSingleTimer(check, new RepeatCheck(check), CheckRetryDelay);
 
     /// <summary>Compares the database with this incarnation's state. A running check is not repeated.</summary>
     private void CheckDatabase(Lifecycle check)
@@ -332,7 +334,8 @@ public sealed partial class SubscriptionActor
     {
         Rounds.SetChecked(this, _checkRound!.Value);
         // An actor that goes on may still be stopped before the next failover is seen, and must then leave its state.
-        if (check != Lifecycle.Checking)
+        // A check that began before the latest suspected loss may have read the former primary.
+        if (check != Lifecycle.Checking && _checkRound == Rounds.Current)
         {
             _machine.DatabaseVerified(state);
         }

@@ -362,13 +362,15 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         FailPoint.Reach(FailPoint.BeforePassivationStop);
     }
 
+    protected override Task<ListedWork> FindListedWorkAsync() => _services.ListedWork.FindAsync(_id);
+
     public void SetEvictable(bool isEvictable)
     {
         var self = Self;
         Memory.SetEvictable(isEvictable ? () => self.Tell(EvictionRequested.Instance, self) : null);
     }
 
-    public void Evict(TimeSpan? recoverAfter)
+    public void Evict(Backoff? nextRetry)
     {
         if (_lifecycle == Lifecycle.Passivating)
         {
@@ -378,9 +380,9 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         {
             CheckDatabase(Lifecycle.CheckingToEvict);
         }
-        else if (recoverAfter is { } delay)
+        else if (nextRetry is not null)
         {
-            EvictFor(delay);
+            EvictFor(nextRetry.Remaining(Now), _machine.CreateEvictedState(nextRetry.Until));
         }
         else
         {

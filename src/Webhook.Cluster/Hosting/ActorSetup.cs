@@ -88,6 +88,7 @@ internal static class ActorSetup
             services.GetRequiredService<JournalPruner>(),
             services.GetRequiredService<SubscriptionListWriter>(),
             services.GetRequiredService<MemoryBudget>(),
-            services.GetRequiredService<LostRecords>());
+            services.GetRequiredService<LostRecords>(),
+            services.GetRequiredService<ListedWorkLookup>());
     }
 }

@@ -80,15 +80,30 @@ public static class HealthSetup
             ? HealthCheckResult.Unhealthy($"The node has not joined a cluster. {join.Reason}")
         : HealthCheckResult.Unhealthy($"The node is {cluster.SelfMember.Status}.");
 
-    private static HealthCheckResult Memory(MemoryBudget memory) =>
-        memory.IsUsedUp
-            ? HealthCheckResult.Unhealthy(
-                "Queued events have used up the memory budget; all new events are rejected, and senders are asked to retry.")
-        : memory.IsScarce
-            ? HealthCheckResult.Degraded(
+    private static HealthCheckResult Memory(MemoryBudget memory)
+    {
+        if (memory.IsUsedUp)
+        {
+            return HealthCheckResult.Unhealthy(
+                "Queued events have used up the memory budget; all new events are rejected, and senders are asked to retry.");
+        }
+
+        if (memory.IsScarce)
+        {
+            return HealthCheckResult.Degraded(
                 "Queued events are using over half of the memory budget; new events for subscriptions with a large backlog "
-                    + "are rejected, and senders are asked to retry.")
-        : HealthCheckResult.Healthy();
+                    + "are rejected, and senders are asked to retry.");
+        }
+
+        if (memory.AreWindowsDelayingWork)
+        {
+            return HealthCheckResult.Degraded(
+                "Deduplication windows are exceeding their memory budget; retries are late, and new events may be delayed or "
+                    + "rejected as Overloaded. Add memory or a node.");
+        }
+
+        return HealthCheckResult.Healthy();
+    }
 
     private static void Map(IEndpointRouteBuilder routes, string tag) =>
         routes.MapHealthChecks(

@@ -35,10 +35,11 @@ public sealed class SubscriptionExporter(JournalReader journal, SubscriptionClie
         // Older nodes cannot reply to GetSettings.
         if (!withSecrets)
         {
-            return (await client.AskAsync(new GetSubscription(id), cancellation)).Map(ExportedSubscription.From);
+            var view = await client.AskAsync(new GetSubscription(id) { IsJob = true }, cancellation);
+            return view.Map(ExportedSubscription.From);
         }
 
-        return (await client.AskAsync(new GetSettings(id), cancellation)).Map(stored =>
+        return (await client.AskAsync(new GetSettings(id) { IsJob = true }, cancellation)).Map(stored =>
             ExportedSubscription.From(id, stored.Phase, setting => setting.Stored(stored.Settings)) with
             {
                 // Reactivating a subscription never restores its secrets.

@@ -28,6 +28,9 @@ internal sealed class NodeGauges : BackgroundService
             "webhook.memory.used", () => memory.Used,
             description: "Fraction of the memory budget for queued events that is in use, from 0 to 1");
         meter.CreateObservableGauge(
+            "webhook.memory.deduplication_used", () => memory.WindowsUsed,
+            description: "Fraction of the memory budget for deduplication windows that is in use; due work can take it above 1");
+        meter.CreateObservableGauge(
             "webhook.cluster.members", () => Members(services, reachable: true), "{node}", "Cluster members known to this node");
         meter.CreateObservableGauge(
             "webhook.cluster.unreachable",

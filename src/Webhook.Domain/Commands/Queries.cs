@@ -11,10 +11,19 @@ public sealed record GetSubscription(string SubscriptionId)
     /// <summary>Whether the subscription also rewrites its row in the subscription list.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RefreshList { get; init; }
+
+    /// <summary>Whether the query is part of a <see cref="RecoveryReason.Job"/>, and so may wait for memory.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsJob { get; init; }
 }
 
 /// <summary>Reads the settings including their encrypted secrets, which <see cref="SubscriptionView"/> leaves out.</summary>
-public sealed record GetSettings(string SubscriptionId) : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<StoredSettings>;
+public sealed record GetSettings(string SubscriptionId) : SubscriptionQuery(SubscriptionId), ISubscriptionMessage<StoredSettings>
+{
+    /// <inheritdoc cref="GetSubscription.IsJob"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsJob { get; init; }
+}
 
 /// <summary>Lists queued or parked events after the position <paramref name="After"/>.</summary>
 public sealed record GetHeldEvents(string SubscriptionId, bool Parked, long After, int Limit)

@@ -25,6 +25,9 @@ public sealed class DeduplicationWindow
 
     public int Count => _end - _first;
 
+    /// <summary>The estimated memory use, including expired ids that the log still has.</summary>
+    public long Bytes => _log?.Bytes ?? 0;
+
     /// <summary>All ids in the window, oldest first.</summary>
     public IReadOnlyList<DeduplicationEntry> ByAge => _log is null ? [] : _log.Slice(_first, Count);
 
@@ -69,11 +72,18 @@ public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTi
 /// <summary>Event ids in order of acceptance. The log is append-only, so existing slices stay valid.</summary>
 internal sealed class DeduplicationLog
 {
+    /// <summary>The size of a <see cref="DeduplicationEntry"/> and of its id's string, without the characters.</summary>
+    private const int EntryBytes = 88;
+
+    private const int ArraySlotBytes = 8;
+    private const int DictionarySlotBytes = 28;
+
     private readonly Dictionary<string, int> _latest;
 
     /// <summary>For ids that were accepted again after expiring: maps the later index to the earlier index.</summary>
     private Dictionary<int, int>? _earlier;
     private DeduplicationEntry[] _ids;
+    private long _entryBytes;
 
     public DeduplicationLog(IReadOnlyList<DeduplicationEntry> ids)
     {
@@ -86,6 +96,8 @@ internal sealed class DeduplicationLog
     }
 
     public int Count { get; private set; }
+
+    public long Bytes => _entryBytes + ((long)_ids.Length * ArraySlotBytes) + ((long)_latest.Capacity * DictionarySlotBytes);
 
     public DeduplicationEntry this[int at] => _ids[at];
 
@@ -104,6 +116,7 @@ internal sealed class DeduplicationLog
         }
 
         _ids[Count++] = id;
+        _entryBytes += EntryBytes + (sizeof(char) * id.EventId.Length);
     }
 
     /// <summary>

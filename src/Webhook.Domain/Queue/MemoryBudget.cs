@@ -1,15 +1,21 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// Limits the memory used by all queued events on a node. Once half of the budget is used, subscriptions with a large backlog
-/// reject new events, and are evicted while they have nothing due. Other subscriptions are unaffected until the hard limit.
+/// Limits the memory that a node's subscriptions use. Queued events and deduplication windows have separate budgets, so that
+/// many established customers never make the node reject a healthy customer's events.
 /// </summary>
-/// <param name="limit">The hard limit, in bytes.</param>
-public sealed class MemoryBudget(long limit)
+/// <remarks>
+/// Once half of the events' budget is used, subscriptions with a large backlog reject new events, and are evicted while they have
+/// nothing due. When the windows' budget is nearly full, any subscription with nothing due may be evicted. Recoveries wait for
+/// room in both budgets.
+/// </remarks>
+/// <param name="limit">The hard limit for queued events, in bytes.</param>
+/// <param name="windowBudget">The budget for deduplication windows, in bytes. Only work that is due may exceed it.</param>
+public sealed partial class MemoryBudget(long limit, long windowBudget = long.MaxValue)
 {
     /// <summary>
-    /// The budget is a quarter of the process's memory, because writing events doubles their memory use, and saving a snapshot
-    /// takes twice the size of its events.
+    /// Each budget is a quarter of the process's memory. Writing events doubles their memory use, saving a snapshot takes twice
+    /// the size of its events, and windows may exceed their budget.
     /// </summary>
     private const int ProcessMemoryDivisor = 4;
 
@@ -22,24 +28,49 @@ public sealed class MemoryBudget(long limit)
     /// <summary>The memory reserved for each recovery, since a subscription's size is unknown until it has recovered.</summary>
     private const long RecoveryBytes = DeliveryPolicy.MaxBytes;
 
+    /// <summary>Eviction starts before the windows' budget is full, so that a job can recover while others leave.</summary>
+    private const double WindowEvictionThreshold = 0.9;
+
+    /// <summary>Retries to slow endpoints stay in memory for long, so they must leave the rest to events and requests.</summary>
+    private const double WindowRetryLimit = 1.25;
+
+    private const double WindowHardLimit = 1.5;
+
+    /// <summary>Only a subscription that gets several events a second has a larger window.</summary>
+    private const long LargeWindowBytes = 1024 * 1024;
+
     private readonly Lock _lock = new();
 
-    /// <summary>Subscriptions whose recovery is waiting for free memory, in order.</summary>
-    private readonly LinkedList<Share> _waiting = new();
+    /// <summary>The recoveries that are waiting for memory. Those in one queue need the same room, oldest first.</summary>
+    private readonly Dictionary<RecoveryNeed, LinkedList<Share>> _queues = [];
 
-    /// <summary>Evicted subscriptions with a large backlog. They recover after those in <see cref="_waiting"/>.</summary>
-    private readonly LinkedList<Share> _waitingLarge = new();
+    /// <summary>Subscriptions that have events in memory but no attempt due.</summary>
+    private readonly SortedSet<Share> _evictableBySize = new(Share.BySize);
 
-    /// <summary>Subscriptions that have events in memory but no attempt due, sorted by size.</summary>
-    private readonly SortedSet<Share> _evictable = new(Share.BySize);
+    /// <summary>Subscriptions that have a window in memory but no attempt due.</summary>
+    private readonly SortedSet<Share> _evictableByLastWrite = new(Share.ByLastWrite);
+
     private long _held;
+    private long _windows;
 
     /// <summary>The part of <see cref="_held"/> that stopped actors have left for their next incarnations.</summary>
     private long _retained;
-    private int _recovering;
-    private long _lastShareId;
 
-    /// <summary>The fraction of the budget in use; 1 is the hard limit.</summary>
+    /// <summary>The part of <see cref="_windows"/> that stopped actors have left for their next incarnations.</summary>
+    private long _retainedWindows;
+
+    /// <summary>The part of <see cref="_windows"/> whose eviction has been requested.</summary>
+    private long _leavingWindows;
+
+    /// <summary>The part of <see cref="_windows"/> that running actors have in large windows.</summary>
+    private long _largeWindows;
+
+    private int _recovering;
+    private int _waiting;
+    private long _lastShareId;
+    private long _lastTicket;
+
+    /// <summary>The fraction of the events' budget in use; 1 is the hard limit.</summary>
     public double Used => (double)Volatile.Read(ref _held) / limit;
 
     /// <summary>Whether memory is low, so that subscriptions with a large backlog reject events and may be evicted.</summary>
@@ -48,185 +79,122 @@ public sealed class MemoryBudget(long limit)
     /// <summary>Whether the hard limit is reached, at which every new event is rejected.</summary>
     public bool IsUsedUp => Used >= 1;
 
+    /// <summary>The fraction of the windows' budget in use. Work that is due can take it above 1.</summary>
+    public double WindowsUsed => ShareOfWindowBudget(Volatile.Read(ref _windows));
+
+    /// <summary>Whether windows use so much memory that even due retries wait for room.</summary>
+    public bool AreWindowsDelayingWork => WindowsUsed >= WindowRetryLimit;
+
+    /// <summary>Whether windows have reached their hard limit, at which every recovery waits.</summary>
+    public bool AreWindowsUsedUp => WindowsUsed >= WindowHardLimit;
+
     /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
-    public static MemoryBudget ForProcess(long bytes) => new(bytes / ProcessMemoryDivisor);
+    public static MemoryBudget ForProcess(long bytes) => new(bytes / ProcessMemoryDivisor, bytes / ProcessMemoryDivisor);
 
     /// <summary>Whether a subscription that holds <paramref name="backlogBytes"/> may accept another event.</summary>
     public bool Admits(long backlogBytes) => !IsUsedUp && !IsLarge(backlogBytes);
 
-    private bool IsLarge(long backlogBytes) =>
-        IsScarce && backlogBytes > Math.Max(0, limit - Volatile.Read(ref _held)) / FreeBudgetDivisor;
+    /// <summary>
+    /// Whether a window may grow. Busy subscriptions are never idle long enough to be evicted, so their windows could otherwise
+    /// keep all other subscriptions out. Only large windows count, so that slow endpoints cause no rejections.
+    /// </summary>
+    private bool AdmitsWindow(long windowBytes) =>
+        windowBytes <= LargeWindowBytes || ShareOfWindowBudget(Volatile.Read(ref _largeWindows)) < WindowRetryLimit;
+
+    private bool IsLarge(long backlogBytes) => IsScarce && IsLargeOnceScarce(backlogBytes);
+
+    private bool IsLargeOnceScarce(long backlogBytes) =>
+        backlogBytes > Math.Clamp(limit - Volatile.Read(ref _held), 0, limit / 2) / FreeBudgetDivisor;
+
+    private double ShareOfWindowBudget(long bytes) => (double)bytes / windowBudget;
 
     /// <summary>
-    /// Whether there is memory for the next recovery in <paramref name="queue"/>. Large backlogs may not use the last quarter of
-    /// the budget, or recovering them for retries would push the node to its hard limit. Retained memory never blocks all
-    /// recoveries, because only a recovery releases it.
+    /// Large backlogs may not use the last quarter of the events' budget, or recovering them for retries would push the node to
+    /// its hard limit. Retained memory never blocks all recoveries, because only a recovery releases it.
     /// </summary>
-    private bool CanRecoverFrom(LinkedList<Share> queue) =>
-        _held + (_recovering == 0 ? -_retained : _recovering * RecoveryBytes)
-        < (queue == _waitingLarge ? limit - (limit / 4) : limit);
-
-    /// <summary>One subscription's part of a <see cref="MemoryBudget"/>.</summary>
-    /// <param name="budget">The node's budget.</param>
-    /// <param name="isRetained">Whether the events belong to an actor that has stopped.</param>
-    public sealed class Share(MemoryBudget budget, bool isRetained = false)
+    private bool HasRoomFor(RecoveryNeed need)
     {
-        internal static readonly Comparer<Share> BySize =
-            Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
-
-        /// <summary>The memory that an event uses in addition to its payload.</summary>
-        private const int EventOverheadBytes = 512;
-
-        /// <summary>The estimated size of the attempt that a deferred or parked event keeps as its reason.</summary>
-        private const int ReasonBytes = 512;
-
-        private readonly long _id = Interlocked.Increment(ref budget._lastShareId);
-
-        /// <summary>This share's node in a recovery queue; allocated on first use.</summary>
-        private LinkedListNode<Share>? _queueNode;
-        private Action? _onAdmitted;
-
-        /// <summary>The eviction callback. Set if and only if the share is in <see cref="_evictable"/>.</summary>
-        private Action? _onEvictionRequested;
-        private bool _isRecovering;
-
-        /// <summary>The memory that the subscription's events use.</summary>
-        public long Bytes { get; private set; }
-
-        /// <summary>Whether the subscription may accept another event.</summary>
-        public bool AdmitsEvents => budget.Admits(Bytes);
-
-        /// <summary>Whether memory is scarce and this backlog is large.</summary>
-        public bool ShouldBeEvicted => budget.IsLarge(Bytes);
-
-        /// <summary>Reserves memory for a recovery, or queues the recovery until memory is available.</summary>
-        /// <param name="onAdmitted">Called once when a queued recovery may start.</param>
-        /// <param name="isUrgent">Whether the recovery goes to the front of the queue.</param>
-        /// <param name="backlogBytes">The size of the subscription's backlog when it was evicted; 0 if unknown.</param>
-        /// <returns>Whether the recovery may start immediately.</returns>
-        public bool TryReserve(Action onAdmitted, bool isUrgent = false, long backlogBytes = 0)
+        var held = _recovering == 0 ? _held - _retained : _held + (_recovering * RecoveryBytes);
+        var windows = _recovering == 0 ? _windows - _retainedWindows : _windows;
+        var heldLimit = need.HasLargeBacklog ? limit - (limit / 4) : limit;
+        var windowLimit = need.Reason switch
         {
-            lock (budget._lock)
-            {
-                var queue = !isUrgent && budget.IsLarge(backlogBytes) ? budget._waitingLarge : budget._waiting;
-                if (_isRecovering || (!isUrgent && (_queueNode?.List == queue || _queueNode?.List == budget._waiting)))
-                {
-                    return false;
-                }
-
-                LeaveQueue();
-                if (budget.CanRecoverFrom(queue) && (isUrgent || queue.Count == 0))
-                {
-                    BeginRecovery();
-                    return true;
-                }
-
-                (_queueNode, _onAdmitted) = (_queueNode ?? new LinkedListNode<Share>(this), onAdmitted);
-                if (isUrgent)
-                {
-                    queue.AddFirst(_queueNode);
-                }
-                else
-                {
-                    queue.AddLast(_queueNode);
-                }
-
-                return false;
-            }
-        }
-
-        /// <summary>Sets whether the subscription may be evicted, which is the case while it has no attempt due.</summary>
-        /// <param name="onEvictionRequested">Called once when the memory is needed; null prevents eviction.</param>
-        public void SetEvictable(Action? onEvictionRequested)
-        {
-            lock (budget._lock)
-            {
-                Update(Bytes, onEvictionRequested);
-                if (onEvictionRequested is not null)
-                {
-                    RequestEviction();
-                }
-            }
-        }
-
-        /// <summary>
-        /// Updates the subscription's memory use. The first call also releases the reservation for its recovery.
-        /// </summary>
-        /// <param name="held">The subscription's queued and parked events.</param>
-        /// <param name="arriving">Payload bytes of events that are not in <paramref name="held"/> yet.</param>
-        public void Hold(EventQueue held, int arriving)
-        {
-            var reasons = (long)(held.Deferred.Count + held.Parked.Count) * ReasonBytes;
-            var bytes = held.Bytes + ((long)held.Count * EventOverheadBytes) + reasons + arriving;
-            if (bytes != Bytes || _isRecovering)
-            {
-                Charge(bytes);
-            }
-        }
-
-        /// <summary>Releases the subscription's memory and reservation, and removes it from any recovery queue.</summary>
-        public void Release() => Charge(0);
-
-        private void Charge(long bytes)
-        {
-            lock (budget._lock)
-            {
-                LeaveQueue();
-                budget._held += bytes - Bytes;
-                budget._retained += isRetained ? bytes - Bytes : 0;
-                budget._recovering -= _isRecovering ? 1 : 0;
-                _isRecovering = false;
-                Update(bytes, bytes == 0 ? null : _onEvictionRequested);
-                AdmitFrom(budget._waiting);
-                AdmitFrom(budget._waitingLarge);
-                RequestEviction();
-            }
-        }
-
-        /// <summary>Removes the share from the sorted set while its size changes, because the size is the sort key.</summary>
-        private void Update(long bytes, Action? onEvictionRequested)
-        {
-            if (_onEvictionRequested is not null)
-            {
-                budget._evictable.Remove(this);
-            }
-
-            (Bytes, _onEvictionRequested) = (bytes, onEvictionRequested);
-            if (onEvictionRequested is not null)
-            {
-                budget._evictable.Add(this);
-            }
-        }
-
-        private void AdmitFrom(LinkedList<Share> queue)
-        {
-            while (queue.First is { Value: var next } && budget.CanRecoverFrom(queue))
-            {
-                next.LeaveQueue();
-                next.BeginRecovery();
-                next._onAdmitted!();
-            }
-        }
-
-        /// <summary>
-        /// If memory is low, asks the largest evictable backlog to release its memory. Each eviction calls this method again, so
-        /// evictions continue as long as necessary.
-        /// </summary>
-        private void RequestEviction()
-        {
-            if (budget.IsScarce && budget._evictable.Max is { ShouldBeEvicted: true, _onEvictionRequested: { } evict } largest)
-            {
-                largest.Update(largest.Bytes, null);
-                evict();
-            }
-        }
-
-        private void BeginRecovery()
-        {
-            _isRecovering = true;
-            budget._recovering++;
-        }
-
-        private void LeaveQueue() => _queueNode?.List?.Remove(_queueNode);
+            RecoveryReason.Request or RecoveryReason.Event => WindowHardLimit,
+            RecoveryReason.Retry => WindowRetryLimit,
+            _ => 1,
+        };
+        return held < heldLimit && ShareOfWindowBudget(windows) < windowLimit;
     }
+
+    private void AdmitWaiting()
+    {
+        while (_waiting > 0 && FindNextRecovery() is { } next)
+        {
+            next.Admit();
+        }
+    }
+
+    private Share? FindNextRecovery()
+    {
+        Share? next = null;
+        var best = (Rank: int.MaxValue, Ticket: 0L);
+        foreach (var (need, queue) in _queues)
+        {
+            if (queue.First is { Value: var first } && HasRoomFor(need) && (need.Rank, first.Ticket).CompareTo(best) < 0)
+            {
+                next = first;
+                best = (need.Rank, first.Ticket);
+            }
+        }
+
+        return next;
+    }
+
+    /// <summary>
+    /// Asks the largest backlog to leave if memory is low. Each eviction calls this method again, so that continues as long as
+    /// necessary. Windows are small and many, so as many as necessary are asked together.
+    /// </summary>
+    private void RequestEvictions()
+    {
+        if (IsScarce && _evictableBySize.Max is { } largest && IsLarge(largest.Bytes))
+        {
+            largest.RequestEviction();
+        }
+
+        while (ShareOfWindowBudget(_windows - _leavingWindows) > WindowEvictionThreshold
+            && _evictableByLastWrite.Min is { } oldest)
+        {
+            oldest.RequestEviction();
+        }
+    }
+
+    private readonly record struct RecoveryNeed(RecoveryReason Reason, bool HasLargeBacklog)
+    {
+        /// <summary>Lower ranks recover first. Events, retries and jobs share a rank, so that none starves the others.</summary>
+        public int Rank => Reason switch
+        {
+            RecoveryReason.Request => 0,
+            RecoveryReason.Restart => 3,
+            _ => HasLargeBacklog ? 2 : 1,
+        };
+    }
+}
+
+/// <summary>Why a subscription is loaded into memory, most urgent first.</summary>
+public enum RecoveryReason
+{
+    /// <summary>A command or query whose caller is waiting.</summary>
+    Request,
+
+    /// <summary>A new event, or a state in memory that the database may have lost.</summary>
+    Event,
+
+    /// <summary>An attempt is due.</summary>
+    Retry,
+
+    /// <summary>A job that visits many subscriptions, such as an export or the retention sweep.</summary>
+    Job,
+
+    /// <summary>Sharding has started the actor, and no work is known to be due.</summary>
+    Restart,
 }

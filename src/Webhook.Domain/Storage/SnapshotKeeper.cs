@@ -45,6 +45,9 @@ internal sealed class SnapshotKeeper(string id, ISubscriptionEffects effects)
     /// <summary>Whether a snapshot or a deletion is in progress.</summary>
     public bool IsBusy => _isSaving || _deletion is not null;
 
+    /// <summary>Whether dropped payloads have yet to be deleted.</summary>
+    public bool HasDiscarded => _discarded.Count > 0;
+
     public SubscriptionSnapshot CreateSnapshot(SubscriptionState durable) => new(durable, _discarded);
 
     public void Recover(SubscriptionSnapshot snapshot, long sequence)

@@ -311,6 +311,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
             post.IsOver = true;
         }
 
+        _share.Release();
         _machine = NewMachine();
         if (_snapshot is { } snapshot)
         {
@@ -468,7 +469,7 @@ internal sealed class TestSubscription : ISubscriptionEffects
     void ISubscriptionEffects.SetEvictable(bool isEvictable) =>
         _share.SetEvictable(isEvictable ? () => _next.Enqueue(() => _machine.EvictionRequested(Now)) : null);
 
-    void ISubscriptionEffects.Evict(TimeSpan? time) => Eviction = (true, time);
+    void ISubscriptionEffects.Evict(Backoff? nextRetry) => Eviction = (true, nextRetry?.Remaining(Now));
 
     void ISubscriptionEffects.Stop() => HasStopped = true;
 

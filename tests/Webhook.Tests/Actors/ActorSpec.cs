@@ -58,7 +58,8 @@ public abstract class ActorSpec : TestKit
             Pruner: Surroundings,
             List: Surroundings,
             memory,
-            LostRecords: Surroundings);
+            LostRecords: Surroundings,
+            ListedWork: Surroundings);
     }
 
     /// <summary>What the next actor gets, and shares with those before it. A test replaces what it is about.</summary>

@@ -43,7 +43,8 @@ internal sealed partial class SubscriptionListBackfill(
             await Parallel.ForEachAsync(
                 ids,
                 new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
-                async (id, cancellation) => await client.AskAsync(new GetSubscription(id) { RefreshList = true }, cancellation));
+                async (id, cancellation) =>
+                    await client.AskAsync(new GetSubscription(id) { RefreshList = true, IsJob = true }, cancellation));
             if (ids.Count < PageSize)
             {
                 return;

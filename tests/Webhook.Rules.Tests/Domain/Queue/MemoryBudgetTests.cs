@@ -178,14 +178,15 @@ public sealed class MemoryBudgetTests
         var memory = new MemoryBudget(20 * Mebibyte);
         var entered = new List<string>();
         var shares = new[] { "a", "b", "c", "d", "e" }.ToDictionary(name => name, _ => new MemoryBudget.Share(memory));
-        bool Enter(string name, bool isUrgent = false) => shares[name].TryReserve(() => entered.Add(name), isUrgent);
+        bool Enter(string name, RecoveryReason reason = RecoveryReason.Event) =>
+            shares[name].TryReserve(() => entered.Add(name), reason);
 
         Assert.True(Enter("a"));
         Assert.True(Enter("b"));
         Assert.False(Enter("c"));
         Assert.False(Enter("d"));
         Assert.False(Enter("e"));
-        Assert.False(Enter("d", isUrgent: true));
+        Assert.False(Enter("d", RecoveryReason.Request));
         shares["a"].Hold(EventQueue.None, 10 * Mebibyte);
         Assert.Empty(entered);
         shares["b"].Hold(EventQueue.None, 0);

@@ -1,0 +1,135 @@
+using System.Net;
+using LinqToDB;
+using Microsoft.Extensions.DependencyInjection;
+using Webhook.Cluster.Actors;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Domain;
+using Webhook.Persistence;
+using Webhook.Persistence.Journal;
+
+namespace Webhook.Tests.Actors;
+
+/// <summary>A whole node whose subscriptions' deduplication windows do not fit into its budget.</summary>
+public sealed class WindowBudgetNodeTests : IDisposable
+{
+    /// <summary>Room for about ten windows that have one id each.</summary>
+    private const int Budget = 3_000;
+
+    private static readonly string[] Ids = [.. Enumerable.Range(1, 40).Select(i => $"customer-{i}")];
+
+    private readonly TempFolder _folder = new();
+    private MemoryBudget _memory = null!;
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public async Task An_export_reads_every_subscription_and_duplicates_are_still_recognized()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartAsync();
+        await SendToAllAsync(node, endpoint);
+        await endpoint.CountAsync(Ids.Length);
+
+        var page = await node.OkAsync(HttpMethod.Post, "/v1/export/secrets");
+
+        Assert.Equal(Ids.Length, page.GetProperty("subscriptions").GetArrayLength());
+        await AwaitWithinBudgetAsync();
+        foreach (var id in Ids)
+        {
+            await node.SendAsync(id, "event-1");
+            var view = await node.AwaitAsync(id, view => view.GetProperty("undelivered").GetInt32() == 0, "nothing is queued");
+            Assert.Equal(1, view.GetProperty("delivered").GetInt32());
+        }
+    }
+
+    [Fact]
+    public async Task Waiting_subscriptions_are_unloaded_and_all_deliver_after_a_restart()
+    {
+        string[] settings = ["--Webhook:Delivery:Interval=00:00:02", "--Webhook:Delivery:Retries=20"];
+        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        await using (var node = await StartAsync(settings))
+        {
+            await SendToAllAsync(node, endpoint);
+            await AwaitWithinBudgetAsync();
+        }
+
+        endpoint.Answer = _ => 200;
+        await using var restarted = await StartAsync(settings);
+
+        await Eventually.TrueAsync(() => endpoint.Distinct == Ids.Length, "every event is delivered");
+        await AwaitWithinBudgetAsync();
+    }
+
+    [Fact]
+    public async Task A_subscription_restores_lost_records_before_it_makes_room()
+    {
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartAsync();
+        await node.CreateAsync("paused", endpoint.Url);
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused/pause");
+        await node.SendAsync("paused", "event-1");
+        await using var connection = node.Services.GetRequiredService<Database>().Connect();
+        await connection.GetTable<JournalRecord>()
+            .Where(record => record.PersistenceId == SubscriptionActor.PersistenceIdOf("paused") && record.SequenceNumber > 2)
+            .DeleteAsync();
+
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, 0, Budget);
+        await Eventually.TrueAsync(() => _memory.WindowsUsed == 1, "the subscription has left memory");
+
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/paused/resume");
+        await endpoint.CountAsync(1);
+    }
+
+    [Fact]
+    public async Task The_node_is_degraded_while_windows_delay_retries()
+    {
+        await using var node = await StartAsync();
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, 0, Budget * 3 / 2);
+
+        using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
+        var metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+
+        Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
+        Assert.Matches("(?s)Degraded.*Deduplication windows", await ready.Content.ReadAsStringAsync());
+        Assert.Matches(@"webhook_memory_deduplication_used\S* 1\.5", metrics);
+    }
+
+    [Fact]
+    public async Task The_list_tells_a_restarted_actor_when_it_has_work()
+    {
+        var database = _folder.OpenDatabase();
+        await DatabaseSchema.CreateAsync(database, []);
+        var table = new SubscriptionListTable(database);
+        var dueAt = new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
+        await table.UpsertAsync(
+        [
+            new SubscriptionListRow("delivering", "example.com", "Idle", 1, 0, null, 1, 1),
+            new SubscriptionListRow("waiting", "example.com", "Waiting", 1, 0, dueAt, 1, 1),
+            new SubscriptionListRow("paused", "example.com", "Paused", 1, 0, null, 1, 1),
+            new SubscriptionListRow("idle", "example.com", "Idle", 0, 0, null, 1, 1),
+        ]);
+        string[] ids = ["delivering", "waiting", "paused", "idle", "unlisted"];
+
+        var found = await Task.WhenAll(ids.Select(new ListedWorkLookup(table).FindAsync));
+
+        Assert.Equal([DateTimeOffset.MinValue, dueAt, null, null, null], found.Select(work => work.DueAt));
+    }
+
+    private static async Task SendToAllAsync(ApiNode node, ScriptedEndpoint endpoint)
+    {
+        foreach (var id in Ids)
+        {
+            await node.CreateAsync(id, endpoint.UrlOf(id));
+            await node.SendAsync(id, "event-1");
+        }
+    }
+
+    private Task<ApiNode> StartAsync(params string[] settings)
+    {
+        _memory = new MemoryBudget(long.MaxValue, Budget);
+        return ApiNode.StartAsync(_folder, services => services.AddSingleton(_memory), settings);
+    }
+
+    private Task AwaitWithinBudgetAsync() =>
+        Eventually.TrueAsync(() => _memory.WindowsUsed is > 0 and < 1, "the windows fit into their budget");
+}

@@ -1,0 +1,276 @@
+using Akka.Actor;
+using Akka.Cluster.Sharding;
+using Webhook.Cluster.Actors;
+using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Messages;
+
+namespace Webhook.Tests.Actors;
+
+/// <summary>A subscription on a node whose budget for deduplication windows is full.</summary>
+public sealed class WindowEvictionTests : ActorSpec
+{
+    private const int Budget = 100_000;
+
+    private readonly MemoryBudget.Share _others;
+    private double _othersUsed;
+
+    public WindowEvictionTests()
+    {
+        var memory = new MemoryBudget(long.MaxValue, Budget);
+        Services = Services with { Memory = memory, Stopped = new StoppedActors(Interval, memory) };
+        _others = new MemoryBudget.Share(memory);
+    }
+
+    private bool IsLoaded => Services.Memory.WindowsUsed > _othersUsed;
+
+    [Fact]
+    public void An_idle_actor_passivates_early_but_only_after_a_successful_database_check()
+    {
+        var actor = StartIdle();
+        var checks = 0;
+        Surroundings.OnRepair = known => Interlocked.Increment(ref checks) == 1
+            ? Task.FromException<RepairDecision>(new TimeoutException())
+            : Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+        var startedAt = Time.Now;
+
+        Fill(1);
+        AwaitAssert(() =>
+        {
+            Time.Advance(TimeSpan.FromSeconds(2));
+            Assert.True(Parent.HasMessages);
+        });
+
+        Parent.ExpectMsg<Passivate>();
+        Assert.Equal(2, checks);
+        Assert.True(Time.Now - startedAt < PassivateAfter);
+        actor.Tell(StopPassivated.Instance);
+        ExpectTerminated(actor);
+        Assert.Empty(Services.Stopped.States);
+        StartActor().Tell(Event(1), TestActor);
+        ExpectMsg<Duplicate>();
+    }
+
+    [Fact]
+    public void A_check_that_began_before_a_suspected_loss_is_repeated_before_the_eviction()
+    {
+        StartIdle();
+        var checks = 0;
+        Surroundings.OnRepair = known =>
+        {
+            if (Interlocked.Increment(ref checks) == 1)
+            {
+                Services.Stopped.Rounds.Begin();
+            }
+
+            return Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+        };
+
+        Fill(1);
+        Parent.ExpectMsg<Passivate>();
+        Assert.Equal(2, checks);
+    }
+
+    [Fact]
+    public void An_event_that_arrives_during_the_check_keeps_the_actor_in_memory()
+    {
+        var actor = StartIdle();
+        var check = new TaskCompletionSource<RepairDecision>();
+        RepairDecision? decision = null;
+        Surroundings.OnRepair = known =>
+        {
+            decision = new RepairDecision(Repair.None, known.State.Sequence);
+            return check.Task;
+        };
+        Fill(1);
+        AwaitCondition(() => decision is not null);
+
+        Accept(actor, 2);
+        check.SetResult(decision!);
+
+        Assert.Equal("event-2", Posts.Next().Request.WebhookId);
+        Assert.Equal(Phase.Delivering, View(actor).Phase);
+        Parent.ExpectNoMsg(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public void An_evicted_actor_recognizes_duplicates_and_retries_on_time()
+    {
+        var actor = StartWaiting();
+        var dueAt = Time.Now + Interval;
+        Fill(1.1);
+        AwaitCondition(() => !IsLoaded);
+
+        actor.Tell(Event(1), TestActor);
+        ExpectMsg<Duplicate>();
+        AwaitEvicted(actor);
+
+        Time.AdvanceTo(dueAt - TimeSpan.FromSeconds(1));
+        Assert.Equal((false, 0), (IsLoaded, Posts.Unseen));
+        Time.AdvanceTo(dueAt);
+        Assert.Equal(dueAt, Posts.Next().StartedAt);
+    }
+
+    [Fact]
+    public void An_evicted_actor_remembers_which_probes_have_failed()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Accept(actor, 2);
+        Accept(actor, 3);
+        Posts.Next().Answer(500);
+        var first = Posts.Next();
+        first.Answer(500);
+        AwaitPhase(actor, Phase.Waiting);
+        Fill(1);
+        AwaitEvicted(actor);
+
+        Time.Advance(Interval);
+        Posts.Next().Answer(500);
+
+        Assert.Equal(("event-3", "event-2"), (first.Request.WebhookId, Posts.Next().Request.WebhookId));
+    }
+
+    [Fact]
+    public void Jobs_wait_for_room_until_an_event_loads_the_subscription()
+    {
+        var actor = RestartWithFullBudget(StartIdle());
+        var jobs = CreateTestProbe();
+        actor.Tell(new GetSubscription(Id) { IsJob = true }, jobs);
+        actor.Tell(new GetSettings(Id) { IsJob = true }, jobs);
+        actor.Tell(new DeleteExpired(Id, Time.Now - Retention), jobs);
+        AwaitLookup();
+        Assert.False(IsLoaded);
+
+        Accept(actor, 2);
+
+        jobs.ExpectMsg<SubscriptionView>();
+        jobs.ExpectMsg<StoredSettings>();
+        jobs.ExpectMsg<ExpiredDeleted>();
+    }
+
+    [Fact]
+    public void A_restart_does_not_wait_for_room_if_the_list_shows_due_work()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next().Unreached();
+        var dueAt = Time.Now + Interval;
+        AwaitPhase(actor, Phase.Waiting);
+        Time.Advance(Interval - TimeSpan.FromSeconds(30));
+        RestartWithFullBudget(actor);
+
+        AwaitLookup(new ListedWork(dueAt, 0));
+        Assert.False(IsLoaded);
+
+        Assert.InRange(AwaitPost(TimeSpan.FromSeconds(2)).StartedAt, dueAt, dueAt + TimeSpan.FromSeconds(29));
+    }
+
+    [Fact]
+    public void A_restart_whose_work_is_missing_from_the_list_is_only_delayed()
+    {
+        var actor = StartWaiting();
+        Surroundings.OnFindWork = () => Task.FromException<ListedWork>(new TimeoutException());
+        RestartWithFullBudget(actor);
+        Assert.Equal("event-1", AwaitPost(TimeSpan.FromSeconds(30)).Request.WebhookId);
+    }
+
+    [Fact]
+    public void An_actor_with_a_state_to_repair_does_not_wait_for_room()
+    {
+        var actor = StartWaiting();
+        Sys.Stop(actor);
+        ExpectTerminated(actor);
+        Assert.True(IsLoaded, "The kept state's window counts.");
+
+        Fill(1.3);
+        StartActor();
+
+        AwaitCondition(() => Services.Stopped.States.Count == 0);
+    }
+
+    [Fact]
+    public void At_the_hard_limit_one_event_waits_and_further_events_get_Overloaded()
+    {
+        var actor = StartWaiting();
+        Fill(1.5);
+        AwaitEvicted(actor);
+
+        actor.Tell(Event(2), TestActor);
+        actor.Tell(Event(3), TestActor);
+        var rejected = ExpectMsg<Rejected>();
+        Assert.Equal(("event-3", RejectReason.Overloaded), (rejected.EventId, rejected.Reason));
+
+        Fill(1.4);
+        Assert.Equal("event-2", ExpectMsg<Accepted>().EventId);
+    }
+
+    private void Fill(double share)
+    {
+        _others.Hold(EventQueue.None, 0, (long)(share * Budget));
+        _othersUsed = (double)(long)(share * Budget) / Budget;
+    }
+
+    private IActorRef StartIdle()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next().Answer(200);
+        AwaitIdle(actor);
+        return actor;
+    }
+
+    private IActorRef StartWaiting()
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next().Answer(500);
+        AwaitPhase(actor, Phase.Waiting);
+        return actor;
+    }
+
+    private IActorRef RestartWithFullBudget(IActorRef actor)
+    {
+        Sys.Stop(actor);
+        ExpectTerminated(actor);
+        Services.Stopped.Remove(Services.Stopped.FindState(Id)!);
+        Fill(1.1);
+        return StartActor();
+    }
+
+    /// <summary>Also waits for the next instance, which sets the timer for the retry.</summary>
+    private void AwaitEvicted(IActorRef actor)
+    {
+        AwaitCondition(() => !IsLoaded);
+        actor.Tell(new Identify(null), TestActor);
+        ExpectMsg<ActorIdentity>();
+    }
+
+    /// <summary>Waits until the actor reads the list, which it does only while its recovery is queued.</summary>
+    private void AwaitLookup(ListedWork? work = null)
+    {
+        var lookedUp = new TaskCompletionSource();
+        Surroundings.OnFindWork = () =>
+        {
+            lookedUp.TrySetResult();
+            return Task.FromResult(work ?? ListedWork.Unknown);
+        };
+        AwaitAssert(() =>
+        {
+            Time.Advance(TimeSpan.FromMilliseconds(500));
+            Assert.True(lookedUp.Task.IsCompleted);
+        });
+    }
+
+    private FakePostQueue.Post AwaitPost(TimeSpan step)
+    {
+        AwaitAssert(
+            () =>
+            {
+                Time.Advance(step);
+                Assert.Equal(1, Posts.Unseen);
+            },
+            TimeSpan.FromSeconds(30));
+        return Posts.Next();
+    }
+}

@@ -20,8 +20,8 @@ internal sealed class PollRange
     /// <summary>Every poll covers this many of the newest unsent rows, because transactions commit out of id order.</summary>
     private const int NewestRows = 200;
 
-    /// <summary>Scanning this many rows takes a database about a millisecond.</summary>
-    private const double ScannedRowsPerSecond = 10_000;
+    /// <summary>Scanning this many rows takes PostgreSQL about a millisecond.</summary>
+    private const double ScannedRowsPerSecond = 5_000;
 
     private static readonly TimeSpan MaxScanInterval = TimeSpan.FromMinutes(2);
 

@@ -4,7 +4,7 @@ namespace Webhook.Cluster.Sweeps;
 
 /// <summary>
 /// A background service that polls for due work and keeps running after failures. The nodes share the work through
-/// <see cref="SweepTable"/>.
+/// <see cref="SweepTable"/>. With an infinite interval, the service ends after its first successful run.
 /// </summary>
 public abstract class SweepService(TimeSpan interval, TimeProvider clock) : BackgroundService
 {
@@ -31,6 +31,11 @@ public abstract class SweepService(TimeSpan interval, TimeProvider clock) : Back
             {
                 await Task.Delay(pause, clock, stoppingToken);
                 await RunOnceAsync(stoppingToken);
+                if (interval == Timeout.InfiniteTimeSpan)
+                {
+                    return;
+                }
+
                 pause = interval;
             }
             catch (Exception e)

@@ -12,9 +12,12 @@ namespace Webhook.Cluster.Subscriptions.Rejections;
 /// Updates <see cref="RejectionCounts"/> with what 0.7.0 did to the stored rejections before an upgrade, during one, or after a
 /// rollback. Its open warnings stay open, and those that its timer had ended stay ended.
 /// </summary>
+/// <remarks>
+/// This scans all rejections, so it runs only at startup. The upgrade steps therefore ask for a restart once 0.7.0 has stopped.
+/// </remarks>
 public sealed partial class RejectionReconciler(
     Database database, RejectionTable table, TimeProvider clock, ILogger<RejectionReconciler> log)
-    : SweepService(Interval, clock)
+    : SweepService(Timeout.InfiniteTimeSpan, clock)
 {
     /// <summary>How many rejections 0.7.0 keeps for each reason. With that many, it may have deleted others.</summary>
     private const int FormerLimit = 100;
@@ -22,9 +25,7 @@ public sealed partial class RejectionReconciler(
     /// <summary>How long 0.7.0 warns of a rejection.</summary>
     private static readonly TimeSpan FormerLifetime = TimeSpan.FromDays(3);
 
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
-
-    /// <summary>Until the first run, an upgraded database's open warnings are missing.</summary>
+    /// <summary>Until it has run, an upgraded database's open warnings are missing.</summary>
     protected override TimeSpan FirstDelay => TimeSpan.Zero;
 
     protected override TimeSpan DelayAfterFailure => TimeSpan.FromSeconds(10);

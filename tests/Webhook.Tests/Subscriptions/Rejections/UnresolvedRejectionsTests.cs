@@ -193,6 +193,20 @@ public sealed class UnresolvedRejectionsTests : IDisposable
         Assert.True((await new UnresolvedRejections(_database).AddToAsync(view, default)).RejectionsUnchecked);
     }
 
+    [Fact]
+    public async Task An_older_version_s_rejections_are_scanned_only_at_startup()
+    {
+        await OpenAsync(DatabaseProvider.Sqlite);
+        await WriteAsPreviousReleaseAsync(Id, 3, Now);
+        using var reconciler = new RejectionReconciler(
+            _database, _table, new FakeTimeProvider(Now), NullLogger<RejectionReconciler>.Instance);
+
+        await reconciler.StartAsync(default);
+
+        await Eventually.TrueAsync(() => reconciler.ExecuteTask!.IsCompletedSuccessfully, "the reconciler has ended");
+        Assert.Equal((3, 0), await CountAsync());
+    }
+
     private static RejectedEvent Event(int number) => Invalid with { EventId = $"event-{number}", At = Now.AddSeconds(number) };
 
     private async Task OpenAsync(string provider, int maxTracked = RejectionTable.MaxTracked)

@@ -30,10 +30,13 @@ internal static class DatabaseVerifyCommand
     }
 
     /// <summary>Verifies every subscription, prints the report, and returns whether the database is sound.</summary>
-    /// <remarks><paramref name="review"/> may change each subscription's findings before they are printed and counted.</remarks>
+    /// <remarks>
+    /// <paramref name="review"/> may change each subscription's findings before they are printed and counted. The findings also
+    /// say which of <paramref name="learners"/> the subscription concerns.
+    /// </remarks>
     public static async Task<bool> ReportAsync(
         IDatabaseVerifier verifier, DatabaseReport shared, CancellationToken cancellation,
-        Action<SubscriptionReport>? review = null)
+        Action<SubscriptionReport>? review = null, IEnumerable<LearnerKey>? learners = null)
     {
         if (shared.MissingKeys.Count > 0)
         {
@@ -46,8 +49,8 @@ internal static class DatabaseVerifyCommand
         PrintEach("Damaged: sharding", shared.ShardingDamage);
         PrintEach("Warning", shared.Warnings);
         var totals = Console.IsOutputRedirected
-            ? await VerifyAsync(verifier, review, static _ => { }, Console.WriteLine, cancellation)
-            : await VerifyWithProgressAsync(verifier, review, cancellation);
+            ? await VerifyAsync(verifier, learners ?? [], review, static _ => { }, Console.WriteLine, cancellation)
+            : await VerifyWithProgressAsync(verifier, learners ?? [], review, cancellation);
         Print(totals with { Warnings = totals.Warnings + shared.Warnings.Count }, shared);
         return totals.Damaged == 0 && shared.ShardingDamage.Count == 0;
     }
@@ -78,14 +81,15 @@ internal static class DatabaseVerifyCommand
     }
 
     private static Task<Totals> VerifyWithProgressAsync(
-        IDatabaseVerifier verifier, Action<SubscriptionReport>? review, CancellationToken cancellation) =>
+        IDatabaseVerifier verifier, IEnumerable<LearnerKey> learners, Action<SubscriptionReport>? review,
+        CancellationToken cancellation) =>
         AnsiConsole.Progress().AutoClear(true)
             .Columns(new ProgressBarColumn { Width = 25 }, new PercentageColumn(), new TaskDescriptionColumn())
             .StartAsync(context =>
             {
                 var bar = context.AddTask("Connecting");
                 var shown = default(VerificationProgress);
-                return VerifyAsync(verifier, review, Show, line => AnsiConsole.WriteLine(line), cancellation);
+                return VerifyAsync(verifier, learners, review, Show, line => AnsiConsole.WriteLine(line), cancellation);
 
                 void Show(VerificationProgress progress)
                 {
@@ -101,11 +105,11 @@ internal static class DatabaseVerifyCommand
 
     /// <summary>Prints findings as they appear, so that memory does not grow with their number.</summary>
     private static async Task<Totals> VerifyAsync(
-        IDatabaseVerifier verifier, Action<SubscriptionReport>? review, Action<VerificationProgress> onProgress,
-        Action<string> print, CancellationToken cancellation)
+        IDatabaseVerifier verifier, IEnumerable<LearnerKey> learners, Action<SubscriptionReport>? review,
+        Action<VerificationProgress> onProgress, Action<string> print, CancellationToken cancellation)
     {
         var totals = new Totals();
-        await foreach (var report in verifier.VerifyAsync(onProgress, cancellation))
+        await foreach (var report in verifier.VerifyAsync(learners, onProgress, cancellation))
         {
             review?.Invoke(report);
             report.Damage.ForEach(text => print(TerminalText.Escape($"Damaged: {report.Id}: {text}")));

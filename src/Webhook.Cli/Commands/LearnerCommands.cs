@@ -10,8 +10,14 @@ internal static class LearnerCommands
     {
         var learner = new LearnerOptions();
         var dryRun = new Option<bool>("--dry-run") { Description = "List what would be erased, without erasing it" };
+        var subscription = new Option<string?>("--subscription")
+        {
+            Description = "Search and erase only in this subscription, which is much faster. 'database recover --erase' and "
+                + "'outbox erase' still cover every customer",
+        };
         var erase = new Command("erase", "Erase all of a learner's data, even queued and parked events, and list them")
         {
+            subscription,
             dryRun,
             Confirmation.Yes,
         };
@@ -21,6 +27,8 @@ internal static class LearnerCommands
         {
             Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : ConsoleOutput.Erased;
             var (email, id) = learner.Read(parsed);
+            var only = parsed.GetValue(subscription);
+            var place = only is null ? "" : $" in {TerminalText.Escape(only)}";
             var (isComplete, count) = (true, 0);
             return ApiConnection.RunAsync(
                 parsed,
@@ -29,7 +37,8 @@ internal static class LearnerCommands
                     if (!parsed.GetValue(dryRun))
                     {
                         Confirmation.Ask(
-                            parsed, "This permanently deletes all of the learner's events, including queued and parked events.");
+                            parsed,
+                            $"This permanently deletes all of the learner's events{place}, including queued and parked events.");
                     }
 
                     // Each request is time-limited, and returns a cursor for the next request.
@@ -37,7 +46,7 @@ internal static class LearnerCommands
                     do
                     {
                         var page = await api.PostAsync(
-                            "/v1/erasures", new { email, id, dry_run = parsed.GetValue(dryRun), after });
+                            "/v1/erasures", new { email, id, subscription = only, dry_run = parsed.GetValue(dryRun), after });
                         print(page);
                         count += page.GetProperty("events").GetArrayLength();
                         isComplete &= page.GetProperty("unanswered").GetArrayLength() == 0;
@@ -48,10 +57,14 @@ internal static class LearnerCommands
                     if (!ApiConnection.PrintsJson(parsed))
                     {
                         Console.WriteLine(
-                            count == 0 ? "No data was found for this learner."
+                            count == 0 ? $"No data was found for this learner{place}."
                             : parsed.GetValue(dryRun)
                                 ? $"{ConsoleOutput.Events(count, "would", "would")} be erased. Nothing was changed."
                             : $"{ConsoleOutput.Events(count, "was", "were")} erased.");
+                        if (only is not null)
+                        {
+                            Console.WriteLine("Other subscriptions were not searched. To cover them, omit --subscription.");
+                        }
                     }
 
                     return default;

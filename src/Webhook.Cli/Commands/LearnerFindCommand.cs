@@ -20,6 +20,10 @@ internal static class LearnerFindCommand
     public static Command Create()
     {
         var learner = new LearnerOptions();
+        var subscription = new Option<string?>("--subscription")
+        {
+            Description = "Search only this subscription, which is much faster",
+        };
         var since = TimeOption.Create("--since", "Only events at or after this time, which is faster");
         var until = TimeOption.Create("--until", "Only events before this time");
         var after = new Option<string?>("--after") { Description = "Cursor from a search that stopped early" };
@@ -28,8 +32,9 @@ internal static class LearnerFindCommand
             Description = "Maximum number of results",
             DefaultValueFactory = _ => LearnerEvents.DefaultLimit,
         };
-        var command = new Command("find", "List a learner's events in all subscriptions, including rejected events")
+        var command = new Command("find", "List a learner's events in one or all subscriptions, including rejected events")
         {
+            subscription,
             since,
             until,
             after,
@@ -61,6 +66,7 @@ internal static class LearnerFindCommand
                 {
                     email = learner.Read(parsed).Email,
                     id = learner.Read(parsed).Id,
+                    subscription = parsed.GetValue(subscription),
                     since = parsed.GetValue(since),
                     until = parsed.GetValue(until),
                     limit = parsed.GetValue(limit),
@@ -85,7 +91,8 @@ internal static class LearnerFindCommand
         var found = Read(response);
         ConsoleOutput.LearnerEvents(response, node.GetLeftPart(UriPartial.Path).TrimEnd('/'));
         var searched = $"{found.Subscriptions}{(isContinued ? " more" : "")} subscription{(found.Subscriptions == 1 ? "" : "s")}";
-        Note("", $"Searched {searched}; {ConsoleOutput.Events(found.Events.Count + found.Omitted, "was", "were")} found.");
+        var count = ConsoleOutput.Events(found.Events.Count + found.Omitted, "was", "were");
+        Note("", $"Searched {found.Subscription ?? searched}; {count} found.");
         Note("", found.Scope);
         if (found.Events.Any(e => e.Probable))
         {
@@ -104,7 +111,8 @@ internal static class LearnerFindCommand
 
         if (found.Next is { } next)
         {
-            Note("", $"The search is not finished. To skip long histories, set --since. Continue with --after {next}");
+            var options = found.Subscription is null ? "--subscription or --since" : "--since";
+            Note("", $"The search is not finished. For a faster search, set {options}. Continue with --after {next}");
         }
         else if (found is { Unanswered.Count: 0, Events.Count: > 0 })
         {

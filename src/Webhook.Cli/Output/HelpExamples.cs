@@ -50,6 +50,7 @@ internal static class HelpExamples
         "webhook event drop acme --all",
         "webhook event statement acme --since 2026-11-01 --until 2026-12-01",
         "webhook learner find ann@example.com --since 7d",
+        "webhook learner find ann@example.com --subscription acme",
         "webhook learner erase --email ann@example.com --dry-run",
         "webhook audit list --subscription acme --since 2026-12-25",
         "webhook audit list --all --output json",

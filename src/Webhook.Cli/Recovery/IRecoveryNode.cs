@@ -18,6 +18,9 @@ internal interface IRecoveryNode : IAsyncDisposable
     /// <inheritdoc cref="SecretReader"/>
     Secret? ReadSecret(string id, string field, string encrypted);
 
+    /// <inheritdoc cref="RejectionEraser"/>
+    Task<IReadOnlyList<int>> EraseRejectionsAsync(IEnumerable<LearnerKey> learners);
+
     /// <summary>Records the export's time in the audit log, so that a later run can recognize an older export.</summary>
     void AuditImport(DateTimeOffset exportedAt);
 }

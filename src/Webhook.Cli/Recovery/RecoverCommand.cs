@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using Webhook.Cli.Transfer;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 
 namespace Webhook.Cli.Recovery;
@@ -22,7 +23,7 @@ internal static class RecoverCommand
         };
         var learners = new Option<string?>("--erase")
         {
-            Description = "File with the learners to erase again: one email address or id on each line",
+            Description = "File with the learners to erase again, in all subscriptions: one email address or id on each line",
         };
         var keepRunning = new Option<bool>("--keep-running")
         {
@@ -113,20 +114,25 @@ internal static class RecoverCommand
 
         async Task<RecoveryReport> WorkAsync()
         {
-            var changeTimes = await Task.Run(() => VerifyAsync(node.Verifier, shared, hasLostKeys));
-            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes, node.AuditImport).RunAsync();
+            var learners = (input.Learners ?? []).Select(learner => learner.Key);
+            var (changeTimes, candidates) = await Task.Run(() => VerifyAsync(node.Verifier, shared, learners, hasLostKeys));
+            var erasure = new RecoveryErasure(api, throttle, candidates, node.EraseRejectionsAsync);
+            return await new Recoverer(api, throttle, input, node.ReadSecret, changeTimes, node.AuditImport, erasure).RunAsync();
         }
     }
 
-    /// <summary>Returns each subscription's <see cref="SubscriptionReport.ChangedAt"/>.</summary>
-    private static async Task<Dictionary<string, DateTimeOffset?>> VerifyAsync(
-        IDatabaseVerifier verifier, DatabaseReport shared, bool hasLostKeys)
+    /// <summary>
+    /// Returns each subscription's <see cref="SubscriptionReport.ChangedAt"/>, and the subscriptions that concern each learner.
+    /// </summary>
+    private static async Task<(Dictionary<string, DateTimeOffset?>, ILookup<LearnerKey, string>)> VerifyAsync(
+        IDatabaseVerifier verifier, DatabaseReport shared, IEnumerable<LearnerKey> learners, bool hasLostKeys)
     {
         var changeTimes = new Dictionary<string, DateTimeOffset?>();
+        var candidates = new List<(LearnerKey Learner, string Id)>();
         var hasDamagedRecords = false;
-        if (await DatabaseVerifyCommand.ReportAsync(verifier, shared, CancellationToken.None, Review))
+        if (await DatabaseVerifyCommand.ReportAsync(verifier, shared, CancellationToken.None, Review, learners))
         {
-            return changeTimes;
+            return (changeTimes, candidates.ToLookup(candidate => candidate.Learner, candidate => candidate.Id));
         }
 
         throw hasDamagedRecords ? Damaged() : new RecoveryException(
@@ -137,6 +143,7 @@ internal static class RecoverCommand
         void Review(SubscriptionReport report)
         {
             changeTimes[report.Id] = report.ChangedAt;
+            candidates.AddRange(report.Learners.Select(learner => (learner, report.Id)));
             hasDamagedRecords |= report.Damage.Except(report.SecretDamage).Any();
             if (hasLostKeys)
             {

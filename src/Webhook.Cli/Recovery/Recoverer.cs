@@ -10,7 +10,7 @@ namespace Webhook.Cli.Recovery;
 /// <summary>Repeats the changes since a backup through a node's API. Every step is safe to repeat.</summary>
 internal sealed class Recoverer(
     ApiConnection api, RequestThrottle throttle, RecoveryInput input, SecretReader readSecret,
-    Dictionary<string, DateTimeOffset?> changeTimes, Action<DateTimeOffset> auditImport)
+    Dictionary<string, DateTimeOffset?> changeTimes, Action<DateTimeOffset> auditImport, RecoveryErasure erasure)
 {
     private const int MaxEventsPerRequest = 1_000;
 
@@ -62,11 +62,7 @@ internal sealed class Recoverer(
         }
 
         await importer.ApplyAsync(_report.Plans);
-        foreach (var learner in input.Learners ?? [])
-        {
-            await EraseAsync(learner);
-        }
-
+        await erasure.RunAsync(input.Learners ?? [], _report);
         foreach (var change in history.Lost.Where(change => change.Subscription is not null))
         {
             await RepeatAsync(change.Subscription!, change);
@@ -155,37 +151,17 @@ internal sealed class Recoverer(
         }
     }
 
-    private async Task EraseAsync(ListedLearner listed)
-    {
-        var learner = listed.Key;
-        var before = _report.Erased;
-        string? after = null;
-        do
-        {
-            var page = await throttle.SendAsync(() => api.PostAsync("/v1/erasures", new { learner.Email, learner.Id, after }));
-            RequireAnswers(page, "erase a learner in");
-            _report.Erased += page.GetProperty("events").GetArrayLength();
-            after = page.GetProperty("next").GetString();
-        }
-        while (after is not null);
-
-        if (_report.Erased == before)
-        {
-            _report.UnmatchedLines.Add(listed.Line);
-        }
-    }
-
     /// <summary>Finds the erasure's events that are still queued or parked, because the list lacks their learner.</summary>
-    private async Task CheckErasureAsync(string id, AuditChange erasure)
+    private async Task CheckErasureAsync(string id, AuditChange change)
     {
-        var erased = DiscardedEvents.ParseNumbers(erasure.Discarded!);
+        var erased = DiscardedEvents.ParseNumbers(change.Discarded!);
         var held = await ListNumbersAsync(id, EventFilter.Undelivered).Concat(ListNumbersAsync(id, EventFilter.Parked))
             .Where(number => erased.Exists(range => range.First <= number && number <= range.Last))
             .Select(number => new DiscardedEvent(number, null)).ToListAsync();
         if (held.Count > 0)
         {
             _report.AddReasons(id, [new("It still holds events that were erased.")]);
-            _report.NotErased.Add($"{id}: {DiscardedEvents.Describe(held)}, erased at {RecoveryReport.Format(erasure.At)}");
+            _report.NotErased.Add($"{id}: {DiscardedEvents.Describe(held)}, erased at {RecoveryReport.Format(change.At)}");
         }
     }
 
@@ -235,7 +211,7 @@ internal sealed class Recoverer(
         }
     }
 
-    private static void RequireAnswers(JsonElement page, string action)
+    internal static void RequireAnswers(JsonElement page, string action)
     {
         if (page.GetProperty("unanswered").EnumerateArray().ToList() is { Count: > 0 } ids)
         {

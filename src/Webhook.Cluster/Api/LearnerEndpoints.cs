@@ -14,6 +14,7 @@ internal static class LearnerEndpoints
 {
     private const string Email = "email";
     private const string Id = "id";
+    private const string Subscription = "subscription";
     private const string DryRun = "dry_run";
     private const string After = "after";
     private const string Since = "since";
@@ -26,29 +27,32 @@ internal static class LearnerEndpoints
             .WithName("FindLearner").Requires(Operation.FindLearner)
             .WithSummary("Find a learner's events")
             .WithDescription(
-                "Lists a learner's events in all subscriptions by email address or id, including rejected and dropped events. "
+                "Lists a learner's events by email address or id, including rejected and dropped events. With `subscription`, "
+                    + "searches only that subscription, which is much faster. "
                     + "Repeat the request with `next` as `after` until `next` is null.")
             .Accepts<LearnerSearchBody>("application/json").Produces<LearnerEvents>()
+            .ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
         routes.MapPost("/erasures", EraseAsync)
             .WithName("EraseLearner").Requires(Operation.EraseLearner)
             .WithSummary("Erase a learner's data")
             .WithDescription(
                 "Erases all of a learner's events, including queued events, by email address or id. With `dry_run`, only lists "
-                    + "them. Repeat the request with `next` as `after` until `next` is null.")
-            .Accepts<ErasureBody>("application/json").Produces<Erasure>()
+                    + "them. With `subscription`, the learner's events in other subscriptions are neither searched nor erased. "
+                    + "Repeat the request with `next` as `after` until `next` is null.")
+            .Accepts<ErasureBody>("application/json").Produces<Erasure>().ProducesProblem(StatusCodes.Status404NotFound)
             .ProducesProblem(StatusCodes.Status422UnprocessableEntity).ProducesProblem(StatusCodes.Status503ServiceUnavailable);
     }
 
     private static async Task<IResult> FindAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Since, Until, Limit, After);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, Since, Until, Limit, After);
         if (problem is not null)
         {
             return problem;
         }
 
-        if (ReadScan(body, out var learner, out var position) is { } invalid)
+        if (ReadScan(body, out var learner, out var subscription, out var position) is { } invalid)
         {
             return invalid;
         }
@@ -59,39 +63,52 @@ internal static class LearnerEndpoints
         }
 
         var limit = LearnerEvents.DefaultLimit;
-        return ReadAny(body, Limit) is { } text && !int.TryParse(text, CultureInfo.InvariantCulture, out limit)
-            ? Problem.Invalid(Limit, "Expected an integer.")
-            : Problem.CheckLimit(limit) ?? ApiResults.From(
-                await cluster.FindLearnerAsync(caller, new(learner, since, until, limit), position, context.RequestAborted));
+        if (ReadAny(body, Limit) is { } text && !int.TryParse(text, CultureInfo.InvariantCulture, out limit))
+        {
+            return Problem.Invalid(Limit, "Expected an integer.");
+        }
+
+        var query = new LearnerQuery(learner, since, until, limit) { Subscription = subscription };
+        return Problem.CheckLimit(limit)
+            ?? ApiResults.From(await cluster.FindLearnerAsync(caller, query, position, context.RequestAborted));
     }
 
     private static async Task<IResult> EraseAsync(HttpContext context, Caller caller, ClusterOperations cluster)
     {
-        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, DryRun, After);
+        var (body, problem) = await JsonBody.ReadObjectAsync(context, Email, Id, Subscription, DryRun, After);
         if (problem is not null)
         {
             return problem;
         }
 
-        if (ReadScan(body, out var learner, out var position) is { } invalid)
+        if (ReadScan(body, out var learner, out var subscription, out var position) is { } invalid)
         {
             return invalid;
         }
 
         return JsonBody.TryReadFlag(body, DryRun, out var isDryRun)
-            ? ApiResults.From(await cluster.EraseLearnerAsync(caller, learner, position, isDryRun, context.RequestAborted))
+            ? ApiResults.From(
+                await cluster.EraseLearnerAsync(caller, learner, subscription, position, isDryRun, context.RequestAborted))
             : Problem.Invalid(DryRun, "Expected true or false.");
     }
 
     /// <summary>
-    /// Reads the learner and the cursor, and returns an error response if either is invalid. Both routes use it, so that an
-    /// erasure deletes what a search finds for the same text.
+    /// Reads the learner, the subscription and the cursor, and returns an error response if any is invalid. Both routes use it,
+    /// so that an erasure deletes what a search finds for the same text.
     /// </summary>
-    private static IResult? ReadScan(JsonElement body, out LearnerKey learner, out ScanPosition? position)
+    private static IResult? ReadScan(
+        JsonElement body, out LearnerKey learner, out string? subscription, out ScanPosition? position)
     {
         var (email, id, after) = (ReadText(body, Email), ReadText(body, Id), ReadText(body, After));
         learner = new LearnerKey(email is not null && LearnerKey.FindAddresses(email) is [var address] ? address : null, id);
         position = after is null ? null : ScanPosition.Parse(after);
+        subscription = ReadText(body, Subscription);
+        if (subscription is null && ReadAny(body, Subscription) is not null)
+        {
+            // A script's unset variable must not widen an erasure.
+            return Problem.Invalid(Subscription, "Expected a subscription id. To search all subscriptions, leave it out.");
+        }
+
         return (email is null) == (id is null)
                 ? Problem.Invalid(Email, "Expected exactly one of email and id (the events' user.id), as a string.")
             : email is not null && learner.Email is null
@@ -124,14 +141,19 @@ internal static class LearnerEndpoints
     /// <param name="Until">Only events before this time.</param>
     /// <param name="Limit">The maximum number of events, from 1 to 1,000; 100 by default.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
+    /// <param name="Subscription">Searches only this subscription. Nodes older than 0.12.0 reject this field.</param>
     private sealed record LearnerSearchBody(
         string? Email = null, string? Id = null, string? Since = null, string? Until = null, int? Limit = null,
-        string? After = null);
+        string? After = null, string? Subscription = null);
 
     /// <summary>Identifies the learner whose data is erased.</summary>
     /// <param name="Email">The learner's email address (case-insensitive). Give either <c>email</c> or <c>id</c>.</param>
     /// <param name="Id">The learner's id, as in the events' <c>user.id</c>.</param>
     /// <param name="DryRun">Lists the matching events without erasing them.</param>
     /// <param name="After">Pagination cursor: the <c>next</c> value of the previous response.</param>
-    private sealed record ErasureBody(string? Email = null, string? Id = null, bool? DryRun = null, string? After = null);
+    /// <param name="Subscription">
+    /// Searches and erases only in this subscription. Nodes older than 0.12.0 reject this field.
+    /// </param>
+    private sealed record ErasureBody(
+        string? Email = null, string? Id = null, bool? DryRun = null, string? After = null, string? Subscription = null);
 }

@@ -10,6 +10,8 @@ using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Problems;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions.Learners;
+using Webhook.Cluster.Subscriptions.Rejections;
 using Webhook.Domain;
 using Webhook.Domain.Verification;
 
@@ -22,6 +24,12 @@ namespace Webhook.Cluster.Hosting;
 internal sealed class RecoveryNode : IRecoveryNode
 {
     private const string SystemName = AuditChange.RecoveryName;
+
+    /// <summary>
+    /// Two hours, instead of an ordinary erasure's five minutes. A restored database has cold caches, and giving up on a large
+    /// subscription would keep the whole cluster down.
+    /// </summary>
+    private const int MaxErasureWaits = 360;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(90);
@@ -51,7 +59,7 @@ internal sealed class RecoveryNode : IRecoveryNode
     {
         try
         {
-            _node = Node.Create(_settings, LogOnlyErrors, adjust: Isolate);
+            _node = Node.Create(_settings, ReplaceServices, adjust: Isolate);
             _node.Use(RejectSendersAsync);
             _node.Use(MarkOwnRequestAsync);
             await _node.StartAsync();
@@ -71,6 +79,16 @@ internal sealed class RecoveryNode : IRecoveryNode
     public Secret? ReadSecret(string id, string field, string encrypted) =>
         _node!.Services.GetRequiredService<SecretVault>().TryImport(id, field, encrypted);
 
+    public async Task<IReadOnlyList<int>> EraseRejectionsAsync(IEnumerable<LearnerKey> learners)
+    {
+        var services = _node!.Services;
+        var counts = await services.GetRequiredService<RejectionTable>().EraseEverywhereAsync(learners, CancellationToken.None);
+        services.GetRequiredService<AuditWriter>().Add(
+            AuditChange.RecoveryName, AuditNames.EraseLearner, target: null,
+            $"learners: {counts.Count}, rejected events: {counts.Sum()}", isConfirmed: true);
+        return counts;
+    }
+
     public void AuditImport(DateTimeOffset exportedAt) => _node!.Services.GetRequiredService<AuditWriter>()
         .Add(AuditChange.RecoveryName, AuditNames.Import, target: null, $"{exportedAt:O}", isConfirmed: true);
 
@@ -81,6 +99,12 @@ internal sealed class RecoveryNode : IRecoveryNode
             await _node.StopAsync();
             await _node.DisposeAsync();
         }
+    }
+
+    private static void ReplaceServices(IServiceCollection services)
+    {
+        LogOnlyErrors(services);
+        services.AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerErasure>(s, MaxErasureWaits));
     }
 
     private static void LogOnlyErrors(IServiceCollection services) => services

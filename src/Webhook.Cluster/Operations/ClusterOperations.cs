@@ -52,17 +52,19 @@ internal sealed class ClusterOperations(
     }
 
     public Task<Result<Erasure>> EraseLearnerAsync(
-        Caller caller, LearnerKey learner, ScanPosition? after, bool isDryRun, CancellationToken cancellation)
+        Caller caller, LearnerKey learner, string? subscriptionId, ScanPosition? after, bool isDryRun,
+        CancellationToken cancellation)
     {
         var operation = isDryRun ? Operation.EraseLearner.AsDryRun() : Operation.EraseLearner;
         // A cancelled request would leave the audit log unsure of the result, so a real erasure has only its time limit.
         var stop = isDryRun ? cancellation : CancellationToken.None;
         return runner.RunAsync(
             caller, operation, OperationTarget.None,
-            () => erasure.RunAsync(learner, after, isDryRun, erased => AuditAsync(caller, erased), stop),
+            () => erasure.RunAsync(learner, subscriptionId, after, isDryRun, erased => AuditAsync(caller, erased), stop),
             done => operation with
             {
-                Detail = $"events: {done.Events.Count}, subscriptions: {done.Events.DistinctBy(e => e.Subscription).Count()}",
+                Detail = $"events: {done.Events.Count}, subscriptions: {done.Events.DistinctBy(e => e.Subscription).Count()}"
+                    + (subscriptionId is null ? "" : $", searched only {subscriptionId}"),
             });
     }
 

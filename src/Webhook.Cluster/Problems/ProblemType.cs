@@ -55,7 +55,7 @@ internal static class ProblemType
         StatusCodes.Status403Forbidden => "not-allowed",
         StatusCodes.Status404NotFound => field switch
         {
-            "id" => "subscription-not-found",
+            "id" or "subscription" => "subscription-not-found",
             "event" => "event-not-found",
             "address" => "member-not-found",
             "outbox" => "outbox-not-found",

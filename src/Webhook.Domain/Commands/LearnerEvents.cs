@@ -20,6 +20,9 @@ public sealed record LearnerEvents(
     /// <summary>A current fault that may be holding up results, such as a silent outbox. It is also listed as a cause.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>The only subscription that was searched; null if the request named none.</summary>
+    public string? Subscription { get; init; }
+
     /// <summary>Combines these events with those of the next request.</summary>
     internal LearnerEvents Merge(LearnerEvents next, int limit)
     {

@@ -10,7 +10,11 @@ public interface IDatabaseVerifier
     Task<DatabaseReport> VerifySharedDataAsync(CancellationToken cancellation);
 
     /// <summary>Streams one report for each subscription. Throws if the database or its keys cannot be read.</summary>
-    IAsyncEnumerable<SubscriptionReport> VerifyAsync(Action<VerificationProgress> onProgress, CancellationToken cancellation);
+    /// <param name="learners">The learners to look for on the way; see <see cref="SubscriptionReport.Learners"/>.</param>
+    /// <param name="onProgress">Called after each record and each subscription.</param>
+    /// <param name="cancellation">Stops the verification.</param>
+    IAsyncEnumerable<SubscriptionReport> VerifyAsync(
+        IEnumerable<LearnerKey> learners, Action<VerificationProgress> onProgress, CancellationToken cancellation);
 }
 
 /// <summary>The result of verifying the tables' keys, the sharding records and the encryption keys.</summary>

@@ -16,6 +16,9 @@ public sealed record SubscriptionReport(string Id)
     /// <summary>Findings that have a known cause and do not affect recovery, such as the gaps that a failover leaves.</summary>
     public List<string> Warnings { get; } = [];
 
+    /// <summary>Those of the requested learners for whom an erasure may find something in this subscription.</summary>
+    public HashSet<LearnerKey> Learners { get; } = [];
+
     public EventBalance Balance { get; set; }
 
     /// <summary>The number of secrets that were decrypted.</summary>

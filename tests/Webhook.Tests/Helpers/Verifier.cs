@@ -1,6 +1,7 @@
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Security.Encryption;
 using Webhook.Cluster.Subscriptions.Verification;
+using Webhook.Domain;
 using Webhook.Domain.Verification;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
@@ -11,11 +12,12 @@ namespace Webhook.Tests;
 internal static class Verifier
 {
     public static async Task<List<SubscriptionReport>> RunAsync(
-        NodeDatabase database, string? dataFolder = null, DateTimeOffset? now = null, Action<VerificationProgress>? onProgress = null) =>
+        NodeDatabase database, string? dataFolder = null, DateTimeOffset? now = null,
+        Action<VerificationProgress>? onProgress = null, IEnumerable<LearnerKey>? learners = null) =>
         await new DatabaseVerifier(
                 "", () => new ReadOnlyDatabase(database.Provider, database.ConnectionString), connection => new ReadOnlyKeyRing(new SecretsOptions(), dataFolder, connection),
                 SchemaCreationService.AllTables, TimeSpan.FromDays(90), new LaterClock(now - DateTimeOffset.UtcNow ?? default))
-            .VerifyAsync(onProgress ?? (_ => { }), CancellationToken.None).ToListAsync();
+            .VerifyAsync(learners ?? [], onProgress ?? (_ => { }), CancellationToken.None).ToListAsync();
 
     /// <summary>All damage and warnings, each with its subscription.</summary>
     public static IEnumerable<string> Findings(this IEnumerable<SubscriptionReport> reports) =>

@@ -10,9 +10,14 @@ internal sealed class LearnerForm
 {
     public string Text { get; set; } = "";
 
+    public string Subscription { get; set; } = "";
+
     public DateOnly? From { get; set; }
 
     public DateOnly? To { get; set; }
+
+    /// <summary>Null if the field is blank, which searches all subscriptions.</summary>
+    public string? ToSubscriptionId() => InvisibleCharacters.Trim(Subscription) is { Length: > 0 } id ? id : null;
 
     /// <summary>The text is always tried as an id too, since ids can be email addresses. Null if the text is blank.</summary>
     public LearnerKey? ToLearner() =>

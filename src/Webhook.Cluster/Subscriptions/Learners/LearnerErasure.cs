@@ -12,21 +12,19 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>
-/// Handles an erasure request: scans the whole journal for a learner's events and has their subscriptions erase them.
+/// Handles an erasure request: scans the journal for a learner's events and has their subscriptions erase them.
 /// </summary>
 /// <remarks>
 /// A call searches for half of its time limit, and waits for deletions during the rest. It then returns a cursor, from which the
-/// next call resumes searching or waiting.
+/// next call resumes searching or waiting. After <c>maxWaits</c> calls have waited for one subscription's deletion, that
+/// subscription is reported as unanswered.
 /// </remarks>
 internal sealed class LearnerErasure(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, ActorSystem system,
-    SubscriptionClient client, TimeSpan? timeLimit = null)
+    SubscriptionClient client, TimeSpan? timeLimit = null, int maxWaits = 15)
 {
     /// <summary>Events per message, chosen so that the longest ids fit the remoting frame size.</summary>
     private const int EraseBatchSize = 1_000;
-
-    /// <summary>How many calls wait for one subscription's deletion before it is reported as unanswered.</summary>
-    private const int MaxWaits = 15;
 
     private static readonly TimeSpan MinDeletionTimeout = TimeSpan.FromSeconds(1);
 
@@ -34,15 +32,22 @@ internal sealed class LearnerErasure(
 
     /// <summary>Finds and erases a learner's events. Neither cancellation nor an exception undoes completed erasures.</summary>
     /// <param name="learner">The learner.</param>
+    /// <param name="subscriptionId">The only subscription to search; null for all.</param>
     /// <param name="after">The previous call's cursor; null to start.</param>
     /// <param name="isDryRun">Whether to only list the events.</param>
     /// <param name="audit">Receives each subscription's erased queued and parked events, even if the call then fails.</param>
     /// <param name="cancellation">Stops the call.</param>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
     public async Task<Result<Erasure>> RunAsync(
-        LearnerKey learner, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit, CancellationToken cancellation)
+        LearnerKey learner, string? subscriptionId, ScanPosition? after, bool isDryRun, Func<ErasedBacklog, Task> audit,
+        CancellationToken cancellation)
     {
         var startedAt = Stopwatch.GetTimestamp();
+        if (await scan.CheckScopeAsync(subscriptionId, after, cancellation) is { } invalid)
+        {
+            return invalid;
+        }
+
         if (after is null && await RejectionFlush.RunAsync(system, cancellation) is [var node, ..])
         {
             return new CommandRejected(
@@ -50,22 +55,22 @@ internal sealed class LearnerErasure(
                 $"Nothing was erased, because {node.Host}:{node.Port} did not store its latest rejections. Retry shortly.");
         }
 
-        var events = after is null ? await EraseRejectionsAsync(learner, isDryRun, cancellation) : [];
+        var events = after is null ? await EraseRejectionsAsync(learner, subscriptionId, isDryRun, cancellation) : [];
         var unanswered = new HashSet<string>(StringComparer.Ordinal);
         var position = after ?? new ScanPosition("", 0);
         if (position.Waits > 0 && !isDryRun
             && !await TryEraseAsync(position.SubscriptionId, learner, [[]], startedAt, cancellation))
         {
-            if (position.Waits < MaxWaits)
+            if (position.Waits < maxWaits)
             {
-                return new Erasure([], [], (position with { Waits = position.Waits + 1 }).ToString());
+                return Page(position with { Waits = position.Waits + 1 });
             }
 
             unanswered.Add(position.SubscriptionId);
         }
 
         var records = new LearnerRecords(learner);
-        await foreach (var subscription in scan.SubscriptionsAsync(records, position, cancellation))
+        await foreach (var subscription in scan.SubscriptionsAsync(records, subscriptionId, position, cancellation))
         {
             var (id, next) = (subscription.Id, new ScanPosition(subscription.Id, 0));
             if (subscription.IsCandidate)
@@ -89,19 +94,26 @@ internal sealed class LearnerErasure(
 
             if (next.Record > 0 || next.Waits > 0 || (subscription.CanStop && IsSearchOver(startedAt)))
             {
-                return new Erasure(events, [.. unanswered], next.ToString());
+                return Page(next with { IsScoped = subscriptionId is not null });
             }
         }
 
-        return new Erasure(events, [.. unanswered], null);
+        return Page(next: null);
+
+        Erasure Page(ScanPosition? next) => new(events, [.. unanswered], next?.ToString())
+        {
+            Subscription = subscriptionId,
+            Scope = subscriptionId is null ? null : LearnerScan.DescribeScope(subscriptionId),
+        };
     }
 
-    private async Task<List<ErasedEvent>> EraseRejectionsAsync(LearnerKey learner, bool isDryRun, CancellationToken cancellation)
+    private async Task<List<ErasedEvent>> EraseRejectionsAsync(
+        LearnerKey learner, string? subscriptionId, bool isDryRun, CancellationToken cancellation)
     {
-        var found = await rejections.FindAsync(learner, cancellation);
+        var found = await rejections.FindAsync(learner, subscriptionId, cancellation);
         if (!isDryRun)
         {
-            await rejections.EraseAsync(learner, cancellation);
+            await rejections.EraseAsync([learner], subscriptionId, cancellation);
         }
 
         return [.. found.SelectMany(of => of.Select(r => new ErasedEvent(of.Key, r.EventId ?? "", EventStates.Rejected, r.At)))];
@@ -347,7 +359,14 @@ internal sealed record ErasedBacklog(string SubscriptionId, IReadOnlyList<long> 
 /// Subscriptions that did not confirm the erasure in time, or that have a corrupt record. If there are any, repeat the request.
 /// </param>
 /// <param name="Next">The cursor for the next request, or null if the erasure is complete.</param>
-public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<string> Unanswered, string? Next);
+public sealed record Erasure(IReadOnlyList<ErasedEvent> Events, IReadOnlyList<string> Unanswered, string? Next)
+{
+    /// <summary>The only subscription that was searched; null if the request named none.</summary>
+    public string? Subscription { get; init; }
+
+    /// <summary>Says that other subscriptions were not searched; null if the request named no subscription.</summary>
+    public string? Scope { get; init; }
+}
 
 /// <summary>An erased event.</summary>
 /// <param name="Subscription">The subscription id.</param>

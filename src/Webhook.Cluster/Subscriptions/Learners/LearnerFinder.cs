@@ -8,8 +8,8 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>
-/// Lists a learner's events in all subscriptions. A request searches until its time limit, or for up to twice as long to learn
-/// what became of an event, and then returns a cursor.
+/// Lists a learner's events in one or all subscriptions. A request searches until its time limit, or for up to twice as long to
+/// learn what became of an event, and then returns a cursor.
 /// </summary>
 internal sealed class LearnerFinder(
     JournalReader journal, LearnerJournal learnerJournal, LearnerScan scan, RejectionTable rejections, SubscriptionClient client,
@@ -30,6 +30,11 @@ internal sealed class LearnerFinder(
             return new CommandRejected(CommandError.Invalid, "until", "The end of the time range must be after its start.");
         }
 
+        if (await scan.CheckScopeAsync(query.Subscription, after, cancellation) is { } invalid)
+        {
+            return invalid;
+        }
+
         if (!await Lookups.WaitAsync(MaxWait, cancellation))
         {
             return new CommandRejected(CommandError.Unavailable, null, "Too many learner searches are running. Retry shortly.");
@@ -47,12 +52,12 @@ internal sealed class LearnerFinder(
 
     private async Task<LearnerEvents> SearchAsync(LearnerQuery query, ScanPosition position, CancellationToken cancellation)
     {
-        var result = new LearnerEvents([], 0, 0, [], null, DescribeScope(query), []);
+        var result = new LearnerEvents([], 0, 0, [], null, DescribeScope(query), []) { Subscription = query.Subscription };
         var search = new Search(
-            query, new LearnerRecords(query.Learner), await rejections.FindAsync(query.Learner, cancellation),
+            query, new LearnerRecords(query.Learner), await rejections.FindAsync(query.Learner, query.Subscription, cancellation),
             Stopwatch.GetTimestamp());
         var searched = 0;
-        await foreach (var subscription in scan.SubscriptionsAsync(search.Records, position, cancellation))
+        await foreach (var subscription in scan.SubscriptionsAsync(search.Records, query.Subscription, position, cancellation))
         {
             var (id, reached) = (subscription.Id, default(long?));
             if (subscription.IsCandidate || search.Rejected.Contains(id))
@@ -67,7 +72,8 @@ internal sealed class LearnerFinder(
             searched += reached is null ? 1 : 0;
             if (reached is not null || (subscription.CanStop && search.Elapsed > _timeLimit))
             {
-                return result with { Subscriptions = searched, Next = new ScanPosition(id, reached ?? 0).ToString() };
+                var next = new ScanPosition(id, reached ?? 0) { IsScoped = query.Subscription is not null };
+                return result with { Subscriptions = searched, Next = next.ToString() };
             }
         }
 
@@ -153,14 +159,16 @@ internal sealed class LearnerFinder(
                 id, 1, clock.GetUtcNow() - time < policy.Retention ? time : time - DeliveryPolicy.MaxSummarySpan, cancellation);
 
     private string DescribeScope(LearnerQuery query) =>
-        "The search covers queued and parked events, deliveries and rejections of the last "
+        (query.Subscription is { } id ? $"{LearnerScan.DescribeScope(id)} " : "")
+        + "The search covers queued and parked events, deliveries and rejections of the last "
         + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
         + (query.Since is { } since ? $" Events before {TimeText.Utc(since)} are left out." : "")
         + (query.Until is { } until ? $" Events from {TimeText.Utc(until)} on are left out." : "");
 
     private async Task<List<string>> ListCausesAsync(LearnerQuery query, CancellationToken cancellation)
     {
-        var unidentified = await rejections.CountUnidentifiedAsync(query.Learner, query.Since, query.Until, cancellation);
+        var unidentified = await rejections.CountUnidentifiedAsync(
+            query.Learner, query.Subscription, query.Since, query.Until, cancellation);
         List<string> causes =
         [
             "The event was never sent, is still with the sender, or was rejected there and not reported. Check the sender's "
@@ -181,6 +189,11 @@ internal sealed class LearnerFinder(
                     + "rejected events.");
         }
 
+        if (query.Subscription is not null)
+        {
+            causes.Insert(0, "The event was sent to another subscription. Search all subscriptions.");
+        }
+
         return causes;
     }
 
@@ -193,4 +206,8 @@ internal sealed class LearnerFinder(
 
 /// <summary>Selects a learner's newest events. The start of the time range is inclusive, and its end is not.</summary>
 internal sealed record LearnerQuery(
-    LearnerKey Learner, DateTimeOffset? Since = null, DateTimeOffset? Until = null, int Limit = LearnerEvents.DefaultLimit);
+    LearnerKey Learner, DateTimeOffset? Since = null, DateTimeOffset? Until = null, int Limit = LearnerEvents.DefaultLimit)
+{
+    /// <summary>The only subscription to search; null for all.</summary>
+    public string? Subscription { get; init; }
+}

@@ -31,6 +31,9 @@ internal sealed class LearnerRecords(LearnerKey learner)
 
     public LearnerKey Learner => learner;
 
+    /// <summary>The hashes of the learner's id and of each spelling of their email address.</summary>
+    public IEnumerable<uint> Hashes => _hashes.SelectMany(h => new[] { h.Email, h.Id }).Where(h => h != 0).Distinct();
+
     public RecordFilter Filter { get; } = RecordFilter.ForLearner(learner);
 
     /// <summary>
@@ -51,7 +54,7 @@ internal sealed class LearnerRecords(LearnerKey learner)
                     || (hasTwoTexts && PositionInLowerCase(r.Message, otherText) > 0)))
             || (EventHistory.Outcomes.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, LateCopy) > 0);
         var condition = others.Body;
-        foreach (var hash in _hashes.SelectMany(h => new[] { h.Email, h.Id }).Where(h => h != 0).Distinct().Select(ToBytes))
+        foreach (var hash in Hashes.Select(ToBytes))
         {
             Expression<Func<JournalRecord, bool>> hasHash =
                 r => Summaries.Contains(r.Manifest) && JournalReader.PositionOf(r.Message, hash) > 0;

@@ -3,18 +3,71 @@ using System.Runtime.CompilerServices;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using Webhook.Messages;
 
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>The places in which lookups and erasures search for a learner.</summary>
-internal sealed class LearnerScan(LearnerJournal journal, SubscriptionListSearch list, SubscriptionClient client)
+internal sealed class LearnerScan(
+    LearnerJournal journal, SubscriptionListSearch list, SubscriptionDirectory directory, SubscriptionClient client)
 {
     private const int PageSize = 1_000;
 
-    /// <summary>Streams all subscriptions from <paramref name="position"/> on, and says which ones to search.</summary>
-    public async IAsyncEnumerable<ScannedSubscription> SubscriptionsAsync(
-        LearnerRecords records, ScanPosition position, [EnumeratorCancellation] CancellationToken cancellation)
+    /// <summary>Tells the caller of a request that names a subscription what was left out.</summary>
+    public static string DescribeScope(string subscriptionId) =>
+        $"Only the subscription {subscriptionId} was searched. Other subscriptions were not searched.";
+
+    /// <summary>
+    /// Rejects an unknown subscription, which would look like a learner without data. Also rejects a cursor from another scope,
+    /// which would widen or shorten the request.
+    /// </summary>
+    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
+    public async Task<CommandRejected?> CheckScopeAsync(
+        string? subscriptionId, ScanPosition? after, CancellationToken cancellation)
     {
+        if (after is not null && (after.IsScoped ? after.SubscriptionId : null) != subscriptionId)
+        {
+            return new CommandRejected(
+                CommandError.Invalid, "after",
+                "The cursor is from a request for other subscriptions. Repeat that request's subscription, or omit the cursor.");
+        }
+
+        if (subscriptionId is null)
+        {
+            return null;
+        }
+
+        if (Ids.CheckAnySubscriptionId(subscriptionId) is { } problem)
+        {
+            return new CommandRejected(CommandError.Invalid, "subscription", $"Invalid subscription id. {problem}");
+        }
+
+        return await directory.ExistsAsync(subscriptionId, cancellation)
+            ? null
+            : new CommandRejected(
+                CommandError.NotFound, "subscription",
+                "No subscription has this id. Check its spelling and case, or leave it out to search all subscriptions.");
+    }
+
+    /// <summary>Streams the subscriptions from <paramref name="position"/> on, and says which ones to search.</summary>
+    /// <param name="records">The learner.</param>
+    /// <param name="subscriptionId">The only subscription to search; null for all.</param>
+    /// <param name="position">Where the previous request stopped.</param>
+    /// <param name="cancellation">Stops the search.</param>
+    public async IAsyncEnumerable<ScannedSubscription> SubscriptionsAsync(
+        LearnerRecords records, string? subscriptionId, ScanPosition position,
+        [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (subscriptionId is not null)
+        {
+            if (position.SubscriptionId != subscriptionId || position.Record > 0)
+            {
+                yield return new ScannedSubscription(subscriptionId, IsCandidate: true, MustAsk: true, CanStop: false);
+            }
+
+            yield break;
+        }
+
         var withParked = await WithParkedAsync(cancellation);
         var after = position.SubscriptionId;
         if (position.Record > 0)
@@ -87,18 +140,27 @@ public sealed record ScanPosition(string SubscriptionId, long Record, long Waits
 {
     private const char Separator = ':';
 
+    /// <summary>Older nodes cannot parse this suffix, so they reject the cursor instead of searching everything.</summary>
+    private const string ScopedSuffix = "only";
+
+    /// <summary>Whether the request is limited to <see cref="SubscriptionId"/>.</summary>
+    public bool IsScoped { get; init; }
+
     /// <summary>Parses the output of <see cref="ToString"/>. Returns null for invalid text.</summary>
     public static ScanPosition? Parse(string text) => text.Split(Separator) switch
     {
         [var id, var number] when TryParse(number, out var record) => new ScanPosition(id, record),
         [var id, var number, var count] when TryParse(number, out var record) && TryParse(count, out var waits) =>
             new ScanPosition(id, record, waits),
+        [_, _, .., ScopedSuffix] and { Length: <= 4 } when Parse(text[..text.LastIndexOf(Separator)]) is { } position =>
+            position with { IsScoped = true },
         _ => null,
     };
 
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{SubscriptionId}{Separator}{Record}")
-        + (Waits > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Separator}{Waits}") : "");
+        + (Waits > 0 ? string.Create(CultureInfo.InvariantCulture, $"{Separator}{Waits}") : "")
+        + (IsScoped ? $"{Separator}{ScopedSuffix}" : "");
 
     private static bool TryParse(string text, out long number) =>
         long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number);

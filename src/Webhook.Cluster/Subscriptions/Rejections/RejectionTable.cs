@@ -24,6 +24,8 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     /// <summary>How many rejections that cause no warning, such as retried ones, are kept for each reason.</summary>
     public const int Kept = 100;
 
+    private const int LearnersPerScan = 500;
+
     public static readonly TableDefinition Definition = Define();
 
     internal RejectionLedger Ledger { get; init; } = new(database);
@@ -79,37 +81,47 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         ];
     }
 
-    /// <summary>Returns a learner's rejections by subscription. Scans the table, because an index would slow a flood.</summary>
-    public async Task<ILookup<string, RejectedEvent>> FindAsync(LearnerKey learner, CancellationToken cancellationToken)
+    /// <summary>
+    /// Returns a learner's rejections by subscription. Without <paramref name="subscriptionId"/>, it scans the table, because an
+    /// index would slow a flood.
+    /// </summary>
+    public async Task<ILookup<string, RejectedEvent>> FindAsync(
+        LearnerKey learner, string? subscriptionId, CancellationToken cancellationToken)
     {
         var isLearner = IsOneOf([learner], await keys.ReadAsync(cancellationToken));
-        var rows = await ReadAsync(table => table.Where(isLearner), cancellationToken);
+        var rows = await ReadAsync(table => InScope(table, subscriptionId).Where(isLearner), cancellationToken);
         return rows.ToLookup(r => r.Subscription, r => r.ToEvent(), StringComparer.Ordinal);
     }
 
     /// <summary>Counts the rejections in a time range that <see cref="FindAsync"/> cannot check for this learner.</summary>
     public async Task<int> CountUnidentifiedAsync(
-        LearnerKey learner, DateTimeOffset? since, DateTimeOffset? until, CancellationToken cancellationToken)
+        LearnerKey learner, string? subscriptionId, DateTimeOffset? since, DateTimeOffset? until,
+        CancellationToken cancellationToken)
     {
         var readable = (await keys.ReadAsync(cancellationToken)).ConvertAll(key => key.Id);
         var (from, to, byEmail) = (since?.UtcTicks ?? 0, until?.UtcTicks ?? long.MaxValue, learner.Email is not null);
         await database.EnsureAsync(Definition, cancellationToken);
         return await database.ReadAsync(
-            connection => connection.GetTable<RejectionRecord>().Where(r => r.RejectedAt >= from && r.RejectedAt < to)
+            connection => InScope(connection.GetTable<RejectionRecord>(), subscriptionId)
+                .Where(r => r.RejectedAt >= from && r.RejectedAt < to)
                 .Where(r => r.HashKey == null || !readable.Contains(r.HashKey) || (byEmail ? r.EmailHash : r.IdHash) == null)
                 .CountAsync(cancellationToken),
             cancellationToken);
     }
 
     /// <summary>
-    /// Deletes a learner's rejections. Hashes whose key this node cannot decrypt are cleared, since they may be the learner's.
+    /// Deletes the learners' rejections, in all subscriptions if <paramref name="subscriptionId"/> is null. Hashes whose key this
+    /// node cannot decrypt are cleared, since they may be a learner's.
     /// </summary>
-    public async Task EraseAsync(LearnerKey learner, CancellationToken cancellationToken)
+    public async Task EraseAsync(
+        IReadOnlyCollection<LearnerKey> learners, string? subscriptionId, CancellationToken cancellationToken)
     {
         var readable = await keys.ReadAsync(cancellationToken);
-        var (ids, isLearner) = (readable.ConvertAll(key => key.Id), IsOneOf([learner], readable));
-        var changed = await ChangeAllAsync(isLearner, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
+        var (ids, isLearner) = (readable.ConvertAll(key => key.Id), IsOneOf(learners, readable));
+        var changed = await ChangeAllAsync(
+            subscriptionId, isLearner, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
         changed += await ChangeAllAsync(
+            subscriptionId,
             r => r.HashKey != null && !ids.Contains(r.HashKey),
             rows => rows.Set(r => r.HashKey, (string?)null).Set(r => r.EmailHash, (string?)null).Set(r => r.IdHash, (string?)null)
                 .UpdateAsync(cancellationToken),
@@ -118,6 +130,23 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
         {
             await database.WipeDeletedAsync();
         }
+    }
+
+    /// <summary>Erases many learners' rejections in all subscriptions, and returns each learner's count, in order.</summary>
+    public async Task<IReadOnlyList<int>> EraseEverywhereAsync(
+        IEnumerable<LearnerKey> learners, CancellationToken cancellationToken)
+    {
+        var readable = await keys.ReadAsync(cancellationToken);
+        var counts = new List<int>();
+        foreach (var batch in learners.Chunk(LearnersPerScan))
+        {
+            var rows = await ReadAsync(table => table.Where(IsOneOf(batch, readable)), cancellationToken);
+            await EraseAsync(batch, subscriptionId: null, cancellationToken);
+            // A rejection counts once, even if both its email address and its id are listed.
+            counts.AddRange(batch.Select(learner => rows.RemoveAll(IsOneOf([learner], readable).Compile().Invoke)));
+        }
+
+        return counts;
     }
 
     /// <summary>Stores and counts rejections of existing subscriptions.</summary>
@@ -182,7 +211,8 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
     public async Task DeleteBeforeAsync(DateTimeOffset cutoff, CancellationToken cancellationToken)
     {
         var ticks = cutoff.UtcTicks;
-        await ChangeAllAsync(r => r.RejectedAt < ticks, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
+        await ChangeAllAsync(
+            subscriptionId: null, r => r.RejectedAt < ticks, rows => rows.DeleteAsync(cancellationToken), cancellationToken);
         await database.WriteAsync(
             connection => connection.GetTable<RejectionCounts.CountRecord>()
                 .DeleteAsync(r => r.LatestAt < ticks, cancellationToken),
@@ -191,6 +221,9 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
 
     private static IQueryable<RejectionRecord> In(IQueryable<RejectionRecord> table, string subscriptionId, int? generation) =>
         table.Where(r => r.Subscription == subscriptionId && (generation == null || r.Generation == generation));
+
+    private static IQueryable<RejectionRecord> InScope(IQueryable<RejectionRecord> table, string? subscriptionId) =>
+        subscriptionId is null ? table : In(table, subscriptionId, generation: null);
 
     private static IQueryable<RejectionRecord> NewestFirst(IQueryable<RejectionRecord> rows) =>
         rows.OrderByDescending(r => r.RejectedAt);
@@ -205,10 +238,11 @@ public sealed class RejectionTable(Database database, SubscriptionListTable list
 
     /// <summary>Changes matching rows one subscription at a time, so that no write scans the table. Returns how many.</summary>
     private async Task<int> ChangeAllAsync(
-        Expression<Func<RejectionRecord, bool>> matches, Func<IQueryable<RejectionRecord>, Task> change,
+        string? subscriptionId, Expression<Func<RejectionRecord, bool>> matches, Func<IQueryable<RejectionRecord>, Task> change,
         CancellationToken cancellationToken)
     {
-        var ids = await ReadAsync(table => table.Where(matches).Select(r => r.Subscription).Distinct(), cancellationToken);
+        var ids = await ReadAsync(
+            table => InScope(table, subscriptionId).Where(matches).Select(r => r.Subscription).Distinct(), cancellationToken);
         foreach (var id in ids)
         {
             await Ledger.ChangeAsync(id, (rows, _) => change(rows.Where(matches)), cancellationToken);

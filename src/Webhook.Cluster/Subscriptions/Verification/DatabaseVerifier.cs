@@ -3,6 +3,7 @@ using System.Runtime.Serialization;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
 using Webhook.Domain.Events;
 using Webhook.Domain.Verification;
@@ -66,13 +67,16 @@ internal sealed class DatabaseVerifier(
         await using var database = connect();
         var stored = await StoredSubscriptions.OpenAsync(database, cancellation);
         var report = new SubscriptionReport(id);
-        await database.ReadConsistentlyAsync(() => RecoverAsync(stored, report, static () => { }, cancellation), cancellation);
+        await database.ReadConsistentlyAsync(
+            () => RecoverAsync(stored, report, static _ => { }, cancellation), cancellation);
         return report.Damage.Count > 0;
     }
 
     public async IAsyncEnumerable<SubscriptionReport> VerifyAsync(
-        Action<VerificationProgress> onProgress, [EnumeratorCancellation] CancellationToken cancellation)
+        IEnumerable<LearnerKey> learners, Action<VerificationProgress> onProgress,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var candidates = new LearnerCandidates(learners);
         await using var database = connect();
         using var keys = openKeys(database);
         var stored = await StoredSubscriptions.OpenAsync(database, cancellation);
@@ -82,9 +86,8 @@ internal sealed class DatabaseVerifier(
             var report = new SubscriptionReport(id);
             SubscriptionState? state = null;
             await database.ReadConsistentlyAsync(
-                async () => state = await RecoverAsync(
-                    stored, report, () => onProgress(progress = progress with { Records = progress.Records + 1 }), cancellation),
-                cancellation);
+                async () => state = await RecoverAsync(stored, report, OnRecord, cancellation), cancellation);
+            candidates.Collect(state?.Held ?? EventQueue.None, report.Learners);
             if (state?.Settings is { } settings)
             {
                 await CheckSecretsAsync(keys, settings, state.IsCancelled, report, cancellation);
@@ -92,6 +95,16 @@ internal sealed class DatabaseVerifier(
 
             onProgress(progress = progress with { Subscriptions = progress.Subscriptions + 1 });
             yield return report;
+
+            void OnRecord(SubscriptionEvent? record)
+            {
+                if (record is not null)
+                {
+                    candidates.Collect(record, report.Learners);
+                }
+
+                onProgress(progress = progress with { Records = progress.Records + 1 });
+            }
         }
     }
 
@@ -112,8 +125,10 @@ internal sealed class DatabaseVerifier(
     }
 
     /// <summary>Returns the recovered state, or null if recovery cannot finish.</summary>
+    /// <remarks><paramref name="onRecord"/> gets null for a deleted or unreadable record.</remarks>
     private async Task<SubscriptionState?> RecoverAsync(
-        StoredSubscriptions stored, SubscriptionReport report, Action onRecord, CancellationToken cancellation)
+        StoredSubscriptions stored, SubscriptionReport report, Action<SubscriptionEvent?> onRecord,
+        CancellationToken cancellation)
     {
         var persistenceId = SubscriptionActor.PersistenceIdOf(report.Id);
         try
@@ -131,11 +146,13 @@ internal sealed class DatabaseVerifier(
             await foreach (var row in stored.ReadRecordsAsync(persistenceId, 0, cancellation))
             {
                 report.NewestRecordAt = row.CreatedAt > report.NewestRecordAt ? row.CreatedAt : report.NewestRecordAt;
-                if (row.IsDeleted || row.Manifest == JournalRecords.Deleted)
+                var isDeleted = row.IsDeleted || row.Manifest == JournalRecords.Deleted;
+                var record = isDeleted ? null : TryRead<SubscriptionEvent>(row);
+                if (isDeleted)
                 {
                     check.AddDeleted(row.SequenceNumber);
                 }
-                else if (TryRead<SubscriptionEvent>(row) is { } record)
+                else if (record is not null)
                 {
                     check.Add(row.SequenceNumber, record, isRestored: row.Writer == nameof(LostRecords));
                 }
@@ -144,7 +161,7 @@ internal sealed class DatabaseVerifier(
                     check.AddUnreadable(row.SequenceNumber);
                 }
 
-                onRecord();
+                onRecord(record);
             }
 
             check.Close(await stored.ReadListedRecordAsync(report.Id, cancellation));

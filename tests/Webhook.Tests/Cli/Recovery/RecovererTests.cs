@@ -10,6 +10,8 @@ using Webhook.Cli.Recovery;
 using Webhook.Cli.Transfer;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
+using Webhook.Cluster.Subscriptions.Rejections;
+using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Cli.Recovery;
@@ -115,7 +117,8 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     private static async Task<IEnumerable<string?>> QueuedAsync(ApiNode node, string id) =>
         (await node.GetAsync($"/v1/subscriptions/{id}/events")).GetProperty("events").EnumerateArray().Select(e => e.GetProperty("event_id").GetString());
 
-    private static async Task<(RecoveryReport Report, string Output)> RecoverAsync(ApiNode node, byte[]? export, List<AuditChange> auditLog, string? learners)
+    private async Task<(RecoveryReport Report, string Output)> RecoverAsync(
+        ApiNode node, byte[]? export, List<AuditChange> auditLog, string? learners)
     {
         using var console = new CapturedConsole();
         using var api = new ApiConnection(node.Http.BaseAddress!, Key);
@@ -123,7 +126,13 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         var input = new RecoveryInput(
             export is null ? null : ImportFile.Parse(export), auditLog, learners is null ? null : LearnerList.Parse(learners));
         var vault = node.Services.GetRequiredService<SecretVault>();
-        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }).RunAsync();
+        var verified = await Verifier.RunAsync(
+            NodeDatabase.Sqlite(_folder.File), _folder.Path, learners: input.Learners?.Select(learner => learner.Key));
+        var candidates = verified.SelectMany(s => s.Learners, (s, learner) => (Learner: learner, s.Id))
+            .ToLookup(candidate => candidate.Learner, candidate => candidate.Id);
+        var rejections = node.Services.GetRequiredService<RejectionTable>();
+        var erasure = new RecoveryErasure(api, throttle, candidates, keys => rejections.EraseEverywhereAsync(keys, default));
+        var report = await new Recoverer(api, throttle, input, vault.TryImport, [], _ => { }, erasure).RunAsync();
         report.Print();
         return (report, console.Output);
     }

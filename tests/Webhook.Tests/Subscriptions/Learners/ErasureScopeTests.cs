@@ -140,7 +140,8 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         ScanPosition? after = null;
         do
         {
-            var page = (await erasure.RunAsync(new LearnerKey(null, learner), after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None)).Value!;
+            var page = (await erasure.RunAsync(
+                new LearnerKey(null, learner), null, after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None)).Value!;
             erased.AddRange(page.Events);
             after = page.Next is null ? null : ScanPosition.Parse(page.Next);
         }
@@ -195,7 +196,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         var audited = new List<ErasedBacklog>();
 
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _node.Services.GetRequiredService<LearnerErasure>().RunAsync(
-            new LearnerKey(null, "eve"), after: null, isDryRun: false,
+            new LearnerKey(null, "eve"), subscriptionId: null, after: null, isDryRun: false,
             erased =>
             {
                 audited.Add(erased);

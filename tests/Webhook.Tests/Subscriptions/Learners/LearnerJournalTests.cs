@@ -4,6 +4,8 @@ using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Domain;
 using Webhook.Domain.Events;
+using Webhook.Domain.Verification;
+using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.History;
 
@@ -48,6 +50,7 @@ public sealed class LearnerJournalTests : IDisposable
             new("ANN@EXAMPLE.COM", CollidingIds.First), new("nobody@example.com", null),
         ];
         var all = new List<string>();
+        var verified = await VerifyAsync(database, keys);
         foreach (var records in keys.Select(key => new LearnerRecords(key)))
         {
             var expected = new List<string>();
@@ -69,6 +72,13 @@ public sealed class LearnerJournalTests : IDisposable
                 Assert.Equal(ids.Order(StringComparer.Ordinal), seen.Order(StringComparer.Ordinal));
                 Assert.Equal(expected.Order(StringComparer.Ordinal), found.Order(StringComparer.Ordinal));
             }
+
+            // A recovery's single pass selects what the erasure's own scan would select.
+            var scanned = await new LearnerJournal(database, reader)
+                .CheckNextAsync(records, "", new HashSet<string>(), CancellationToken.None);
+            Assert.Equal(
+                scanned.InRecords.Order(StringComparer.Ordinal),
+                verified.Where(s => s.Learners.Contains(records.Learner)).Select(s => s.Id).Order(StringComparer.Ordinal));
 
             Assert.Equal(records.Learner == keys[^1], expected.Count == 0);
             all.AddRange(expected);
@@ -101,6 +111,8 @@ public sealed class LearnerJournalTests : IDisposable
             .CheckNextAsync(new LearnerRecords(new LearnerKey("ann@example.com", null)), "", ids.ToHashSet(), CancellationToken.None);
         Assert.Empty(batch.InRecords);
         Assert.Equal(["0"], batch.InSnapshots);
+        var verified = await VerifyAsync(database, [new LearnerKey("ann@example.com", null)]);
+        Assert.Equal("0", Assert.Single(verified, s => s.Learners.Count > 0).Id);
     }
 
     [Fact]
@@ -116,6 +128,9 @@ public sealed class LearnerJournalTests : IDisposable
         var (_, found) = await SearchAsync(new LearnerJournal(database, new JournalReader(database)), new LearnerRecords(new LearnerKey(null, Learners[0].Id)));
         Assert.StartsWith("a e1 #1 delivered", Assert.Single(found), StringComparison.Ordinal);
     }
+
+    private static Task<List<SubscriptionReport>> VerifyAsync(Database database, LearnerKey[] learners) => Verifier.RunAsync(
+        new NodeDatabase(database.Provider, database.Options.ConnectionOptions.ConnectionString!), learners: learners);
 
     private static async Task<(List<string> Seen, List<string> Found)> SearchAsync(LearnerJournal journal, LearnerRecords records)
     {

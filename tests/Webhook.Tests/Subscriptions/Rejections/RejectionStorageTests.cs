@@ -104,12 +104,12 @@ public sealed class RejectionStorageTests : IDisposable
         Assert.Empty(await FindAsync(table, new("learner-7", "LEARNER-7")));
         Assert.Equal([Full(1)], await table.SearchAsync(Id, generation: null, "no such id", [zoe], default));
         Assert.Empty(await table.SearchAsync(Id, generation: 2, "event", [zoe], default));
-        Assert.Equal(1, await table.CountUnidentifiedAsync(zoe, null, null, default));
-        Assert.Equal(2, await table.CountUnidentifiedAsync(new(null, "learner-7"), null, null, default));
+        Assert.Equal(1, await table.CountUnidentifiedAsync(zoe, null, null, null, default));
+        Assert.Equal(2, await table.CountUnidentifiedAsync(new(null, "learner-7"), null, null, null, default));
         var stored = await database.ReadAsync(c => c.QueryToListAsync<string>($"SELECT email_hash FROM {RejectionTable.Name} WHERE email_hash IS NOT NULL"));
         Assert.All(stored, hash => Assert.Matches("^[0-9A-F]{32}$", hash));
 
-        await table.EraseAsync(zoe, default);
+        await table.EraseAsync([zoe], null, default);
         Assert.Equal([Full(4), Full(3)], await table.LatestAsync(Id, generation: null, 10, default));
         Assert.Empty(await table.LatestAsync("customer-2", generation: null, 10, default));
         Assert.Single(await FindAsync(table, new(null, "learner-8")));
@@ -132,7 +132,31 @@ public sealed class RejectionStorageTests : IDisposable
         await database.ExecuteAsync($"INSERT INTO {RejectionTable.Name} (subscription, reason, event_id, field, retryable, generation, rejected_at) VALUES ('{Id}', 'Invalid', 'old', '', 0, 1, 1)", []);
         Assert.Empty(await SchemaCheck.FindProblemsAsync(database, [RejectionTable.Definition, HashKeys.Definition], default));
         Assert.Equal(["customer-1 event-1"], await FindAsync(table, ann));
-        Assert.Equal(1, await table.CountUnidentifiedAsync(ann, null, null, default));
+        Assert.Equal(1, await table.CountUnidentifiedAsync(ann, null, null, null, default));
+    }
+
+    [Theory]
+    [MemberData(nameof(Providers))]
+    public async Task An_erasure_covers_only_the_named_subscription_or_many_learners_everywhere(string provider)
+    {
+        var table = TableIn(await AnyDatabase.OpenAsync(provider, _folder));
+        var (ann, ben) = (new LearnerKey("ann@example.com", "7"), new LearnerKey("ben@example.com", "8"));
+        await table.AddAsync(
+            [
+                (Id, Full(1) with { Learner = ann }), ("other", Full(2) with { Learner = ann }),
+                ("other", Full(3) with { Learner = ben }), ("other", Full(4)),
+            ],
+            default);
+        Assert.Equal(Id, Assert.Single(await table.FindAsync(ann, Id, default)).Key);
+        Assert.Equal(0, await table.CountUnidentifiedAsync(ann, Id, null, null, default));
+
+        await table.EraseAsync([ann], Id, default);
+        Assert.Equal(["other event-2"], await FindAsync(table, ann));
+
+        var unknown = Enumerable.Range(0, 600).Select(i => new LearnerKey(null, $"unknown-{i}"));
+        var counts = await table.EraseEverywhereAsync([new(ann.Email, null), new(null, ann.Id), .. unknown, ben], default);
+        Assert.Equal([1, .. new int[601], 1], counts);
+        Assert.Equal([Full(4)], await table.LatestAsync("other", generation: null, 10, default));
     }
 
     [Fact]
@@ -144,13 +168,14 @@ public sealed class RejectionStorageTests : IDisposable
         var table = TableIn(database, Vaults.InMemory());
         await table.AddAsync([(Id, Full(2) with { Learner = ann })], default);
         Assert.Equal(["customer-1 event-2"], await FindAsync(table, ann));
-        Assert.Equal(1, await table.CountUnidentifiedAsync(ann, null, null, default));
-        await table.EraseAsync(ann, default);
+        Assert.Equal(1, await table.CountUnidentifiedAsync(ann, null, null, null, default));
+        await table.EraseAsync([ann], null, default);
         Assert.Empty(await FindAsync(TableIn(database), ann));
     }
 
     private static async Task<IEnumerable<string>> FindAsync(RejectionTable table, LearnerKey learner) =>
-        (await table.FindAsync(learner, default)).SelectMany(of => of.Select(r => $"{of.Key} {r.EventId}")).Order(StringComparer.Ordinal);
+        (await table.FindAsync(learner, null, default)).SelectMany(of => of.Select(r => $"{of.Key} {r.EventId}"))
+            .Order(StringComparer.Ordinal);
 
     private static RejectionTable TableIn(Database database, SecretVault? vault = null) =>
         new(database, new SubscriptionListTable(database), new HashKeys(database, vault ?? Vaults.Shared));

@@ -1,0 +1,60 @@
+using System.Text;
+using System.Text.Json;
+using Webhook.Harness.Nodes;
+using Webhook.Persistence;
+
+namespace Webhook.Tests.Cli.Recovery;
+
+[HasSystemTests]
+public sealed class RecoveryErasureTests
+{
+    [Fact]
+    [SystemTest]
+    public async Task Learners_are_erased_only_where_they_were_found_and_their_rejections_everywhere()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await node.StartAsync();
+        foreach (var id in new[] { "a", "b", "c", "removed" })
+        {
+            await node.CreateSubscriptionAsync(id, "http://127.0.0.1:1/hook");
+        }
+
+        await SendAsync("a", "ann");
+        await SendAsync("b", "ann");
+        await SendAsync("b", "ben");
+        await SendAsync("c", "kept");
+        await SendAsync("c", "ann", title: null);
+        await SendAsync("c", "kept", title: null);
+        await SendAsync("removed", "cem", title: null);
+        await Eventually.TrueAsync(async () => await node.CountAsync("webhook_rejections") == 3, "the rejections are stored");
+        await node.StopAsync();
+        await node.ExecuteAsync("UPDATE webhook_rejections SET subscription = 'unknown' WHERE subscription = 'removed'");
+        var list = Path.Combine(node.Folder, "learners.txt");
+        await File.WriteAllLinesAsync(list, ["ANN@example.com", "ben", "cem@example.com", "nobody@example.com"]);
+
+        var report = await node.RunAsync(0, "recover", "--erase", list);
+
+        Assert.Contains("Erased 3 of 4 learners, with 5 events", report, StringComparison.Ordinal);
+        Assert.Equal(1, await node.CountAsync("journal WHERE instr(message, CAST('@example.com' AS BLOB)) > 0"));
+        Assert.Equal(0, await node.CountAsync("snapshot WHERE instr(snapshot, CAST('ann@' AS BLOB)) > 0"));
+        Assert.Equal(1, await node.CountAsync("webhook_rejections"));
+        Assert.Equal(3, await node.CountAsync("webhook_audit WHERE detail LIKE '%searched only%'"));
+        Assert.Equal(3, await node.CountAsync("webhook_audit WHERE detail LIKE 'events:%'"));
+        Assert.Equal(1, await node.CountAsync("webhook_audit WHERE detail LIKE '%rejected events: 2'"));
+
+        async Task SendAsync(string subscription, string learner, string? title = "Fire Safety")
+        {
+            var payload = new
+            {
+                user = new { id = learner, name = "A Learner", email = $"{learner}@example.com" },
+                lesson = new { id = "1", title },
+                completed_at = "2026-01-01T00:00:00Z",
+            };
+            using var request = new HttpRequestMessage(HttpMethod.Post, $"/v1/subscriptions/{subscription}/events");
+            request.Headers.Add("Idempotency-Key", $"{Guid.NewGuid()}");
+            request.Content = new StringContent(JsonSerializer.Serialize(payload), Encoding.UTF8, "application/json");
+            using var response = await node.Api.SendAsync(request);
+            Assert.Equal(title is not null, response.IsSuccessStatusCode);
+        }
+    }
+}

@@ -92,9 +92,9 @@ internal sealed partial class Prerequisites(
         try
         {
             var stored = keys.Read();
-            if (stored.IsLockedOut)
+            if (stored.LockOut is { } problem)
             {
-                return new Result(StoredKeys.LockedOutText);
+                return new Result(problem);
             }
 
             var unreadable = string.Join(", ", stored.Unreadable.Order(StringComparer.Ordinal));

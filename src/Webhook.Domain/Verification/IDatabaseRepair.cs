@@ -12,7 +12,7 @@ public interface IDatabaseRepair
     /// <param name="cancellation">Cancels the removal.</param>
     Task<bool> RemoveAsync(string id, Action confirm, CancellationToken cancellation);
 
-    /// <summary>Adds an encryption key. Returns false unless all existing keys are unreadable.</summary>
+    /// <summary>Adds an encryption key. Returns false unless the keys are missing or all unreadable.</summary>
     /// <param name="confirm">Called before the key is added; throws to abort.</param>
     bool AddKey(Action confirm);
 }

@@ -4,6 +4,7 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json;
 using Webhook.Cluster.Actors.Serialization;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
 
@@ -75,6 +76,7 @@ public sealed class SecretsAtRestTests
         }
 
         Directory.Delete(Path.Combine(folder.Path, "keys"), recursive: true);
+        new KeyRing(new SecretsOptions(), folder.Path, folder.OpenDatabase()).AddKey();
         await using var node = await ApiNode.StartAsync(folder, "--Webhook:Delivery:Interval=00:00:00.2");
         await node.SendAsync("lost-1", "event-1");
         var view = await node.AwaitAsync("lost-1", v => v.GetProperty("phase").GetString() == "Suspended", "it is suspended");

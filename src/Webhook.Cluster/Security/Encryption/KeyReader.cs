@@ -86,8 +86,27 @@ internal sealed record StoredKeys(IReadOnlyList<XElement> Usable, IReadOnlyList<
         + "and that the keys are intact and readable, then restart the node. If the keys or their certificate are lost for "
         + "good, run \"database add-key\".";
 
-    /// <summary>Whether there are keys, but none is readable. That usually means a wrong certificate.</summary>
-    public bool IsLockedOut => Unreadable.Count > 0 && !Usable.Any(element => element.Name == "key");
+    /// <summary>The key folder, if it has no keys although the database has secrets; otherwise null.</summary>
+    public string? MissingFrom { get; init; }
+
+    /// <summary>Why the node is locked out, and how to fix that; null if it has a usable key or may create the first.</summary>
+    public string? LockOut
+    {
+        get
+        {
+            if (MissingFrom is { } folder)
+            {
+                return $"The database has encrypted secrets, but their keys are missing from {folder}. Restore that folder from "
+                    + "the database's previous location or from a backup. If the keys are lost for good, run "
+                    + "\"database add-key\".";
+            }
+
+            // Unreadable keys usually mean a wrong certificate.
+            return Unreadable.Count > 0 && !Usable.Any(element => element.Name == "key") ? LockedOutText : null;
+        }
+    }
+
+    public bool IsLockedOut => LockOut is not null;
 
     public static bool IsUnencrypted(XElement key) => key.Descendants("masterKey").Any();
 

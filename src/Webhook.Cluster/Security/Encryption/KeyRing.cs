@@ -25,18 +25,23 @@ public sealed class KeyRing : IXmlRepository
 
     private readonly SecretsOptions _options;
     private readonly KeyReader _reader;
+    private readonly Database _database;
 
     /// <summary>Shared by all Data Protection providers, so it can restore a lost key that any of them has read.</summary>
     private readonly IKeyStore _store;
 
+    /// <summary>Spares a locked-out node from searching the database at every readiness check.</summary>
+    private volatile bool _hasFoundSecrets;
+
     /// <summary>Reads and writes nothing yet.</summary>
     /// <param name="options">The certificate that protects the keys.</param>
     /// <param name="dataFolder">The folder of the SQLite file; null for a database server.</param>
-    /// <param name="database">Stores the keys if <paramref name="dataFolder"/> is null.</param>
+    /// <param name="database">Has the secrets, and also the keys if <paramref name="dataFolder"/> is null.</param>
     public KeyRing(SecretsOptions options, string? dataFolder, Database database)
     {
         _options = options;
         _reader = new KeyReader(options);
+        _database = database;
         Folder = dataFolder is null ? null : Path.Combine(dataFolder, FolderName);
         _store = Folder is null ? new DatabaseKeyRepository(database, NewKeyIfNeeded) : new KeyFolder(Folder);
     }
@@ -50,23 +55,33 @@ public sealed class KeyRing : IXmlRepository
     /// <summary>Creates a provider that reads the keys on first use.</summary>
     public IDataProtectionProvider Load(ILoggerFactory logs) => Services(logs).GetRequiredService<IDataProtectionProvider>();
 
-    /// <summary>Returns the usable keys. Throws if none is readable, because Data Protection would then create one.</summary>
-    public IReadOnlyCollection<XElement> GetAllElements() =>
-        Read() is { IsLockedOut: false } keys ? keys.Usable : throw new CryptographicException(StoredKeys.LockedOutText);
+    /// <summary>Returns the usable keys. Throws if the node is locked out, or Data Protection would create a key.</summary>
+    public IReadOnlyCollection<XElement> GetAllElements()
+    {
+        var keys = Read();
+        return keys.LockOut is { } problem ? throw new CryptographicException(problem) : keys.Usable;
+    }
 
     /// <inheritdoc />
     public void StoreElement(XElement element, string friendlyName) => _store.Add(friendlyName, element);
 
-    /// <summary>Builds Data Protection's services for <paramref name="keys"/>, without automatic key creation.</summary>
-    internal static ServiceProvider ServicesFor(IXmlRepository keys, SecretsOptions options)
+    /// <summary>
+    /// Builds Data Protection's services for <paramref name="keys"/>. Data Protection decrypts nothing unless it also has an
+    /// active key, so automatic key creation must stay on. Such a key exists only in memory.
+    /// </summary>
+    internal static ServiceProvider ServicesFor(MemoryKeys keys, SecretsOptions options)
     {
         var services = new ServiceCollection();
         AddProtection(services, keys, options);
-        services.Configure<KeyManagementOptions>(management => management.AutoGenerateKeys = false);
         return services.BuildServiceProvider();
     }
 
-    internal StoredKeys Read() => _reader.Read(_store.ReadAll());
+    internal StoredKeys Read()
+    {
+        var stored = _store.ReadAll();
+        var isMissing = Folder is not null && stored.Count == 0 && HasSecrets();
+        return _reader.Read(stored) with { MissingFrom = isMissing ? Folder : null };
+    }
 
     /// <summary>Restores keys that the database has lost.</summary>
     internal void RestoreLostKeys()
@@ -92,15 +107,20 @@ public sealed class KeyRing : IXmlRepository
     {
         var services = new ServiceCollection();
         services.AddSingleton(logs);
-        AddTo(services);
+        AddProtection(services, this, _options);
         return services.BuildServiceProvider();
     }
 
     /// <summary>Registers Data Protection with this key ring. Dashboard cookies, drafts and portal links also use it.</summary>
     internal void AddTo(IServiceCollection services)
     {
-        // A folder that cannot be created fails the startup.
-        (_store as KeyFolder)?.Create();
+        // A folder that cannot be created fails the startup. A missing folder that has to be restored is not created, because
+        // "cp" would put the restored folder inside it.
+        if (_store is KeyFolder folder && !Directory.Exists(Folder) && !HasSecrets())
+        {
+            folder.Create();
+        }
+
         AddProtection(services, this, _options);
     }
 
@@ -112,6 +132,16 @@ public sealed class KeyRing : IXmlRepository
         {
             protection.ProtectKeysWithCertificate(newest).UnprotectKeysWithAnyCertificate(all);
         }
+    }
+
+    private bool HasSecrets()
+    {
+        if (!_hasFoundSecrets && SecretSearch.HasAny(_database))
+        {
+            _hasFoundSecrets = true;
+        }
+
+        return _hasFoundSecrets;
     }
 
     private (string Name, XElement Key)? NewKeyIfNeeded(IReadOnlyList<string> stored) =>

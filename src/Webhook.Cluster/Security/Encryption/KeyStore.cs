@@ -18,7 +18,8 @@ internal interface IKeyStore
 internal sealed class KeyFolder(string path) : IKeyStore
 {
     /// <summary>A file that this user may not read is returned as empty, and so counts as an unreadable key.</summary>
-    public IReadOnlyList<string> ReadAll() => [.. Create().EnumerateFiles("*.xml").Select(Read)];
+    public IReadOnlyList<string> ReadAll() =>
+        Directory.Exists(path) ? [.. new DirectoryInfo(path).EnumerateFiles("*.xml").Select(Read)] : [];
 
     /// <summary>Syncs the file. Data Protection's repository does not, so a power failure could destroy the key.</summary>
     public void Add(string name, XElement key) =>

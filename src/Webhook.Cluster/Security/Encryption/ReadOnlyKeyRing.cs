@@ -9,7 +9,7 @@ using Secret = Webhook.Domain.Secret;
 
 namespace Webhook.Cluster.Security.Encryption;
 
-/// <summary>Tests whether secrets can be decrypted. Unlike <see cref="KeyRing"/>, it never creates anything.</summary>
+/// <summary>Tests whether secrets can be decrypted. Unlike <see cref="KeyRing"/>, it never stores anything.</summary>
 /// <param name="options">The certificate that protects the keys.</param>
 /// <param name="dataFolder">The folder of the SQLite file; null for a database server.</param>
 /// <param name="database">Stores the keys if <paramref name="dataFolder"/> is null.</param>
@@ -52,9 +52,15 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         }
     }
 
-    /// <summary>Whether there are keys, but a node with these settings could read none.</summary>
-    public async Task<bool> IsLockedOutAsync(CancellationToken cancellation) =>
-        new KeyReader(options).Read(await ReadKeysAsync(cancellation)).IsLockedOut;
+    /// <summary>Returns the <see cref="StoredKeys.LockOut"/> of a node with these settings.</summary>
+    public async Task<string?> FindLockOutAsync(CancellationToken cancellation)
+    {
+        var stored = await ReadKeysAsync(cancellation);
+        var isMissing = Folder is not null && stored.Count == 0 && await SecretSearch.HasAnyAsync(database, cancellation);
+        return (new KeyReader(options).Read(stored) with { MissingFrom = isMissing ? Folder : null }).LockOut;
+    }
+
+    public async Task<bool> IsLockedOutAsync(CancellationToken cancellation) => await FindLockOutAsync(cancellation) is not null;
 
     public void Dispose() => _services.ForEach(services => services.Dispose());
 

@@ -15,6 +15,16 @@ internal sealed class DevelopmentCertificates : IDisposable
     /// <summary>The base name of the CA's own files.</summary>
     public const string Name = "authority";
 
+    /// <summary>How to replace the CA, as in the manual's section of that name.</summary>
+    public const string ReplacementSteps = """
+        To replace the CA without downtime:
+          1. Run this command with a new folder and --name node sender. Keep using your existing secrets.pfx.
+          2. On all nodes and senders, append the new authority.pem to the file that AuthorityPath names.
+          3. Give the nodes and senders their new certificates, and restart them one at a time.
+          4. Remove the old CA from that file.
+        """;
+
+    private const int AuthorityYears = 10;
     private const int SerialBytes = 16;
     private static readonly Oid[] Usages = [new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")];
 
@@ -33,6 +43,9 @@ internal sealed class DevelopmentCertificates : IDisposable
 
     /// <summary>The path of the CA's public certificate, which every node and sender needs.</summary>
     public string CertificatePath => Path.Combine(_folder, $"{Name}.pem");
+
+    /// <summary>When the CA expires.</summary>
+    public DateTimeOffset ExpiresAt => _certificate.NotAfter.ToUniversalTime();
 
     /// <summary>The path of the PKCS #12 file that holds a certificate and its private key.</summary>
     public static string PathOf(string folder, string name) => Path.Combine(folder, $"{name}.pfx");
@@ -56,12 +69,17 @@ internal sealed class DevelopmentCertificates : IDisposable
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.KeyCertSign, true));
         var now = DateTimeOffset.UtcNow;
         var authority = new DevelopmentCertificates(
-            folder, password, keyBits, request.CreateSelfSigned(now.AddHours(-1), now.AddYears(2)));
+            folder, password, keyBits, request.CreateSelfSigned(now.AddHours(-1), now.AddYears(AuthorityYears)));
+        // Older versions ended this file without a line break. Appending to such a file needs one, or neither CA is readable.
+        var pem = $"\n{authority._certificate.ExportCertificatePem()}\n";
+        DurableFiles.Write(authority.CertificatePath, Encoding.ASCII.GetBytes(pem));
         // The key comes last, because its file marks the CA as complete.
-        DurableFiles.Write(authority.CertificatePath, Encoding.ASCII.GetBytes(authority._certificate.ExportCertificatePem()));
         DurableFiles.Write(key, authority._certificate.Export(X509ContentType.Pkcs12, password), ownerOnly: true);
         return authority;
     }
+
+    /// <summary>Whether the CA expires before a certificate that is issued at <paramref name="now"/> normally would.</summary>
+    public bool ShortensCertificates(DateTimeOffset now) => ExpiresAt < now.AddYears(1);
 
     /// <summary>Issues a certificate and returns the path of its file.</summary>
     /// <param name="name">The subject and file name.</param>
@@ -73,10 +91,9 @@ internal sealed class DevelopmentCertificates : IDisposable
     /// </summary>
     internal string Issue(string name, DateTimeOffset now)
     {
-        var end = new DateTimeOffset(_certificate.NotAfter);
-        if (end <= now)
+        if (ExpiresAt <= now)
         {
-            throw new CryptographicException($"The CA expired on {end:yyyy-MM-dd}. Create a new CA in another folder.");
+            throw new CryptographicException($"The CA expired on {ExpiresAt:yyyy-MM-dd}. {ReplacementSteps}");
         }
 
         using var rsa = RSA.Create(_keyBits);
@@ -91,7 +108,7 @@ internal sealed class DevelopmentCertificates : IDisposable
         names.AddIpAddress(IPAddress.Loopback);
         request.CertificateExtensions.Add(names.Build());
         using var issued = request.Create(
-            _certificate, now.AddHours(-1), now.AddYears(1) < end ? now.AddYears(1) : end,
+            _certificate, now.AddHours(-1), ShortensCertificates(now) ? ExpiresAt : now.AddYears(1),
             RandomNumberGenerator.GetBytes(SerialBytes));
         using var withKey = issued.CopyWithPrivateKey(rsa);
         var path = PathOf(_folder, name);

@@ -18,7 +18,7 @@ internal static class CertificateCommands
         };
         var names = new Option<string[]>("--name")
         {
-            Description = "Certificate name, also used as the file name",
+            Description = "Certificate name, also used as the file name. Existing secrets*.pfx files are never replaced",
             DefaultValueFactory = _ => ["node", "sender", "secrets"],
             AllowMultipleArgumentsPerToken = true,
         };
@@ -58,7 +58,17 @@ internal static class CertificateCommands
 
         try
         {
-            if (names.Where(n => File.Exists(DevelopmentCertificates.PathOf(folder, n))).ToList() is { Count: > 0 } replaced)
+            if (HasCertificatesWithoutCa(folder))
+            {
+                Console.Error.WriteLine(
+                    "folder: The CA's private key, authority.pfx, is missing. To renew certificates, use the original folder. "
+                    + "To create a new CA, use a new folder.");
+                return 1;
+            }
+
+            var existing = names.Where(name => File.Exists(DevelopmentCertificates.PathOf(folder, name))).ToList();
+            var kept = existing.FindAll(IsForSecrets);
+            if (existing.Except(kept).ToList() is { Count: > 0 } replaced)
             {
                 Confirmation.Ask(
                     parsed,
@@ -69,10 +79,24 @@ internal static class CertificateCommands
             using var authority = DevelopmentCertificates.Open(folder, password);
             foreach (var name in names)
             {
-                Console.WriteLine(authority.Issue(name));
+                Console.WriteLine(kept.Contains(name) ? DevelopmentCertificates.PathOf(folder, name) : authority.Issue(name));
             }
 
             Console.WriteLine(authority.CertificatePath);
+            foreach (var name in kept)
+            {
+                Console.Error.WriteLine(
+                    $"Kept the existing {name}.pfx, because customers' secrets cannot be decrypted without it. This certificate "
+                    + "needs no renewal: it keeps working after it expires.");
+            }
+
+            if (!names.All(IsForSecrets) && authority.ShortensCertificates(DateTimeOffset.UtcNow))
+            {
+                Console.Error.WriteLine(
+                    $"Warning: The new certificates expire with their CA on {authority.ExpiresAt:yyyy-MM-dd}, instead of after a "
+                    + $"year. {DevelopmentCertificates.ReplacementSteps}");
+            }
+
             return 0;
         }
         catch (DeclinedException e)
@@ -86,4 +110,13 @@ internal static class CertificateCommands
             return 1;
         }
     }
+
+    /// <summary>Includes successors such as <c>secrets-2</c>. Some file systems ignore case.</summary>
+    private static bool IsForSecrets(string name) => name.StartsWith("secrets", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>A node's folder looks like this. A new CA would replace the CA that the rest of the cluster trusts.</summary>
+    private static bool HasCertificatesWithoutCa(string folder) =>
+        File.Exists(Path.Combine(folder, $"{DevelopmentCertificates.Name}.pem"))
+        && !File.Exists(DevelopmentCertificates.PathOf(folder, DevelopmentCertificates.Name))
+        && Directory.EnumerateFiles(folder, "*.pfx").Any();
 }

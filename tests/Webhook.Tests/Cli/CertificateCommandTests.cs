@@ -33,9 +33,61 @@ public sealed class CertificateCommandTests : IDisposable
     public void Certificates_do_not_outlive_the_CA_and_an_expired_CA_issues_none()
     {
         using var authority = ShortKeys.Open(_folder.Path);
-        using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(18)), null);
-        Assert.InRange(late.NotAfter, DateTime.Now.AddMonths(23), DateTime.Now.AddMonths(25));
-        Assert.Contains("expired", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(3))).Message, StringComparison.Ordinal);
+        using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(114)), null);
+        Assert.InRange(late.NotAfter, DateTime.Now.AddMonths(119), DateTime.Now.AddMonths(121));
+        Assert.Contains("expired", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(11))).Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("secrets")]
+    [InlineData("Secrets-2")]
+    public async Task A_renewal_keeps_a_secrets_certificate_and_says_so(string name)
+    {
+        using var authority = ShortKeys.Open(_folder.Path);
+        var (secrets, node) = (authority.Issue(name), authority.Issue("node"));
+        var (oldSecrets, oldNode) = (await File.ReadAllBytesAsync(secrets), await File.ReadAllBytesAsync(node));
+
+        var (code, _, error) = await CreateAsync("--yes", "--name", name, "node");
+
+        Assert.Equal(0, code);
+        Assert.Matches($"^Kept .*{name}.pfx.*\n$", error);
+        Assert.Equal(oldSecrets, await File.ReadAllBytesAsync(secrets));
+        Assert.NotEqual(oldNode, await File.ReadAllBytesAsync(node));
+    }
+
+    [Theory]
+    [InlineData(20, 0)]
+    [InlineData(-1, 1)]
+    public async Task A_CA_that_cannot_give_a_full_year_is_reported_with_its_date_and_how_to_replace_it(int days, int exitCode)
+    {
+        using var key = RSA.Create(2048);
+        var request = new CertificateRequest("CN=old", key, HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1);
+        request.CertificateExtensions.Add(new X509BasicConstraintsExtension(true, true, 0, true));
+        var end = DateTimeOffset.UtcNow.AddDays(days);
+        using var old = request.CreateSelfSigned(end.AddYears(-2), end);
+        await File.WriteAllBytesAsync(Path.Combine(_folder.Path, "authority.pfx"), old.Export(X509ContentType.Pkcs12));
+
+        var (code, _, error) = await CreateAsync("--name", "node");
+
+        Assert.Equal(exitCode, code);
+        Assert.Matches($"{end:yyyy-MM-dd}.*replace the CA", error);
+    }
+
+    [Fact]
+    public async Task A_renewal_in_a_folder_without_the_private_key_of_the_CA_changes_nothing()
+    {
+        using var authority = ShortKeys.Open(_folder.Path);
+        authority.Issue("node");
+        File.Delete(Path.Combine(_folder.Path, "authority.pfx"));
+        var before = Files();
+
+        var (code, _, error) = await CreateAsync("--yes", "--name", "node");
+
+        Assert.Equal(1, code);
+        Assert.Contains("authority.pfx", error, StringComparison.Ordinal);
+        Assert.Equal(before, Files());
+
+        List<byte[]> Files() => [.. Directory.GetFiles(_folder.Path).Order(StringComparer.Ordinal).Select(File.ReadAllBytes)];
     }
 
     [Theory]
@@ -55,4 +107,7 @@ public sealed class CertificateCommandTests : IDisposable
         Assert.Equal(1, (await CommandRunner.RunAsync("certificates", "create", _folder.Path, "--name", "node-2", "--password", "other")).Code);
         Assert.False(File.Exists(Path.Combine(_folder.Path, "node-2.pfx")));
     }
+
+    private Task<(int Code, string Output, string Error)> CreateAsync(params string[] options) =>
+        CommandRunner.RunAsync(["certificates", "create", _folder.Path, .. options]);
 }

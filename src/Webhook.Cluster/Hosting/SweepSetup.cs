@@ -29,6 +29,7 @@ internal static class SweepSetup
         }
 
         services.AddHostedService(s => s.GetRequiredService<RetentionSweep>())
+            .AddHostedService<RetentionGauge>()
             .AddExpirySweep<AuditTable>(Sweep.Audit, _ => options.Persistence.Audit)
             .AddExpirySweep<CheckpointTable>(Sweep.Checkpoints, _ => CheckpointTable.Lifetime)
             .AddExpirySweep<RejectionTable>(Sweep.Rejections, RejectionTable.GetLifetime);

@@ -27,6 +27,9 @@ public enum Sweep
 
     /// <summary>Scans the outboxes' checkpoints for expired ones.</summary>
     Checkpoints = 6,
+
+    /// <summary>Follows <see cref="Retention"/>, and records how far the subscriptions have confirmed their deletions.</summary>
+    RetentionConfirmations = 7,
 }
 
 /// <summary>

@@ -77,6 +77,7 @@ public sealed class SweepTableTests : IDisposable
         var clock = new LaterClock();
         await using var node = await ApiNode.StartAsync(_folder, clock.AddTo, ["--Webhook:Delivery:Enabled=false", .. MailSettings(Ports.Free())]);
         Assert.Equal([Sweep.Wake], await ClaimedSweepsAsync(node.Services, clock));
+        Assert.Empty(node.Services.GetServices<IHostedService>().OfType<RetentionGauge>());
     }
 
     [Fact]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Akka.Actor;
 using Akka.Hosting;
 using Webhook.Cluster.Actors;
@@ -35,14 +36,17 @@ public sealed partial class RetentionSweep(
 
     /// <summary>
     /// How long to wait for each subscription. A busy subscription may have millions of records to delete, and keeps deleting
-    /// after this timeout.
+    /// after this timeout. Its reply still counts until the next sweep.
     /// </summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
 
     private const int MaxConcurrency = 12;
 
+    private readonly RetentionConfirmations _confirmations = new(sweeps);
+
     public override async Task RunOnceAsync(CancellationToken cancellationToken)
     {
+        await _confirmations.SaveAsync(cancellationToken);
         var progress = await sweeps.ReadAsync(Sweep.Retention, cancellationToken);
         var now = Clock.GetUtcNow();
         if (progress.OpenedAt > now && sweeps.MayClaim(progress, Interval, now))
@@ -71,34 +75,52 @@ public sealed partial class RetentionSweep(
                 return;
             }
 
-            var shards = await region.GetAsync(cancellationToken);
-            await Parallel
-                .ForEachAsync(
-                    ids,
-                    new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken },
-                    async (id, cancellation) =>
-                        await AskAsync(shards, new DeleteExpired(id, endedBefore), cancellation));
-            progress = moved;
+            if (progress.DoneUpTo.Length == 0)
+            {
+                await _confirmations.StartAsync(now, cancellationToken);
+            }
+
+            var deletions = await StartDeletionsAsync(ids, endedBefore, cancellationToken);
             hasDeleted |= ids.Count > 0;
             if (next is null && hasDeleted)
             {
                 await database.WipeDeletedAsync();
             }
+
+            _confirmations.Add(new SweptPage(progress.DoneUpTo, next, now, Task.WhenAll(deletions)));
+            await _confirmations.SaveAsync(cancellationToken);
+            progress = moved;
         }
+    }
+
+    /// <summary>Returns once every subscription has replied or timed out. Each returned task ends with a reply.</summary>
+    private async Task<IEnumerable<Task>> StartDeletionsAsync(
+        IReadOnlyList<string> ids, DateTimeOffset endedBefore, CancellationToken cancellationToken)
+    {
+        var shards = await region.GetAsync(cancellationToken);
+        var deletions = new ConcurrentQueue<Task>();
+        var options = new ParallelOptions { MaxDegreeOfParallelism = MaxConcurrency, CancellationToken = cancellationToken };
+        await Parallel.ForEachAsync(ids, options, async (id, cancellation) =>
+        {
+            var deletion = AskAsync(shards, new DeleteExpired(id, endedBefore), cancellationToken);
+            deletions.Enqueue(deletion);
+            try
+            {
+                await deletion.WaitAsync(Timeout, Clock, cancellation);
+            }
+            catch (TimeoutException)
+            {
+                LogTimedOut(id);
+            }
+        });
+        return deletions;
     }
 
     private async Task AskAsync(IActorRef shards, DeleteExpired command, CancellationToken cancellationToken)
     {
-        try
+        if (await shards.Ask<ExpiredDeleted>(command, Interval, cancellationToken) is { Discarded: { } discarded })
         {
-            if (await shards.Ask<ExpiredDeleted>(command, Timeout, cancellationToken) is { Discarded: { } discarded })
-            {
-                audit.Add("retention sweep", "expire", command.SubscriptionId, detail: null, isConfirmed: true, discarded);
-            }
-        }
-        catch (AskTimeoutException)
-        {
-            LogTimedOut(command.SubscriptionId);
+            audit.Add("retention sweep", "expire", command.SubscriptionId, detail: null, isConfirmed: true, discarded);
         }
     }
 

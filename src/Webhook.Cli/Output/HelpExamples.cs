@@ -59,6 +59,7 @@ internal static class HelpExamples
         "webhook outbox relay --database sqlite:lessons.db --keep 2d --listen http://127.0.0.1:8090",
         "webhook outbox resend --since 2026-03-01T01:50:00Z",
         "webhook outbox resend --since 2h --subscription acme",
+        "webhook outbox retry --subscription acme",
         "webhook outbox erase ann@example.com",
         "webhook cluster show",
         "webhook cluster leave -a 10.1.0.7:4053",

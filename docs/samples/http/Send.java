@@ -14,7 +14,8 @@ class Send {
                 var response = HttpClient.newHttpClient().send(request, HttpResponse.BodyHandlers.ofString());
                 var retryAfter = response.headers().firstValueAsLong("Retry-After");
                 var status = response.statusCode();
-                if (status == 202 || (status == 404 && response.body().contains(":subscription-not-found"))) return response;
+                if (status == 202 && response.body().contains("\"receipt\"")) return response;
+                if (status == 404 && response.body().contains(":subscription-not-found")) return response;
                 if (status < 500 && status != 408 && retryAfter.isEmpty()) {
                     throw new IllegalStateException("Not sent, so keep the event: " + status + " " + response.body());
                 }

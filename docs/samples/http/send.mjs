@@ -10,7 +10,8 @@ async function send(subscription, eventId, lesson) {
     const retryAfter = response?.headers.get("Retry-After");
     if (response && response.status < 500 && response.status !== 408 && !retryAfter) {
       const [status, body] = [response.status, await response.text()];
-      if (status === 202 || (status === 404 && body.includes(":subscription-not-found"))) return [status, body];
+      if (status === 202 && body.includes('"receipt"')) return [status, body];
+      if (status === 404 && body.includes(":subscription-not-found")) return [status, body];
       throw new Error(`Not sent, so keep the event: ${status} ${body}`);
     }
     await setTimeout(1000 * (retryAfter ?? 1));

@@ -11,7 +11,8 @@ function send(string $subscription, string $eventId, string $lesson): array
         $hasRetryAfter = preg_match('/^Retry-After: (\d+)/im', $responseHeaders, $retryAfter);
         if ($status > 0 && $status < 500 && $status !== 408 && !$hasRetryAfter) {
             $body = stream_get_contents($response);
-            if ($status === 202 || ($status === 404 && str_contains($body, ':subscription-not-found'))) {
+            $isAccepted = $status === 202 && str_contains($body, '"receipt"');
+            if ($isAccepted || ($status === 404 && str_contains($body, ':subscription-not-found'))) {
                 return [$status, $body];
             }
             throw new RuntimeException("Not sent, so keep the event: $status $body");

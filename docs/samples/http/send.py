@@ -13,7 +13,7 @@ def send(subscription, event_id, lesson):
             status, body, retry_after = response.code, response.read(), response.headers["Retry-After"]
         except OSError:
             status, body, retry_after = None, None, None  # No response: retry.
-        if status == 202 or (status == 404 and b":subscription-not-found" in body):
+        if (status == 202 and b'"receipt"' in body) or (status == 404 and b":subscription-not-found" in body):
             return status, body
         if status and status < 500 and status != 408 and not retry_after:
             raise RuntimeError(f"Not sent, so keep the event: {status} {body}")

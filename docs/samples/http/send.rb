@@ -7,7 +7,8 @@ def send_event(subscription, event_id, lesson)
     begin
       response = Net::HTTP.post(url, lesson, headers)
       status, retry_after = response.code.to_i, response["Retry-After"]
-      return status, response.body if status == 202 || (status == 404 && response.body.include?(":subscription-not-found"))
+      return status, response.body if status == 202 && response.body.include?('"receipt"')
+      return status, response.body if status == 404 && response.body.include?(":subscription-not-found")
       raise "Not sent, so keep the event: #{status} #{response.body}" if status < 500 && status != 408 && !retry_after
     rescue SocketError, SystemCallError, IOError, Timeout::Error
       retry_after = nil

@@ -33,6 +33,10 @@ public sealed partial class HttpSenderTests(SharedNode shared) : IClassFixture<S
         {
             Assert.Contains("keep the event: 40", await RunAsync(language, subscription, wrong, false), StringComparison.Ordinal);
         }
+
+        // A firewall's bot check returns 202 without a receipt.
+        var challenged = await RunAsync(language, subscription, $"{node.Url}/status/202", succeeds: false);
+        Assert.Contains("keep the event: 202", challenged, StringComparison.Ordinal);
     }
 
     private static async Task<string> RunAsync(string language, string subscription, string url, bool succeeds = true)

@@ -388,12 +388,21 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
                 RetryAfter = ResponseReader.RetryAfter(response, now),
             };
         }
+        else if (ResponseReader.FindFirewall(response) is { } firewall)
+        {
+            result = result with
+            {
+                Outcome = Outcome.Failed,
+                Error = FirewallChallenge.Describe(firewall, status),
+                ErrorKind = ErrorKind.EndpointSetup,
+            };
+        }
 
         return exchange.Sent is not { } sent
             ? result
             : result with
             {
-                Warning = response.IsSuccessStatusCode ? ResponseReader.WarningFor(response, body, request) : null,
+                Warning = result.Outcome == Outcome.Delivered ? ResponseReader.WarningFor(response, body, request) : null,
                 Transcript = new HttpTranscript(
                     TranscriptWriter.RequestOf(sent.ToArray()), TranscriptWriter.ResponseOf(response, body.Text, request)),
             };
@@ -404,7 +413,7 @@ public sealed class WebhookHttpClient : IWebhookPoster, IDisposable
         response.StatusCode != HttpStatusCode.SwitchingProtocols && response.Content.Headers.ContentLength != 0;
 
     /// <summary>
-    /// Reads the start of the body for display. Read errors are ignored, since only the status decides the outcome.
+    /// Reads the start of the body for display. Read errors are ignored, since the body never decides the outcome.
     /// </summary>
     private static async Task<ResponseBody> ReadBodyAsync(
         HttpResponseMessage response, PostRequest request, CancellationToken deadline)

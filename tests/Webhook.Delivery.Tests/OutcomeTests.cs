@@ -38,6 +38,34 @@ public sealed class OutcomeTests
     }
 
     [Theory]
+    [InlineData(202, "x-amzn-waf-action: challenge", "AWS WAF")]
+    [InlineData(202, "X-Amzn-Waf-Action:  CAPTCHA ", "AWS WAF")]
+    [InlineData(202, "SG-Captcha: challenge", "SiteGround")]
+    [InlineData(200, "cf-mitigated: challenge", "Cloudflare")]
+    [InlineData(202, "sg-captcha: passed\r\nsg-captcha: challenge", "SiteGround")]
+    [InlineData(202, "Malformed Header: 1\r\nSG-Captcha: challenge", "SiteGround")]
+    public async Task A_2xx_from_a_firewall_fails_and_names_the_firewall(int status, string headers, string firewall)
+    {
+        await using var endpoint = new RawEndpoint($"HTTP/1.1 {status} OK\r\n{headers}\r\nContent-Length: 0\r\n\r\n");
+        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        Assert.Equal((Outcome.Failed, status, true), (result.Outcome, result.Status, result.Reached));
+        Assert.Contains(firewall, ErrorSummary.From(result.Error), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Server: cloudflare", "")]
+    [InlineData("x-amzn-waf-action: allow", "")]
+    [InlineData("SG-Captcha:", "")]
+    [InlineData("Content-Type: text/html", "<html>Request blocked. SG-Captcha: challenge</html>")]
+    public async Task A_handlers_own_202_is_delivered_whatever_its_body_says(string header, string body)
+    {
+        await using var endpoint =
+            new RawEndpoint($"HTTP/1.1 202 Accepted\r\n{header}\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        Assert.Equal((Outcome.Delivered, null), (result.Outcome, result.Error));
+    }
+
+    [Theory]
     [InlineData("429 Slow", "120", 120)]
     [InlineData("503 Busy", "0", 0)]
     [InlineData("503 Busy", "Thu, 25 Feb 2021 15:02:20 GMT", 10)]

@@ -30,6 +30,9 @@ internal static class ResponseReader
         return wait < TimeSpan.Zero ? TimeSpan.Zero : wait;
     }
 
+    /// <summary>The name of the firewall that responded in place of the endpoint; null if none did.</summary>
+    public static string? FindFirewall(HttpResponseMessage response) => FirewallChallenge.Find(response.HeaderOf);
+
     /// <summary>
     /// Diagnoses a non-2xx response. The message starts with the status, and is null if there is nothing to add to it.
     /// </summary>
@@ -92,11 +95,11 @@ internal static class ResponseReader
             _ => "",
         };
         return new EndpointResponse(
-            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, HeaderOf, scheme);
-
-        string HeaderOf(string name) =>
-            response.Headers.NonValidated.TryGetValues(name, out var values) ? string.Join(", ", values) : "";
+            (int)response.StatusCode, Truncation.Truncate(body.Text, MaxDiagnosedLength), body.IsPage, response.HeaderOf, scheme);
     }
+
+    private static string HeaderOf(this HttpResponseMessage response, string name) =>
+        response.Headers.NonValidated.TryGetValues(name, out var values) ? string.Join(", ", values) : "";
 
     private static (ErrorKind Kind, string Problem) ExplainRedirect(
         string status, string location, EndpointResponse summary, PostRequest request)

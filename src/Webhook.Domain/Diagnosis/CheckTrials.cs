@@ -147,7 +147,12 @@ internal sealed class CheckTrials(Func<CheckRequest, Task<PostResult?>> send)
             }
         }
 
-        return new Trial(result, result is null ? _stopped : null);
+        if (result is null)
+        {
+            return new Trial(null, _stopped);
+        }
+
+        return new Trial(result, result.IsChallenged ? result.Error : null);
     }
 
     /// <summary>Uses a new id, because a receiver may acknowledge a known id before it authenticates the request.</summary>
@@ -182,6 +187,10 @@ internal sealed class CheckTrials(Func<CheckRequest, Task<PostResult?>> send)
         return true;
     }
 
-    private static string Describe(PostResult result) =>
-        result.Status is { } status ? HttpStatusText.Describe(status) : "no response";
+    private static string Describe(PostResult result) => result switch
+    {
+        { IsChallenged: true } => "a firewall's bot check responded",
+        { Status: { } status } => HttpStatusText.Describe(status),
+        _ => "no response",
+    };
 }

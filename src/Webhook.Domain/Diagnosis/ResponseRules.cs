@@ -111,8 +111,7 @@ public static partial class ResponseRules
             "The application's CSRF protection blocked the request. Exempt this URL from CSRF protection."),
         (a => a.Contains("not configured to allow the HTTP request method"), ErrorKind.EndpointSetup,
             "The CDN in front of the endpoint blocks POST requests. Allow POST in the CDN's configuration."),
-        (IsFirewall, ErrorKind.EndpointSetup,
-            "A firewall or bot check blocked the request. Allow POST requests to this URL."),
+        (IsFirewall, ErrorKind.EndpointSetup, FirewallChallenge.Advice),
         // Returned by Google Cloud Run and Cloud Functions.
         (a => a.Contains("Your client does not have permission to get URL"), ErrorKind.EndpointSetup,
             "The service requires cloud IAM authentication. Allow unauthenticated requests, and verify webhook signatures "
@@ -194,10 +193,12 @@ public static partial class ResponseRules
         Warnings.FirstOrDefault(rule => rule.Matches(response)).Warning;
 
     /// <summary>
-    /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs.
+    /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs. This reads the
+    /// body, so it only gives advice, and never decides an outcome.
     /// </summary>
     private static bool IsFirewall(EndpointResponse response) =>
         response.Header("cf-mitigated").Length > 0
+        || FirewallChallenge.Find(response.Header) is not null
         || response.Contains(
             "Attention Required! | Cloudflare", "you have been blocked", "error code: 1020", "Request blocked",
             "requested URL was rejected", "Incapsula incident", "Website Firewall", "Wordfence", "Mod_Security", "captcha");

@@ -58,6 +58,12 @@ public sealed record AttemptRecord(
     /// </summary>
     public AttemptRecord WithoutResponse()
     {
+        // The status code alone would read as a delivery.
+        if (FirewallChallenge.IsError(Error))
+        {
+            return Excerpt is null ? this : this with { Excerpt = null };
+        }
+
         var error = Status is not null ? null
             // compat: 0.6
             : this is { Outcome: Outcome.TransformationFailed, ErrorKind: ErrorKind.Other } ? "Transformation failed."

@@ -22,10 +22,11 @@ public static partial class ErrorSummary
 
     /// <summary>
     /// Returns the whole <paramref name="error"/> if every version writes its kind in our own words. Any other error may quote a
-    /// response or a library, and is replaced by a fixed headline. So is an error that is stored without its kind.
+    /// response or a library, and is replaced by a fixed headline. So is an error that is stored without its kind, except a
+    /// firewall's challenge.
     /// </summary>
     public static string? From(string? error, ErrorKind kind = ErrorKind.Other) =>
-        error is null || IsInOwnWords(kind) ? error : $"{HeadlineFor(error)}.";
+        error is null || IsInOwnWords(kind) || FirewallChallenge.IsError(error) ? error : $"{HeadlineFor(error)}.";
 
     private static bool IsInOwnWords(ErrorKind kind) =>
         kind is ErrorKind.PlainHttp or ErrorKind.ReservedAddress or ErrorKind.UndecryptableSecret or ErrorKind.UnknownHost

@@ -19,7 +19,7 @@ public enum Outcome
 }
 
 /// <summary>The result of one POST.</summary>
-/// <param name="Outcome">The outcome based on the status or error alone, before any rule that considers other events.</param>
+/// <param name="Outcome">The outcome of this response or error alone, before any rule that considers other events.</param>
 /// <param name="Status">The HTTP status code; null if there was no response.</param>
 /// <param name="Error">The error message; null if the status code is the only information.</param>
 /// <param name="Excerpt">Up to 256 bytes of the response body, with secrets redacted.</param>
@@ -52,6 +52,10 @@ public sealed record PostResult(
     /// <summary>For tests only: the request and the response.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public HttpTranscript? Transcript { get; init; }
+
+    /// <summary>Whether a firewall returned 2xx in place of the endpoint.</summary>
+    [JsonIgnore]
+    public bool IsChallenged => FirewallChallenge.IsError(Error);
 
     [JsonIgnore]
     public DateTimeOffset EndedAt => StartedAt + Duration;

@@ -207,6 +207,25 @@ public sealed class CheckSequenceTests
         Assert.Equal(CommandError.Conflict, Assert.IsType<CommandRejected>(subscription.Do(check)).Reason);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(5)]
+    [InlineData(6)]
+    public async Task A_check_that_meets_a_firewalls_challenge_is_inconclusive(int requestsBefore)
+    {
+        var challenge = Response(202) with { Outcome = Outcome.Failed, Error = FirewallChallenge.Describe("AWS WAF", 202) };
+        var receiver = Receiver(Both, "");
+        var requests = 0;
+
+        var result = await RunAsync(Both, request => requests++ < requestsBefore ? receiver(request) : challenge);
+
+        // The first five requests are the valid events.
+        Assert.Equal(Math.Min(requestsBefore, 5), result.Checks.Count(check => check.Passed));
+        Assert.All(result.Checks, check => Assert.NotEqual(check.Passed, check.Inconclusive));
+        Assert.Contains("firewall", result.Checks.First(check => check.Inconclusive).Advice, StringComparison.Ordinal);
+        Assert.Null(result.Warning);
+    }
+
     /// <summary>A receiver that has every safeguard for <paramref name="settings"/> except those named in <paramref name="flaws"/>.</summary>
     private static Func<CheckRequest, PostResult?> Receiver(SubscriptionSettings settings, string flaws)
     {

@@ -43,6 +43,7 @@ public sealed class ResponseRulesTests
     [InlineData(401, "", "WWW-Authenticate: Bearer", "", ErrorKind.WrongAuthorization, "“Bearer”")]
     [InlineData(401, null, "WWW-Authenticate: Basic realm=\"Restricted\"", "", ErrorKind.WrongAuthorization, "user name and password")]
     [InlineData(401, null, "WWW-Authenticate: Negotiate, NTLM", "", ErrorKind.EndpointSetup, "anonymous")]
+    [InlineData(405, null, "x-amzn-waf-action: captcha", "", ErrorKind.EndpointSetup, "bot check")]
     [InlineData(403, null, "cf-mitigated: challenge", "", ErrorKind.EndpointSetup, "bot check")]
     [InlineData(403, "Basic", "X-CSRF-Token: Required", "", ErrorKind.EndpointSetup, "CSRF")]
     [InlineData(401, "Bearer", "Server: Apache/2.4.62 (Debian)", "No token", ErrorKind.Other, "CGIPassAuth On")]

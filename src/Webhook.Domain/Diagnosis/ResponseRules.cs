@@ -193,8 +193,8 @@ public static partial class ResponseRules
         Warnings.FirstOrDefault(rule => rule.Matches(response)).Warning;
 
     /// <summary>
-    /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs. This reads the
-    /// body, so it only gives advice, and never decides an outcome.
+    /// Detects block pages from Cloudflare, CloudFront, F5, Imperva, Sucuri, Wordfence and ModSecurity, and CAPTCHAs.
+    /// This reads the body, so it only gives advice, and never decides an outcome.
     /// </summary>
     private static bool IsFirewall(EndpointResponse response) =>
         response.Header("cf-mitigated").Length > 0

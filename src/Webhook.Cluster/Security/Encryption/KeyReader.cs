@@ -81,7 +81,7 @@ internal sealed class KeyReader(SecretsOptions options)
 /// <param name="Unreadable">The ids of the keys that are corrupt or need another certificate.</param>
 internal sealed record StoredKeys(IReadOnlyList<XElement> Usable, IReadOnlyList<string> Unreadable)
 {
-    public const string LockedOutText =
+    private const string UnreadableText =
         "None of the existing encryption keys can be read. Check Webhook:Secrets:CertificatePath and Webhook:Secrets:Previous, "
         + "and that the keys are intact and readable, then restart the node. If the keys or their certificate are lost for "
         + "good, run \"database add-key\".";
@@ -102,7 +102,7 @@ internal sealed record StoredKeys(IReadOnlyList<XElement> Usable, IReadOnlyList<
             }
 
             // Unreadable keys usually mean a wrong certificate.
-            return Unreadable.Count > 0 && !Usable.Any(element => element.Name == "key") ? LockedOutText : null;
+            return Unreadable.Count > 0 && !Usable.Any(element => element.Name == "key") ? UnreadableText : null;
         }
     }
 

@@ -60,8 +60,6 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         return (new KeyReader(options).Read(stored) with { MissingFrom = isMissing ? Folder : null }).LockOut;
     }
 
-    public async Task<bool> IsLockedOutAsync(CancellationToken cancellation) => await FindLockOutAsync(cancellation) is not null;
-
     public void Dispose() => _services.ForEach(services => services.Dispose());
 
     private async Task<(SecretVault? Vault, string? Problem)> LoadAsync(Guid id, CancellationToken cancellation)

@@ -39,7 +39,7 @@ internal sealed class DatabaseVerifier(
 
         var report = new DatabaseReport
         {
-            KeyProblem = await keys.IsLockedOutAsync(cancellation) ? StoredKeys.LockedOutText : null,
+            KeyProblem = await keys.FindLockOutAsync(cancellation),
         };
         try
         {

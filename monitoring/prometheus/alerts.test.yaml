@@ -237,6 +237,19 @@ tests:
 
   - interval: 1m
     input_series:
+      # From 13 hours to 15 hours, then a complete sweep.
+      - { series: 'webhook_retention_sweep_age_seconds{instance="a"}', values: '46800+60x120 60' }
+    alert_rule_test:
+      - { eval_time: 70m, alertname: WebhookRetentionOverdue, exp_alerts: [] }
+      - eval_time: 80m
+        alertname: WebhookRetentionOverdue
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations: { summary: 'No retention sweep has been complete for over 14 hours, so expired payloads may not be deleted in time.', runbook: docs/monitoring.md#webhookretentionoverdue }
+      - { eval_time: 122m, alertname: WebhookRetentionOverdue, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       - { series: 'webhook_outboxes_silent{instance="a"}', values: '3x2 0x6 1x10' }
       - { series: 'webhook_outboxes_silent{instance="b"}', values: '3x2 0x6 1x10' }
     alert_rule_test:

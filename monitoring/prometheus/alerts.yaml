@@ -166,6 +166,15 @@ groups:
           summary: "Subscription lists and counts on {{ $labels.instance }} are {{ $value | humanizeDuration }} behind."
           runbook: docs/monitoring.md#webhooksummarylagging
 
+      - alert: WebhookRetentionOverdue
+        # One missed sweep takes the age to just over 12 hours. From 18 hours on, payloads can be overdue.
+        expr: max(webhook_retention_sweep_age_seconds) > 14 * 3600
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "No retention sweep has been complete for over 14 hours, so expired payloads may not be deleted in time."
+          runbook: docs/monitoring.md#webhookretentionoverdue
+
       - alert: WebhookOutboxSilent
         # A restore or an outage of the cluster ages every checkpoint, so give the outboxes time to write again.
         expr: max(webhook_outboxes_silent) > 0

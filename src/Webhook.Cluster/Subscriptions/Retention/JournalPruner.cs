@@ -260,10 +260,10 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     private async Task EraseAsync(PayloadDeletion deletion, HashSet<EventKey> events)
     {
         var keys = events.ToLookup(key => key.EventId, StringComparer.Ordinal);
-        var filter = RecordFilter.ForEvents(keys.Select(group => group.Key));
+        var ids = keys.Select(group => group.Key).ToList();
+        var filter = RecordFilter.ForEvents(ids);
         RemovedEvents? removed = null;
-        await foreach (var row in _journal.ReadAsync(
-            new(deletion.SubscriptionId, 1, deletion.UpTo, JournalRecords.WithPersonalData) { Paging = Paging.BySize }))
+        await foreach (var row in _journal.ReadAsync(EventMentions.Query(deletion.SubscriptionId, deletion.UpTo, ids)))
         {
             if (!filter.MayMatch(row) || TryRead(row) is not { } record)
             {

@@ -1,5 +1,3 @@
-using LinqToDB;
-using LinqToDB.Async;
 using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Journal;
@@ -18,14 +16,7 @@ public static class ExistingIds
         }
 
         var found = await database.ReadAsync(
-            connection =>
-            {
-                var journal = connection.GetTable<JournalRecord>();
-                // One EXISTS per id stops at the first record; a busy actor has thousands.
-                return persistenceIds.AsQueryable(connection).Where(id => journal.Any(r => r.PersistenceId == id))
-                    .ToListAsync(cancellationToken);
-            },
-            cancellationToken);
-        return found.ToHashSet(StringComparer.Ordinal);
+            connection => LastRecords.QueryEachAsync(connection, persistenceIds, cancellationToken), cancellationToken);
+        return found.Keys.ToHashSet(StringComparer.Ordinal);
     }
 }

@@ -1,4 +1,7 @@
+using LinqToDB;
+using LinqToDB.Data;
 using LinqToDB.Mapping;
+using Webhook.Persistence.PostgreSql;
 
 namespace Webhook.Persistence.Journal;
 
@@ -35,4 +38,11 @@ public sealed class JournalRecord
     /// <summary>Identifies the actor incarnation that wrote the record.</summary>
     [Column("writer_uuid")]
     public string? Writer { get; set; }
+
+    /// <summary>
+    /// The table, for statements that select or sort by persistence id and sequence number. They walk that key, whatever the
+    /// database's statistics say.
+    /// </summary>
+    public static IQueryable<JournalRecord> ByKey(DataConnection connection) =>
+        connection.GetTable<JournalRecord>().TagQuery(IndexPlans.Tag);
 }

@@ -55,21 +55,32 @@ public sealed class LastRecords
     private Task<Dictionary<string, LastRecord>> QueryAsync(string[] persistenceIds) =>
         _database.Provider == DatabaseProvider.PostgreSql
             ? new JournalTable(_database).LastRecordsAsync(persistenceIds)
-            : _database.ReadAsync(async connection =>
-            {
-                // One SELECT per id reads a single index entry. GROUP BY would read all of the actor's records, and MariaDB
-                // caches correlated subqueries under a case-insensitive key.
-                var sql = string.Join(
-                    " UNION ALL ",
-                    persistenceIds.Select((_, i) =>
-                        $"SELECT {i}, {LastRecord.Columns} FROM journal WHERE persistence_id = @id{i} AND sequence_number = "
-                            + $"(SELECT MAX(sequence_number) FROM journal WHERE persistence_id = @id{i})"));
-                var rows = await connection.QueryToListAsync(
-                    row => KeyValuePair.Create(persistenceIds[row.GetInt32(0)], LastRecord.Read(row)),
-                    sql,
-                    [.. persistenceIds.Select((id, i) => DataParameter.VarChar($"id{i}", id))]);
-                return rows.ToDictionary(StringComparer.Ordinal);
-            });
+            : _database.ReadAsync(connection => QueryEachAsync(connection, persistenceIds, CancellationToken.None));
+
+    /// <summary>Returns the last record of each distinct id that has any, on MySQL or SQLite.</summary>
+    internal static async Task<Dictionary<string, LastRecord>> QueryEachAsync(
+        DataConnection connection, IEnumerable<string> persistenceIds, CancellationToken cancellationToken)
+    {
+        var found = new Dictionary<string, LastRecord>(StringComparer.Ordinal);
+        foreach (var ids in persistenceIds.Chunk(BatchSize))
+        {
+            // One SELECT per id reads a single index entry. GROUP BY or a semi-join can read all of the actor's records, and
+            // MariaDB caches correlated subqueries under a case-insensitive key.
+            var sql = string.Join(
+                " UNION ALL ",
+                ids.Select((_, i) =>
+                    $"SELECT {i}, {LastRecord.Columns} FROM journal WHERE persistence_id = @id{i} AND sequence_number = "
+                        + $"(SELECT MAX(sequence_number) FROM journal WHERE persistence_id = @id{i})"));
+            var rows = await connection.QueryToListAsync(
+                row => (Index: row.GetInt32(0), Record: LastRecord.Read(row)),
+                sql,
+                cancellationToken,
+                [.. ids.Select((id, i) => DataParameter.VarChar($"id{i}", id))]);
+            rows.ForEach(row => found[ids[row.Index]] = row.Record);
+        }
+
+        return found;
+    }
 
     private sealed class Lookup(string persistenceId)
         : TaskCompletionSource<LastRecord?>(TaskCreationOptions.RunContinuationsAsynchronously)

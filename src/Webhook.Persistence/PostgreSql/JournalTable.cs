@@ -39,9 +39,11 @@ internal sealed class JournalTable(Database database)
         WHERE persistence_id = id AND sequence_number = number AND writer_uuid = writer
         """;
 
-    private const string Highest =
-        "SELECT asked, (SELECT MAX(sequence_number) FROM journal WHERE persistence_id = asked) FROM unnest($1::varchar[]) asked "
-            + "WHERE asked IS NOT NULL";
+    /// <summary>For <c>MAX</c>, the planner may read all of an actor's records if it expects only a few.</summary>
+    private const string Highest = """
+        SELECT asked, (SELECT sequence_number FROM journal WHERE persistence_id = asked ORDER BY sequence_number DESC LIMIT 1)
+        FROM unnest($1::varchar[]) asked WHERE asked IS NOT NULL
+        """;
 
     private const string Last = $"""
         SELECT asked, j.* FROM unnest($1::varchar[]) asked CROSS JOIN LATERAL (
@@ -49,12 +51,12 @@ internal sealed class JournalTable(Database database)
         """;
 
     /// <summary>
-    /// Each lookup stops at the first record and never becomes a scan; a busy actor has thousands of records. On a standby, the
-    /// result ends with a null row.
+    /// Each lookup reads one index entry. Without <c>ORDER BY</c>, the planner would expect an early match anywhere in a journal
+    /// with few ids. On a standby, the result ends with a null row.
     /// </summary>
     private const string Existing = """
         SELECT asked FROM unnest($1::varchar[]) asked
-        WHERE (SELECT 1 FROM journal WHERE persistence_id = asked LIMIT 1) = 1
+        WHERE asked IS NOT NULL AND (SELECT 1 FROM journal WHERE persistence_id = asked ORDER BY sequence_number LIMIT 1) = 1
         UNION ALL SELECT NULL WHERE current_setting('transaction_read_only') = 'on'
         """;
 

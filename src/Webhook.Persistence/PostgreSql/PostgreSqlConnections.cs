@@ -105,9 +105,10 @@ internal sealed class PostgreSqlConnections : CommandInterceptor
 
     public override DbCommand CommandInitialized(CommandEventData eventData, DbCommand command)
     {
+        var statement = $"{IndexPlans.PrefixFor(command.CommandText)}{PrimaryHint}{command.CommandText}";
         command.CommandText = eventData.DataConnection.Transaction is null
-            ? $"{PrimaryHint}{command.CommandText}"
-            : $"{SetIdleTimeout}{PrimaryHint}{command.CommandText}{SetDurableCommit}";
+            ? statement
+            : $"{SetIdleTimeout}{statement}{SetDurableCommit}";
         TextSanitizer.Sanitize(command.Connection, command.Parameters);
         return command;
     }

@@ -17,6 +17,8 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
     /// </summary>
     private const string WriteSettings = $"SELECT {DurableCommit.Settings}, set_config('enable_seqscan', 'off', true)";
 
+    private const string ReadSettings = $"SELECT {IndexPlans.Settings}";
+
     private readonly SessionCheck _session = new();
 
     /// <summary>
@@ -41,7 +43,8 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
             cancellationToken);
 
     /// <summary>
-    /// Runs queries. Both <paramref name="statements"/> and <paramref name="read"/> are called again for each try.
+    /// Runs queries with <see cref="IndexPlans"/>. Both <paramref name="statements"/> and <paramref name="read"/> are called
+    /// again for each try.
     /// </summary>
     /// <exception cref="PostgresException">The server returned an error.</exception>
     /// <exception cref="NpgsqlException">The server did not respond.</exception>
@@ -52,10 +55,11 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
     ) =>
         database.RetryAsync(
             remaining => TryAsync(
-                statements(),
+                [new NpgsqlBatchCommand(ReadSettings), .. statements()],
                 async batch =>
                 {
                     await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+                    await reader.NextResultAsync(cancellationToken);
                     return await read(reader);
                 },
                 remaining, cancellationToken),

@@ -33,7 +33,6 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         JournalRecords.EventFiltered,
         JournalRecords.EventsAcceptedWithFiltered,
     ];
-    private static readonly string[] Drops = [JournalRecords.EventDropped, JournalRecords.EventsErased];
 
     private readonly ReplayIndex _replays = new(journal);
 
@@ -63,7 +62,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         ReplayRecords? replayed = null;
         await foreach (var (record, e) in OutcomesAsync(
-            subscriptionId, start.Sequence, range.Since, range.Until, (_, a) => !range.OnlyFiltered && range.Includes(a.EndedAt),
+            subscriptionId, start, range.Since, range.Until, (_, a) => !range.OnlyFiltered && range.Includes(a.EndedAt),
             filtered => range.Includes(filtered.At), cancellation))
         {
             if (e.IsFiltered)
@@ -151,7 +150,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         var from = events.Values.Min();
         var missing = events.ToDictionary(StringComparer.Ordinal);
         await foreach (var (_, delivered) in OutcomesAsync(
-                subscriptionId, from, since: null, until: DateTimeOffset.MaxValue,
+                subscriptionId, new GenerationStart(from), since: null, until: DateTimeOffset.MaxValue,
                 (record, a) => record >= missing.GetValueOrDefault(a.EventId, long.MaxValue), _ => false, cancellation))
         {
             if (delivered.Payload.IsEmpty)
@@ -166,19 +165,6 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 yield break;
             }
         }
-    }
-
-    /// <summary>Returns the events that were dropped or erased since record <paramref name="from"/>.</summary>
-    public async Task<RemovedEvents> DroppedAsync(string subscriptionId, long from, CancellationToken cancellation)
-    {
-        var dropped = new RemovedEvents();
-        await foreach (var row in
-            journal.ReadAsync(new(subscriptionId, from, long.MaxValue, Drops) { IsSparse = true }, cancellation))
-        {
-            dropped.Add(row);
-        }
-
-        return dropped;
     }
 
     /// <summary>Runs a <see cref="FailureScan"/>, within the node's limit on concurrent searches.</summary>
@@ -218,16 +204,18 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
 
     /// <summary>
     /// Returns matching deliveries and filtered events, oldest first, except for events that were dropped later. A deleted
-    /// payload is empty. The scan starts at record <paramref name="start"/> or at time <paramref name="since"/>, whichever is
-    /// later.
+    /// payload is empty. The scan begins at <paramref name="start"/> or at time <paramref name="since"/>, whichever is later.
     /// </summary>
     private async IAsyncEnumerable<(long Record, EventAccepted Event)> OutcomesAsync(
-        string subscriptionId, long start, DateTimeOffset? since, DateTimeOffset until, Func<long, AttemptRecord, bool> matches,
-        Func<EventAccepted, bool> matchesFiltered, [EnumeratorCancellation] CancellationToken cancellation)
+        string subscriptionId, GenerationStart start, DateTimeOffset? since, DateTimeOffset until,
+        Func<long, AttemptRecord, bool> matches, Func<EventAccepted, bool> matchesFiltered,
+        [EnumeratorCancellation] CancellationToken cancellation)
     {
+        var first = since is { } time
+            ? await journal.FindFirstSinceAsync(subscriptionId, start.Sequence, time, cancellation)
+            : start.Sequence;
         // A drop hides all earlier acceptances and replays of the event, even if their POST completed after the drop.
-        var dropped = await DroppedAsync(subscriptionId, start, cancellation);
-        var first = since is { } time ? await journal.FindFirstSinceAsync(subscriptionId, start, time, cancellation) : start;
+        var dropped = await new FollowUpScan(journal, subscriptionId, start).FindRemovedAsync(first, cancellation);
         // Cache the last acceptance record, because events accepted together are usually delivered consecutively.
         (long At, IReadOnlyList<SubscriptionEvent> Parts) accepted = (0, []);
         await foreach (var row in journal.ReadAsync(new(subscriptionId, first, long.MaxValue, Outcomes), cancellation))

@@ -23,7 +23,7 @@ internal sealed class FailureScan(JournalReader journal, string id, GenerationSt
         }
 
         // The journal keeps an attempt's response after a drop, and its event id after an erasure.
-        var erased = await ReadErasuresAsync(page.Attempts.Min(attempt => attempt.PayloadRecord), latest, cancellation);
+        var erased = await ReadErasuresAsync(page.Attempts.Min(attempt => attempt.PayloadRecord), cancellation);
         return page with { Attempts = [.. page.Attempts.Select(Redact)] };
 
         AttemptRecord Redact(AttemptRecord attempt) => attempt.WithoutResponse() with
@@ -67,16 +67,11 @@ internal sealed class FailureScan(JournalReader journal, string id, GenerationSt
         return new AttemptList(attempts) { Next = searchedFrom, SearchedBackTo = new DateTimeOffset(ticks, TimeSpan.Zero) };
     }
 
-    /// <summary>Ignores the time limit, because a missed erasure would reveal an id.</summary>
-    private async Task<RemovedEvents> ReadErasuresAsync(long from, long latest, CancellationToken cancellation)
+    private async Task<RemovedEvents> ReadErasuresAsync(long from, CancellationToken cancellation)
     {
-        // compat: 0.5
-        var untracked = new RecordRange(start.Sequence, start.FollowUpsFrom ?? latest);
-        var ranges = EventLookup.GetFollowUps(start, latest).Prepend(untracked)
-            .Select(range => range with { First = Math.Max(range.First, from) });
-        var scan = new JournalScan(journal, id, TimeSpan.MaxValue);
         var erased = new RemovedEvents();
-        await foreach (var row in scan.ReadBackwardsAsync(ranges, [JournalRecords.EventsErased], bytes: null, cancellation))
+        await foreach (var row in
+            new FollowUpScan(journal, id, start).ReadAsync(from, [JournalRecords.EventsErased], cancellation))
         {
             erased.Add(row);
         }

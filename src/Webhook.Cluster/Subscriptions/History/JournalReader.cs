@@ -59,7 +59,7 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     {
         var (prefix, last) = (SubscriptionActor.PersistenceIdOf(""), SubscriptionActor.PersistenceIdOf(after));
         var next = await database.ReadAsync(
-            connection => connection.GetTable<JournalRecord>()
+            connection => JournalRecord.ByKey(connection)
                 .Where(r => r.PersistenceId.CompareTo(last) > 0)
                 .OrderBy(r => r.PersistenceId)
                 .Select(r => r.PersistenceId)
@@ -204,17 +204,33 @@ public sealed class JournalReader(Database database, int pageSize = 100)
         database.ReadAsync(
             async connection =>
             {
-                var rows = RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber >= from);
-                var lowest = await rows.MinAsync(r => (long?)r.SequenceNumber, cancellationToken);
-                var highest = await rows.MaxAsync(r => (long?)r.SequenceNumber, cancellationToken);
-                return (lowest ?? from, highest ?? 0);
+                var lowest = await RecordsOf(connection, subscriptionId)
+                    .Where(r => r.SequenceNumber >= from)
+                    .OrderBy(r => r.SequenceNumber)
+                    .Select(r => (long?)r.SequenceNumber)
+                    .FirstOrDefaultAsync(cancellationToken);
+                return lowest is null
+                    ? (from, 0)
+                    : (lowest.Value, await QueryHighestAsync(connection, subscriptionId, cancellationToken));
             },
             cancellationToken);
+
+    /// <summary>Returns the highest record number, or 0 if there are no records.</summary>
+    internal Task<long> GetHighestAsync(string subscriptionId, CancellationToken cancellationToken) =>
+        database.ReadAsync(connection => QueryHighestAsync(connection, subscriptionId, cancellationToken), cancellationToken);
+
+    /// <summary>For <c>MAX</c>, PostgreSQL may read all of a subscription's records if it expects only a few.</summary>
+    private static Task<long> QueryHighestAsync(
+        DataConnection connection, string subscriptionId, CancellationToken cancellationToken) =>
+        RecordsOf(connection, subscriptionId)
+            .OrderByDescending(r => r.SequenceNumber)
+            .Select(r => r.SequenceNumber)
+            .FirstOrDefaultAsync(cancellationToken);
 
     internal static IQueryable<JournalRecord> RecordsOf(DataConnection connection, string subscriptionId)
     {
         var persistenceId = SubscriptionActor.PersistenceIdOf(subscriptionId);
-        return connection.GetTable<JournalRecord>().Where(r => r.PersistenceId == persistenceId);
+        return JournalRecord.ByKey(connection).Where(r => r.PersistenceId == persistenceId);
     }
 
     /// <summary>The 1-based position of <paramref name="part"/> in <paramref name="bytes"/>, or 0 if it is absent.</summary>

@@ -150,11 +150,13 @@ internal sealed class StatementBuilder(StatementScope scope, bool hasFullHistory
 /// <param name="Since">Events accepted at or after this time.</param>
 /// <param name="Until">Events accepted before this time.</param>
 /// <param name="RetainedSince">Events accepted before this time may have expired from statements.</param>
-/// <param name="CreationRecord">
-/// The record that created the subscription. Earlier records belong to a previous owner of the id.
-/// </param>
+/// <param name="Start">Where the subscription's records start, and which of them are follow-ups.</param>
 /// <param name="CompleteUntil">The <c>webhook-complete-until</c> value, read before <paramref name="Held"/>.</param>
 /// <param name="Held">Queued and parked events by sequence number.</param>
 internal sealed record StatementScope(
-    string SubscriptionId, DateTimeOffset Since, DateTimeOffset Until, DateTimeOffset RetainedSince, long CreationRecord,
-    long CompleteUntil, IReadOnlyDictionary<long, EventView> Held);
+    string SubscriptionId, DateTimeOffset Since, DateTimeOffset Until, DateTimeOffset RetainedSince, GenerationStart Start,
+    long CompleteUntil, IReadOnlyDictionary<long, EventView> Held)
+{
+    /// <summary>The record that created the subscription. Earlier records belong to a previous owner of the id.</summary>
+    public long CreationRecord => Start.Sequence;
+}

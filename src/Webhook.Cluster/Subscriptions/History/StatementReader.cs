@@ -5,8 +5,7 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Produces delivery statements, which list the outcome of every event accepted in a time range.</summary>
-public sealed class StatementReader(
-    JournalReader journal, EventHistory history, SubscriptionClient client, DeliveryPolicy policy, TimeProvider clock)
+public sealed class StatementReader(JournalReader journal, SubscriptionClient client, DeliveryPolicy policy, TimeProvider clock)
 {
     /// <summary>Lines are streamed, but each event still takes a few bits of memory.</summary>
     public const int MaxEvents = 50_000_000;
@@ -57,8 +56,8 @@ public sealed class StatementReader(
         }
 
         var scope = new StatementScope(
-            id, start, end, clock.GetUtcNow() - policy.Statement, reply.Value.Sequence, found.Value.CompleteUntil, held);
-        var scan = new StatementScan(journal, history, scope);
+            id, start, end, clock.GetUtcNow() - policy.Statement, reply.Value, found.Value.CompleteUntil, held);
+        var scan = new StatementScan(journal, scope);
         var first = await scan.FindStartAsync(cancellation);
         var count = scope.CompleteUntil > MaxEvents ? await scan.EstimateCountAsync(first, cancellation) : 0;
         return count > MaxEvents

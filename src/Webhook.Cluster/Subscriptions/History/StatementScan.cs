@@ -8,7 +8,7 @@ using static Webhook.Cluster.Subscriptions.History.HistoryRecords;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Reads the part of the journal that one delivery statement needs.</summary>
-internal sealed class StatementScan(JournalReader journal, EventHistory history, StatementScope scope)
+internal sealed class StatementScan(JournalReader journal, StatementScope scope)
 {
     // compat: 0.5
     /// <summary>
@@ -28,6 +28,8 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     /// </summary>
     private const int RecordsAfterRange = 2;
 
+    private readonly StatementRecords _records = new(journal, scope);
+
     private string Id => scope.SubscriptionId;
 
     /// <summary>Finds the record at which to start reading.</summary>
@@ -36,7 +38,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         var first = await journal.FindFirstSinceAsync(Id, scope.CreationRecord, scope.Since, cancellation);
         // An earlier summary can cover events in the range, so search backwards.
         var (summaries, summarized) = (0, 0);
-        await foreach (var row in RecordsAsync(scope.CreationRecord, first - 1, descending: true, cancellation))
+        await foreach (var row in _records.ReadAsync(scope.CreationRecord, first - 1, descending: true, cancellation))
         {
             var (at, events) = RecordSummaries.From(row, withLearners: false);
             var hasDeliveries = row.Manifest == JournalRecords.EventsDelivered || events.Any(e => e.Outcome is not null);
@@ -93,14 +95,13 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             builder.Add(previous);
         }
 
-        var erased = await history.DroppedAsync(Id, first, cancellation);
+        var erased = await _records.FollowUps.FindRemovedAsync(first, cancellation);
         var (last, recordsAfter) = (first, 0);
         HashSet<long>? awaited = null;
         Dictionary<long, DateTimeOffset>? replayed = null;
-        await foreach (var row in RecordsAsync(first, long.MaxValue, descending: false, cancellation))
+        await foreach (var (row, record) in _records.ReadRelevantAsync(first, erased, () => builder.HasPassedRange, cancellation))
         {
             last = row.SequenceNumber;
-            var record = RecordSummaries.From(row, erased, withLearners: false);
             if (replayed is null && record.Events.Any(IsFilteredInRange))
             {
                 replayed = await FindDeliveriesOfFilteredAsync(row.SequenceNumber, cancellation);
@@ -131,15 +132,9 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         // summary that this scan had already passed.
         if (builder.RemainingLines().Exists(line => line.State == StatementLine.Removed))
         {
-            var earlier = await journal.FirstAsync(
-                new(Id, scope.CreationRecord, first, JournalRecords.Summaries) { Descending = true }, cancellation);
-            var query = new JournalQuery(Id, earlier?.SequenceNumber ?? first, last, JournalRecords.Summaries)
+            await foreach (var entry in RereadSummariesAsync(first, last, cancellation))
             {
-                Paging = Paging.BySize,
-            };
-            await foreach (var row in journal.ReadAsync(query, cancellation))
-            {
-                foreach (var line in RecordSummaries.From(row).Events.Select(builder.Add).OfType<StatementLine>())
+                if (builder.Add(entry) is { } line)
                 {
                     yield return line;
                 }
@@ -149,6 +144,27 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
         foreach (var line in builder.RemainingLines())
         {
             yield return line;
+        }
+    }
+
+    /// <summary>Streams the entries of the summaries that now cover the records which the scan has passed.</summary>
+    private async IAsyncEnumerable<EventSummary> RereadSummariesAsync(
+        long first, long last, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var from = await _records.FindLastOutcomeAsync(scope.CreationRecord, first, cancellation) ?? first;
+        await foreach (var (row, record) in _records.ReadRelevantAsync(from, erased: null, maySkip: () => true, cancellation))
+        {
+            var isSummary = JournalRecords.Summaries.Contains(row.Manifest);
+            // Sweeps work oldest first, so no summary follows a record that still has its outcomes.
+            if (row.SequenceNumber > last || (!isSummary && StatementRecords.HasOutcomes(record)))
+            {
+                yield break;
+            }
+
+            foreach (var entry in isSummary ? record.Events : [])
+            {
+                yield return entry;
+            }
         }
     }
 
@@ -162,9 +178,9 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     private async Task<Dictionary<long, DateTimeOffset>> FindDeliveriesOfFilteredAsync(long from, CancellationToken cancellation)
     {
         var (filtered, deliveries) = (new NumberSet(), new Dictionary<long, DateTimeOffset>());
-        await foreach (var row in RecordsAsync(from, long.MaxValue, descending: false, cancellation))
+        await foreach (var (_, record) in _records.ReadRelevantAsync(from, erased: null, maySkip: () => true, cancellation))
         {
-            foreach (var e in RecordSummaries.From(row, withLearners: false).Events)
+            foreach (var e in record.Events)
             {
                 if (IsFilteredInRange(e))
                 {
@@ -192,8 +208,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
             .ToDictionary(e => e.EventId, e => e.Number, StringComparer.Ordinal);
         if (neverReplayed.Count > 0)
         {
-            var replays = new JournalQuery(Id, first, long.MaxValue, JournalRecords.Replays) { IsSparse = true };
-            await foreach (var row in journal.ReadAsync(replays, cancellation))
+            await foreach (var row in _records.FollowUps.ReadAsync(first, JournalRecords.Replays, cancellation))
             {
                 foreach (var replayed in ReadParts(row).SelectMany(PayloadsIn))
                 {
@@ -212,7 +227,7 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
     private async Task<EventSummary?> FindAsync(
         long from, long to, bool descending, Func<EventSummary, bool> matches, CancellationToken cancellation)
     {
-        await foreach (var row in RecordsAsync(from, to, descending, cancellation))
+        await foreach (var row in _records.ReadAsync(from, to, descending, cancellation))
         {
             var events = RecordSummaries.From(row, withLearners: false).Events;
             if (events.Where(matches).MinBy(e => descending ? -e.Number : e.Number) is { } found)
@@ -223,8 +238,4 @@ internal sealed class StatementScan(JournalReader journal, EventHistory history,
 
         return null;
     }
-
-    private IAsyncEnumerable<JournalRow> RecordsAsync(long from, long to, bool descending, CancellationToken cancellation) =>
-        journal.ReadAsync(
-            new(Id, from, to, JournalRecords.WithSummaries) { Descending = descending, Paging = Paging.BySize }, cancellation);
 }

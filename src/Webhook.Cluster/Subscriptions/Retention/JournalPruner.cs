@@ -23,7 +23,14 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 /// </remarks>
 public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJournalPruner, IDisposable
 {
+    /// <summary>The number of records that one transaction replaces by a summary.</summary>
     private const int PageSize = 500;
+
+    /// <summary>Most subscriptions have few expired records, and each header costs the database a page read.</summary>
+    private const int FirstHeaderPageSize = 16;
+
+    /// <summary>A record with payloads can reach 128 KiB.</summary>
+    private const int HeldPageSize = 100;
 
     /// <summary>
     /// Limits concurrent deletions per node, which leaves connections for journal writes. With fewer, a busy node accepts events
@@ -82,30 +89,43 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     {
         var held = deletion.Held.Queued.Values.Concat(deletion.Held.Parked.Values).ToLookup(e => e.PayloadRecord);
         var summariesBefore = policy.SummariesBefore(writtenBefore);
-        var last = 0L;
         EventSummarizer? summarizer = null;
-        while (true)
+        await foreach (var page in ReadExpiredAsync(deletion, writtenBefore, summariesBefore).Chunk(PageSize))
         {
-            var page = await ReadHeadersAsync(deletion.SubscriptionId, last + 1, deletion.UpTo, summariesBefore.UtcTicks);
-            var expired = page.TakeWhile(r => r.IsRetainedSummary || r.Created < writtenBefore.UtcTicks).ToList();
-            foreach (var run in SplitIntoRuns(expired, deletion.CreationRecord))
+            foreach (var run in SplitIntoRuns(page, deletion.CreationRecord))
             {
-                // Create the summarizer only once, because finding dropped events scans all later records.
                 summarizer ??= new EventSummarizer(
-                    _journal, deletion, held,
-                    await new EventHistory(_journal)
-                        .DroppedAsync(deletion.SubscriptionId, run[0].SequenceNumber, CancellationToken.None));
+                    _journal, deletion, held, await FindRemovedAsync(deletion, run[0].SequenceNumber));
                 var summary = await summarizer.SummarizeAsync(
                     [.. run.Select(r => r.SequenceNumber)], new DateTimeOffset(run[0].Created, TimeSpan.Zero), summariesBefore);
                 await database.WriteAsync(connection => DeleteAsync(connection, deletion, run, held, summary));
             }
+        }
+    }
 
-            if (expired.Count < PageSize)
+    private Task<RemovedEvents> FindRemovedAsync(PayloadDeletion deletion, long from) =>
+        new FollowUpScan(_journal, deletion.SubscriptionId, deletion.Start).FindRemovedAsync(from, CancellationToken.None);
+
+    /// <summary>Streams the headers of the expired records, and of the retained summaries among them.</summary>
+    private async IAsyncEnumerable<RecordHeader> ReadExpiredAsync(
+        PayloadDeletion deletion, DateTimeOffset writtenBefore, DateTimeOffset summariesBefore)
+    {
+        var from = 1L;
+        for (var limit = FirstHeaderPageSize; ; limit = Math.Min(2 * limit, PageSize))
+        {
+            var page = await ReadHeadersAsync(deletion.SubscriptionId, from, deletion.UpTo, limit, summariesBefore.UtcTicks);
+            var expired = page.TakeWhile(r => r.IsRetainedSummary || r.Created < writtenBefore.UtcTicks).ToList();
+            foreach (var header in expired)
             {
-                return;
+                yield return header;
             }
 
-            last = expired[^1].SequenceNumber;
+            if (expired.Count < limit)
+            {
+                yield break;
+            }
+
+            from = expired[^1].SequenceNumber + 1;
         }
     }
 
@@ -113,7 +133,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     /// Groups records into runs that can share a summary. A new run starts at an existing summary (to keep deliveries in order),
     /// when the subscription was recreated for a new owner, and after a week (a summary expires with its oldest record).
     /// </summary>
-    private static IEnumerable<List<RecordHeader>> SplitIntoRuns(List<RecordHeader> expired, long creationRecord)
+    private static IEnumerable<List<RecordHeader>> SplitIntoRuns(RecordHeader[] expired, long creationRecord)
     {
         var run = new List<RecordHeader>();
         foreach (var header in expired)
@@ -139,13 +159,14 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
         }
     }
 
-    private async Task<List<RecordHeader>> ReadHeadersAsync(string subscriptionId, long from, long to, long summariesBefore)
+    private async Task<List<RecordHeader>> ReadHeadersAsync(
+        string subscriptionId, long from, long to, int limit, long summariesBefore)
     {
         await using var connection = await database.OpenAsync();
         var rows = await JournalReader.RecordsOf(connection, subscriptionId)
             .Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to)
             .OrderBy(r => r.SequenceNumber)
-            .Take(PageSize)
+            .Take(limit)
             .Select(r => new { r.SequenceNumber, r.Created, r.Manifest })
             .ToListAsync();
         return rows.ConvertAll(r =>
@@ -159,23 +180,21 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     {
         var records = JournalReader.RecordsOf(connection, deletion.SubscriptionId);
         var summaryPosition = summary?.Position ?? 0;
-        // Records before this page have already been processed; any that remain are still needed.
-        var first = expired[0].SequenceNumber;
-        foreach (var header in expired)
+        var kept = expired.Select(r => r.SequenceNumber).Where(held.Contains).ToList();
+        foreach (var numbers in kept.Chunk(HeldPageSize))
         {
-            var number = header.SequenceNumber;
-            if (held.Contains(number))
-            {
-                await DeleteBetweenAsync(first, number - 1);
-                first = number + 1;
-                var ids = held[number].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
-                await RewriteAsync(connection, deletion.SubscriptionId, number, record =>
-                        PayloadRemoval.Apply(record, e => ids.Contains(e.EventId), keepsDeliveries: false));
-            }
+            await ReduceToHeldAsync(connection, deletion.SubscriptionId, numbers, held);
         }
 
-        var last = expired[^1].SequenceNumber;
-        await DeleteBetweenAsync(first, Math.Min(last, deletion.UpTo - 1));
+        // Records before this page have already been processed; any that remain are still needed.
+        var (first, last) = (expired[0].SequenceNumber, expired[^1].SequenceNumber);
+        if (kept.Count < expired.Count)
+        {
+            long[] staying = [.. kept, summaryPosition, deletion.UpTo];
+            await records.Where(r => r.SequenceNumber >= first && r.SequenceNumber <= last && !staying.Contains(r.SequenceNumber))
+                .DeleteAsync();
+        }
+
         if (summary is not null)
         {
             await StoreAsync(connection, deletion.SubscriptionId, summary);
@@ -188,12 +207,28 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
                 .Set(r => r.Message, Array.Empty<byte>())
                 .UpdateAsync();
         }
+    }
 
-        Task DeleteBetweenAsync(long from, long to) =>
-            from > to
-                ? Task.CompletedTask
-                : records.Where(r => r.SequenceNumber >= from && r.SequenceNumber <= to && r.SequenceNumber != summaryPosition)
-                    .DeleteAsync();
+    /// <summary>Removes all but the payloads of queued and parked events from the given records.</summary>
+    private static async Task ReduceToHeldAsync(
+        DataConnection connection, string subscriptionId, long[] numbers, ILookup<long, QueuedEvent> held)
+    {
+        var rows = await JournalReader.RecordsOf(connection, subscriptionId)
+            .Where(r => numbers.Contains(r.SequenceNumber))
+            .OrderBy(r => r.SequenceNumber)
+            .Select(r => new JournalRow(r.SequenceNumber, r.Manifest, r.Message))
+            .ToListAsync();
+        foreach (var row in rows)
+        {
+            var ids = held[row.SequenceNumber].Select(e => e.EventId).ToHashSet(StringComparer.Ordinal);
+            if (!await TryRewriteAsync(connection, subscriptionId, row, Reduce))
+            {
+                await RewriteAsync(connection, subscriptionId, row.SequenceNumber, Reduce);
+            }
+
+            SubscriptionEvent? Reduce(SubscriptionEvent record) =>
+                PayloadRemoval.Apply(record, e => ids.Contains(e.EventId), keepsDeliveries: false);
+        }
     }
 
     private static async Task StoreAsync(DataConnection connection, string subscriptionId, StoredSummary summary)
@@ -273,8 +308,7 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
             if (record is EventDropped dropped && keys[dropped.EventId].Any(key => key.At is null))
             {
                 // Dropping a replayed event also leads here. Only a later erasure removes the learner from the drop's record.
-                removed ??= await new EventHistory(_journal)
-                    .DroppedAsync(deletion.SubscriptionId, row.SequenceNumber, CancellationToken.None);
+                removed ??= await FindRemovedAsync(deletion, row.SequenceNumber);
                 if (!removed.Contains(dropped.EventId, dropped.At, row.SequenceNumber))
                 {
                     continue;
@@ -317,27 +351,41 @@ public sealed class JournalPruner(Database database, DeliveryPolicy policy) : IJ
     {
         while (true)
         {
-            var row = JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == number);
-            var stored = await row.Select(r => new JournalRow(r.SequenceNumber, r.Manifest, r.Message)).FirstOrDefaultAsync();
-            if (stored is null || stored.Manifest == JournalRecords.Deleted)
-            {
-                return;
-            }
-
-            var record = (SubscriptionEvent)JournalRecords.Table.Read(stored.Message, stored.Manifest);
-            var rewritten = rewrite(record);
-            // Compare and swap: overwriting a concurrent deletion's change would restore the payload that it removed.
-            var unchanged = row.Where(r => r.Message == stored.Message);
-            var changed =
-                ReferenceEquals(rewritten, record) ? 1
-                : rewritten is null ? await unchanged.DeleteAsync()
-                : await unchanged.Set(r => r.Manifest, JournalRecords.Table.ManifestOf(rewritten))
-                    .Set(r => r.Message, JournalRecords.Table.Write(rewritten)).UpdateAsync();
-            if (changed > 0)
+            var stored = await JournalReader.RecordsOf(connection, subscriptionId).Where(r => r.SequenceNumber == number)
+                .Select(r => new JournalRow(r.SequenceNumber, r.Manifest, r.Message))
+                .FirstOrDefaultAsync();
+            if (stored is null || await TryRewriteAsync(connection, subscriptionId, stored, rewrite))
             {
                 return;
             }
         }
+    }
+
+    /// <summary>Returns false if the record has changed since <paramref name="stored"/> was read.</summary>
+    private static async Task<bool> TryRewriteAsync(
+        DataConnection connection, string subscriptionId, JournalRow stored, Func<SubscriptionEvent, SubscriptionEvent?> rewrite)
+    {
+        if (stored.Manifest == JournalRecords.Deleted)
+        {
+            return true;
+        }
+
+        var record = (SubscriptionEvent)JournalRecords.Table.Read(stored.Message, stored.Manifest);
+        var rewritten = rewrite(record);
+        if (ReferenceEquals(rewritten, record))
+        {
+            return true;
+        }
+
+        // Compare and swap: overwriting a concurrent deletion's change would restore the payload that it removed.
+        var unchanged = JournalReader.RecordsOf(connection, subscriptionId)
+            .Where(r => r.SequenceNumber == stored.SequenceNumber && r.Message == stored.Message);
+        var changed = rewritten is null
+            ? await unchanged.DeleteAsync()
+            : await unchanged.Set(r => r.Manifest, JournalRecords.Table.ManifestOf(rewritten))
+                .Set(r => r.Message, JournalRecords.Table.Write(rewritten))
+                .UpdateAsync();
+        return changed > 0;
     }
 
     /// <summary>A record's metadata, without its contents.</summary>

@@ -14,7 +14,10 @@ namespace Webhook.Cluster.Subscriptions.Retention;
 /// </summary>
 public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
 {
-    private const int RowsPerQuery = 100;
+    /// <summary>Only a subscription's oldest record matters, and each further row costs the database a page read.</summary>
+    private const int RowsPerSubscription = 8;
+
+    private const int MaxRowsPerQuery = 100;
 
     /// <summary>A busy subscription fills a query by itself, so a page needs many queries to offer parallel work.</summary>
     private const int MaxQueries = 64;
@@ -29,27 +32,30 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
     {
         var ids = new List<string>();
         string? next = after;
+        var limit = RowsPerSubscription;
         for (var i = 0; i < MaxQueries && ids.Count < MaxQueries && next is not null; i++)
         {
-            (var found, next) = await QueryAsync(next, writtenBefore, cancellationToken);
-            ids.AddRange(found);
+            var found = await QueryAsync(next, limit, writtenBefore, cancellationToken);
+            ids.AddRange(found.SubscriptionIds);
+            next = found.Next;
+            limit = Math.Min(found.SubscriptionsSeen * RowsPerSubscription, MaxRowsPerQuery);
         }
 
         return (ids, next);
     }
 
     /// <summary>A fully pruned subscription has only a marker row left, so one query can skip up to 100 of them.</summary>
-    private async Task<(List<string> SubscriptionIds, string? Next)> QueryAsync(
-        string after, DateTimeOffset writtenBefore, CancellationToken cancellationToken)
+    private async Task<(List<string> SubscriptionIds, string? Next, int SubscriptionsSeen)> QueryAsync(
+        string after, int limit, DateTimeOffset writtenBefore, CancellationToken cancellationToken)
     {
         var summariesBefore = policy.SummariesBefore(writtenBefore).UtcTicks;
         await using var connection = await database.OpenAsync(cancellationToken);
-        var page = await connection.GetTable<JournalRecord>()
+        var page = await JournalRecord.ByKey(connection)
             .Where(r => r.PersistenceId.CompareTo(after) > 0)
             .Where(r => !JournalRecords.Summaries.Contains(r.Manifest) || r.Created < summariesBefore)
             .OrderBy(r => r.PersistenceId)
             .ThenBy(r => r.SequenceNumber)
-            .Take(RowsPerQuery)
+            .Take(limit)
             .Select(r => new { r.PersistenceId, r.Created, r.Manifest })
             .ToListAsync(cancellationToken);
         var oldest = page.Where(r => r.Manifest != JournalRecords.Deleted).DistinctBy(r => r.PersistenceId).ToList();
@@ -57,13 +63,15 @@ public sealed class RetentionSearch(Database database, DeliveryPolicy policy)
             .Where(r => r.Created < writtenBefore.UtcTicks && r.PersistenceId.StartsWith(IdPrefix, StringComparison.Ordinal))
             .Select(r => r.PersistenceId[IdPrefix.Length..])
             .ToList();
-        if (page.Count < RowsPerQuery)
+        var seen = page.DistinctBy(r => r.PersistenceId).Count();
+        if (page.Count < limit)
         {
-            return (ids, null);
+            return (ids, null, seen);
         }
 
         // The last subscription's oldest unpruned record may be on the next page.
         var last = page[^1].PersistenceId;
-        return (ids, oldest.Exists(r => r.PersistenceId == last) ? last : page.Last(r => r.PersistenceId != last).PersistenceId);
+        var next = oldest.Exists(r => r.PersistenceId == last) ? last : page.Last(r => r.PersistenceId != last).PersistenceId;
+        return (ids, next, seen);
     }
 }

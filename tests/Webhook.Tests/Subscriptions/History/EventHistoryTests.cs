@@ -173,7 +173,7 @@ public sealed class EventHistoryTests : IAsyncLifetime, IDisposable
     [Fact]
     public async Task Dropped_event_is_neither_shown_nor_replayed_even_if_it_was_delivered_earlier()
     {
-        var dropped = await _history.DroppedAsync("a", 1, CancellationToken.None);
+        var dropped = await new FollowUpScan(_journal, "a", new GenerationStart(1)).FindRemovedAsync(1, CancellationToken.None);
         Assert.Equal([0, 0, 0, 0, 0, 0, 0, 11, 14], Enumerable.Range(1, 9).Select(e => Enumerable.Range(1, 20).Count(record => dropped.Contains($"event-{e}", null, record))));
         Assert.Empty(await _history.DeliveredByIdAsync("a", new Dictionary<string, long> { ["event-8"] = 1 }, CancellationToken.None).ToListAsync());
         Assert.True((await ReadTrailAsync("event-8", 1)).Payload.IsEmpty);

@@ -107,8 +107,9 @@ internal sealed class SimulatedJournal : IDisposable
         // Small pages, so that short histories are searched and paged too.
         var journal = new JournalReader(_database, pageSize: 8);
         var held = Held.ToDictionary(e => e.Number, e => SubscriptionViews.Event(e, State.Held.IsParked(e.EventId)));
+        var start = SubscriptionViews.StartOf(State);
         var scan = new StatementScan(
-            journal, new EventHistory(journal), new StatementScope(_id, since, until, Now - Policy.Statement, State.CreationRecord, State.CompleteUntil, held));
+            journal, new StatementScope(_id, since, until, Now - Policy.Statement, start, State.CompleteUntil, held));
         var lines = new List<StatementLine>();
         await foreach (var line in scan.ReadAsync(await scan.FindStartAsync(CancellationToken.None), CancellationToken.None))
         {
@@ -126,7 +127,10 @@ internal sealed class SimulatedJournal : IDisposable
         return (await Verifier.RunAsync(database, now: Now, onProgress: onProgress)).Single(report => report.Id == _id);
     }
 
-    private async Task PruneAsync(DateTimeOffset? writtenBefore)
+    /// <summary>Leaves record numbers unused, for rows that the test inserts itself.</summary>
+    public void SkipRecords(long count) => State = State with { Sequence = State.Sequence + count };
+
+    public async Task SaveSnapshotAsync()
     {
         await FlushAsync();
         var snapshot = new SubscriptionSnapshot(State, _discarded);
@@ -139,6 +143,11 @@ internal sealed class SimulatedJournal : IDisposable
                 id, new DataParameter("last", State.Sequence), new DataParameter("state", JournalRecords.Table.Write(snapshot)),
                 new DataParameter("manifest", JournalRecords.Table.ManifestOf(snapshot)));
         });
+    }
+
+    private async Task PruneAsync(DateTimeOffset? writtenBefore)
+    {
+        await SaveSnapshotAsync();
         var deletion = new PayloadDeletion(_id, State.Sequence, writtenBefore, [.. _discarded], State.Held);
         await _pruner.RunAsync(deletion with { Start = SubscriptionViews.StartOf(State) });
         _discarded.Clear();

@@ -136,6 +136,52 @@ public sealed class StatementScanTests : IAsyncLifetime, IDisposable
         Assert.Equal(["43 delivered"], await ReadAsync(45, 46));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Late_outcomes_are_found_without_reading_the_records_in_between(bool isSwept)
+    {
+        var (dropped, late) = (_journal.Accept(1)[0], _journal.Accept(1)[0]);
+        _journal.Write(new EventDropped(dropped.EventId, _journal.Now));
+        var filtered = new EventAccepted("e3", _journal.Now, "{}"u8.ToArray()) { Number = 3, IsFiltered = true };
+        _journal.Write(filtered);
+        var unread = DeliverWeekly(fromDay: 8);
+        _journal.Deliver(late);
+        unread.AddRange(DeliverWeekly(fromDay: 48));
+        _journal.Write(new DeliveredEventReplayed("e3", _journal.Now, filtered.Payload) { AcceptedAt = Day(0), Number = 3 });
+        _journal.Now += TimeSpan.FromHours(5);
+        _journal.Deliver(_journal.Held);
+        await _journal.FlushAsync();
+        if (isSwept)
+        {
+            _journal.Now += TimeSpan.FromDays(4);
+            await _journal.SweepAsync();
+        }
+
+        // Reading any of these records would throw.
+        var corrupted = 0;
+        await _database.WriteAsync(async connection => corrupted = await connection.ExecuteAsync(
+            $"UPDATE journal SET message = x'00' WHERE sequence_number IN ({string.Join(", ", unread)})"));
+        Assert.Equal(unread.Count, corrupted);
+        Assert.Equal(["1 removed", "2 delivered", "3 delivered"], await ReadAsync(0, 1));
+    }
+
+    /// <summary>Delivers five events, each of which will get a summary of its own. Returns the fourth event's record.</summary>
+    private List<long> DeliverWeekly(int fromDay)
+    {
+        var records = new List<long>();
+        for (var week = 0; week < 5; week++)
+        {
+            _journal.Now = Day(fromDay + (8 * week));
+            // Follow-ups that are close together share a range.
+            _journal.SkipRecords(1_000);
+            _journal.Deliver(_journal.Accept(1));
+            records.Add(_journal.State.Sequence - 1);
+        }
+
+        return [records[3]];
+    }
+
     private static DateTimeOffset Day(int day) => SimulatedJournal.Start.AddDays(day);
 
     private static List<string> Format(List<StatementLine> lines) =>

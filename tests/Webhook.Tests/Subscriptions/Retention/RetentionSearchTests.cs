@@ -29,4 +29,33 @@ public sealed class RetentionSearchTests
         Assert.Equal(ids, found);
         Assert.Null(next);
     }
+
+    [Fact]
+    public async Task No_subscription_is_missed_wherever_a_query_ends()
+    {
+        using var folder = new TempFolder();
+        var database = folder.OpenDatabase();
+        await SchemaCreationService.CreateAsync(database, CancellationToken.None);
+        var expected = new List<string>();
+        for (var i = 0; i < 60; i++)
+        {
+            // A sweep leaves a summary and a marker. Some subscriptions have new records after the marker.
+            using var journal = new SimulatedJournal(database, $"s{i:00}");
+            journal.Deliver(journal.Accept(1));
+            journal.Now += TimeSpan.FromDays(4);
+            await journal.SweepAsync();
+            for (var events = i % 3 * (i % 7); events > 0; events--)
+            {
+                journal.Accept(1);
+            }
+
+            await journal.FlushAsync();
+            expected.AddRange(journal.Held.Count > 0 ? [$"s{i:00}"] : []);
+        }
+
+        var (found, next) = await new RetentionSearch(database, SimulatedJournal.Policy)
+            .PageAsync("", SimulatedJournal.Start.AddDays(5), CancellationToken.None);
+        Assert.Equal(expected, found);
+        Assert.Null(next);
+    }
 }

@@ -31,7 +31,7 @@ internal sealed class RemotingTransport : ISenderTransport
     {
         (_options, _receipts, _logger) = (options, receipts, logger);
         _contacts = [.. SenderSystem.Receptionists(options)];
-        _running = RunAsync(SenderSystem.Create(options));
+        _running = RunAsync(SenderSystem.Create(options, logger));
     }
 
     public void Send(PendingReceipt pending, bool isRetry) =>
@@ -126,7 +126,7 @@ internal sealed class RemotingTransport : ISenderTransport
             try
             {
                 // Creating the system blocks, so don't run it on the thread that completed the old system's termination.
-                return await Task.Run(() => SenderSystem.Create(_options)).ConfigureAwait(false);
+                return await Task.Run(() => SenderSystem.Create(_options, _logger)).ConfigureAwait(false);
             }
             catch (Exception e)
             {

@@ -5,6 +5,7 @@ using Akka.Actor.Setup;
 using Akka.Cluster.Tools.Client;
 using Akka.Cluster.Tools.PublishSubscribe;
 using Akka.Configuration;
+using Microsoft.Extensions.Logging;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
@@ -16,17 +17,25 @@ internal static class SenderSystem
     public const string ClusterName = "webhook";
 
     /// <exception cref="ArgumentException">The configured host name and port cannot be bound.</exception>
-    public static ActorSystem Create(LessonEventSenderOptions options)
+    public static ActorSystem Create(LessonEventSenderOptions options, ILogger logger)
     {
         var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(CreateConfig(options)));
-        if (options.Tls is { } tls)
+        var tls = options.Tls is { } files ? ClusterTls.Load(files.CertificatePath, files.Password, files.AuthorityPath) : null;
+        if (tls is not null)
         {
-            setup = setup.And(ClusterTls.Load(tls.CertificatePath, tls.Password, tls.AuthorityPath).ToSetup());
+            setup = setup.And(tls.ToSetup());
         }
 
         try
         {
-            return ActorSystem.Create("webhook-sender", setup);
+            var system = ActorSystem.Create("webhook-sender", setup);
+            if (tls is not null)
+            {
+                // The system keeps the certificate that it started with.
+                system.RegisterOnTermination(new CertificateReminder(tls.EndsAt, logger, TimeProvider.System).Dispose);
+            }
+
+            return system;
         }
         catch (Exception e) when (FindSocketException(e) is { } error)
         {

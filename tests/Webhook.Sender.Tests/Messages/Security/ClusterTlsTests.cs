@@ -36,7 +36,9 @@ public sealed class ClusterTlsTests : IDisposable
         using var renewed = X509CertificateLoader.LoadPkcs12FromFile(next.Issue("node"), null);
         Assert.False(tls.IsOfAuthority(renewed));
 
-        File.AppendAllText(old.CertificatePath, "\n" + File.ReadAllText(next.CertificatePath));
+        // Versions before 0.12.0 wrote no final line break.
+        var oldPem = File.ReadAllText(old.CertificatePath).Trim();
+        File.WriteAllText(old.CertificatePath, oldPem + File.ReadAllText(next.CertificatePath));
         Assert.True(tls.IsOfAuthority(renewed));
         Assert.True(tls.IsOfAuthority(tls.Certificate));
 

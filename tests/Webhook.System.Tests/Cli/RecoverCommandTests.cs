@@ -77,6 +77,8 @@ public sealed class RecoverCommandTests : IDisposable
         await node.StopAsync();
         Directory.Delete(Path.Combine(node.Folder, "keys"), recursive: true);
 
+        Assert.Contains("add-key", await node.RunAsync(1, "recover", "--lost-keys"), StringComparison.Ordinal);
+        await node.RunAsync(0, "add-key");
         Assert.Matches("certificate.*--lost-keys", await node.RunAsync(1, "recover"));
         var report = await node.RunAsync(0, "recover", "--lost-keys");
 

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using LinqToDB.Data;
+using Webhook.Cluster.Security.Encryption;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Released;
@@ -37,6 +38,15 @@ public sealed class ReleasedVerificationTests(SharedPostgres postgres) : IDispos
                 (listed.Name, view.GetProperty("undelivered").GetInt64(), view.GetProperty("parked").GetInt64(), view.GetProperty("delivered").GetInt64()),
                 (listed.Name, balance.Queued, balance.Parked, balance.Delivered));
         }
+    }
+
+    [Theory]
+    [EachReleased]
+    public void A_released_database_without_its_keys_folder_is_not_a_first_start(string version)
+    {
+        new ReleasedState(version).CopySqlite(_folder);
+        Directory.Delete(Path.Combine(_folder.Path, "keys"), recursive: true);
+        Assert.True(new KeyRing(new SecretsOptions(), _folder.Path, _folder.OpenDatabase()).Read().IsLockedOut);
     }
 
     [Fact]

@@ -41,10 +41,8 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
             await DeliveredAsync();
             var states = await ReadStatesAsync(current[0]);
 
-            var (code, output, error) = await CommandRunner.RunProgramAsync(
-                "dotnet", folder.Path, released, "database", "verify",
-                $"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
-            Assert.True(code == 0, output + error);
+            await ExpireKeysAsync(database, folder);
+            await VerifyWithBothVersionsAsync(released, database, folder);
             for (var i = 0; i < count; i++)
             {
                 await current[i].StopAsync();
@@ -180,6 +178,39 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
             name => Assert.Contains($"`{name}`", steps, StringComparison.Ordinal));
 
         static string WithoutIndex(string name) => name.Replace(":0", "", StringComparison.Ordinal);
+    }
+
+    /// <summary>Backdates the encryption keys, as in any installation that is over 90 days old.</summary>
+    private static async Task ExpireKeysAsync(NodeDatabase database, TempFolder folder)
+    {
+        const string date = @"Date>\d{4}-\d\d-\d\d";
+        if (database.Provider != DatabaseProvider.Sqlite)
+        {
+            await Database.Open(database.Provider, database.ConnectionString).WriteAsync(connection =>
+                connection.ExecuteAsync($"UPDATE webhook_keys SET xml = regexp_replace(xml, '{date}', 'Date>2020-01-01', 'g')"));
+            return;
+        }
+
+        foreach (var key in Directory.GetFiles(Path.Combine(folder.Path, "keys")))
+        {
+            var expired = Regex.Replace(await File.ReadAllTextAsync(key), date, "Date>2020-01-01");
+            DurableFiles.Write(key, Encoding.UTF8.GetBytes(expired));
+        }
+    }
+
+    /// <summary>Only this version's verdict on secrets counts: 0.10.0 and 0.11.0 call those of an expired key corrupt.</summary>
+    private static async Task VerifyWithBothVersionsAsync(string released, NodeDatabase database, TempFolder folder)
+    {
+        string[] verify = ["database", "verify", .. new NodeSetup { Database = database }.Arguments(folder.Path)];
+        var (code, output, error) = await CommandRunner.RunAsync(verify);
+        Assert.True(code == 0, output + error);
+
+        (code, output, error) = await CommandRunner.RunProgramAsync("dotnet", folder.Path, [released, .. verify]);
+        Assert.True(code is 0 or 1, output + error);
+        Assert.Matches($@"Subscriptions +{Busy.Length + Resting.Length}\b", output);
+        Assert.All(
+            output.Split('\n').Where(line => line.StartsWith("Damaged", StringComparison.Ordinal)),
+            line => Assert.EndsWith("cannot be decrypted: the stored value is corrupt.", line, StringComparison.Ordinal));
     }
 
     private static async Task UseStoredFeaturesAsync(LocalNode node, ScriptedEndpoint endpoint)

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Webhook.Cluster.Sweeps;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Monitoring;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
+using Webhook.Persistence;
 
 namespace Webhook.Tests.Telemetry;
 
@@ -46,6 +48,9 @@ public sealed partial class PrometheusAlertTests
             ],
         });
         await node.StartAsync();
+        // The retention gauge is absent until a first sweep is due.
+        await Database.Open(DatabaseProvider.Sqlite, node.Setup.DatabaseIn(node.Folder).ConnectionString)
+            .ExecuteAsync($"UPDATE {SweepTable.Name} SET opened_at = 0 WHERE id = {(int)Sweep.Retention}", []);
         await node.CreateSubscriptionAsync("alerting", endpoint.Url);
         await SendAsync(node, "event-1");
         await SendAsync(node, "event-2");
@@ -58,7 +63,11 @@ public sealed partial class PrometheusAlertTests
             () => $"only this alert fires; these do: {string.Join(", ", firing.Keys)}");
         Assert.StartsWith("Failing subscriptions: 1.", firing["WebhookSubscriptionsSuspended"], StringComparison.Ordinal);
 
-        var metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        var metrics = "";
+        await Eventually.TrueAsync(
+            async () => (metrics = await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative)))
+                .Contains("\nwebhook_retention_sweep_age_seconds", StringComparison.Ordinal),
+            "the retention gauge is reported");
         Assert.All(MetricNames(Rules).Concat(MetricNames(DashboardQueries())), name => Assert.Matches($@"(?m)^{name}[{{ ]", metrics));
     }
 

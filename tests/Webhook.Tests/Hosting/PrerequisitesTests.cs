@@ -105,6 +105,60 @@ public sealed class PrerequisitesTests
             provider == DatabaseProvider.Sqlite ? Directory.GetFiles(Path.Combine(node.Folder, "keys")).Length : await node.CountAsync("webhook_keys");
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    [SystemTest]
+    public async Task A_node_without_its_keys_folder_stays_out_until_the_folder_is_restored_or_a_key_is_added(bool isRestored)
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("a", endpoint.Url, authorization: "Bearer 1");
+        await node.StopAsync();
+        var keys = Path.Combine(node.Folder, "keys");
+        Directory.Move(keys, $"{keys}.moved");
+
+        await node.StartAsync(health: keys);
+        Assert.False(await node.IsReadyAsync());
+        await AssertUnavailableAsync(node, "add-key");
+        Assert.False(Directory.Exists(keys));
+        if (isRestored)
+        {
+            Directory.Move($"{keys}.moved", keys);
+            await node.UntilHealthAsync("Healthy");
+        }
+        else
+        {
+            Assert.Contains("Added a key", await node.RunAsync(0, "add-key"), StringComparison.Ordinal);
+            await node.UntilHealthAsync("Healthy");
+            Assert.Matches("Damaged: a: .*is missing", await node.RunAsync(1, "verify"));
+            await node.CreateSubscriptionAsync("a", endpoint.Url, authorization: "Bearer 1");
+        }
+
+        await node.HandOverUntilAcceptedAsync("a", "event-1");
+        await endpoint.CountAsync(1);
+        Assert.Equal("Bearer 1", endpoint.All[0].Headers["Authorization"]);
+        Assert.Single(Directory.GetFiles(keys));
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task A_database_without_secrets_starts_without_its_keys_folder()
+    {
+        await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await node.StartAsync();
+        await node.CreateSubscriptionAsync("a", endpoint.Url);
+        await node.HandOverUntilAcceptedAsync("a", "event-1");
+        await node.StopAsync();
+        var keys = Path.Combine(node.Folder, "keys");
+        Directory.Delete(keys, recursive: true);
+
+        await node.StartAsync();
+        Assert.Single(Directory.GetFiles(keys));
+    }
+
     private static async Task AssertUnavailableAsync(StoredNode node, string word)
     {
         using var response = await node.HandOverAsync("unknown", "event-1");

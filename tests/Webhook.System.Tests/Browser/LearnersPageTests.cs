@@ -32,12 +32,12 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.SaysAsync("No subscription has this id", seconds: 60);
         await Window.Labelled("Subscription ID").FillAsync(" learners-1 ");
         await SearchAsync(ines.Email!);
-        await Window.SaysAsync("Other subscriptions were not searched", seconds: 60);
+        await Window.SaysAsync("other than learners-1 were not searched", seconds: 60);
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveCountAsync(2);
         await Window.ShootAsync("learners-one-subscription");
         await Window.Labelled("Subscription ID").ClearAsync();
         await SearchAsync("Ines Okafor <INES@learners.example.com>");
-        await Expect(Window.Page.GetByText("Other subscriptions were not searched")).ToBeHiddenAsync();
+        await Expect(Window.Page.GetByText("other than learners-1 were not searched")).ToBeHiddenAsync();
         await Window.SaysAsync("no such lesson here", seconds: 60);
         await Window.SaysAsync("ID learners-7");
         await Expect(Window.Page.GetByText("never sent")).ToBeHiddenAsync();

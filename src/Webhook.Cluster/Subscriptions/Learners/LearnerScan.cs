@@ -15,7 +15,7 @@ internal sealed class LearnerScan(
 
     /// <summary>Tells the caller of a request that names a subscription what was left out.</summary>
     public static string DescribeScope(string subscriptionId) =>
-        $"Only the subscription {subscriptionId} was searched. Other subscriptions were not searched.";
+        $"Subscriptions other than {subscriptionId} were not searched.";
 
     /// <summary>
     /// Rejects an unknown subscription, which would look like a learner without data. Also rejects a cursor from another scope,

@@ -24,8 +24,8 @@ public sealed class BackupCommandTests : IDisposable
         await _shell.RunAsync($"pg_dump --format=custom --file=\"$BACKUP\" guide\n{restore}");
 
         await AdministerAsync(server, "guide", "CREATE TABLE monitoring (id int)\nCREATE DATABASE guide_check OWNER guide");
-        await _shell.RunAsync(backUp);
-        Assert.NotEqual(0, (await _shell.TryAsync($"PGPASSWORD=wrong {backUp}")).Code);
+        await BackUpPrivatelyAsync(backUp);
+        Assert.NotEqual(0, (await _shell.TryAsync($"export PGPASSWORD=wrong\n{backUp}")).Code);
         await _shell.RunAsync(restore);
         await _shell.RunAsync(restore.Replace("--dbname=webhook", "--dbname=webhook_check", StringComparison.Ordinal));
 
@@ -50,7 +50,7 @@ public sealed class BackupCommandTests : IDisposable
             $"{client} --user=webhook --execute='CREATE USER admin; GRANT ALL ON *.* TO admin WITH GRANT OPTION'\n"
                 + $"{client} --user=admin --skip-password --execute='REVOKE ALL PRIVILEGES, GRANT OPTION FROM webhook; GRANT ALL ON webhook.* TO webhook'");
 
-        await _shell.RunAsync(Block("recovery.md", dump));
+        await BackUpPrivatelyAsync(Block("recovery.md", dump));
         await _shell.RunAsync(restore);
         Assert.NotEqual(0, (await _shell.TryAsync($"truncate --size=2000 \"$BACKUP\"\n{restore}")).Code);
 
@@ -65,7 +65,7 @@ public sealed class BackupCommandTests : IDisposable
     {
         var database = NodeDatabase.Sqlite(Path.Combine(_shell.DataFolder, "webhook.db"));
         await FillAsync(database);
-        await _shell.RunAsync(Block("recovery.md", backUp));
+        await BackUpPrivatelyAsync(Block("recovery.md", backUp));
 
         await _shell.RunAsync("rm --recursive volume/*");
         Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", backUp))).Code);
@@ -74,6 +74,22 @@ public sealed class BackupCommandTests : IDisposable
         Assert.NotEqual(0, (await _shell.TryAsync(Block("recovery.md", restore))).Code);
 
         await AssertSoundAsync(database);
+    }
+
+    [Fact]
+    public async Task Saving_a_containers_volume_before_a_restore_does_not_start_the_node()
+    {
+        var save = Block("recovery.md", "docker run --rm --volume webhook:/data");
+        var saved = await _shell.RunAsync($"mkdir restore; touch volume/webhook.db\n{save}\ntar --list --file restore/*.tar");
+
+        Assert.Contains("webhook.db", saved, StringComparison.Ordinal);
+        Assert.DoesNotContain("docker start", save, StringComparison.Ordinal);
+    }
+
+    private async Task BackUpPrivatelyAsync(string command)
+    {
+        await _shell.RunAsync($"umask 022\n{command}");
+        Assert.Equal("", await _shell.RunAsync("find \"$BACKUP\" -perm /077"));
     }
 
     private static async Task FillAsync(NodeDatabase database)

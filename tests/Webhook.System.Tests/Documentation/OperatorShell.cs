@@ -27,9 +27,10 @@ internal sealed class OperatorShell : IDisposable
 
     public Dictionary<string, string> Variables { get; } = [];
 
-    /// <summary>The code block of a page that starts with <paramref name="start"/>.</summary>
+    /// <summary>The code block of a page that starts with <paramref name="start"/>, apart from a umask.</summary>
     public static string Block(string page, string start) => Manual.Pages.Single(p => p.Name == Path.Combine("docs", page))
-        .CodeIn("(?:sh|sql)").Single(block => block.StartsWith(start, StringComparison.Ordinal));
+        .CodeIn("(?:sh|sql)").Single(block => block.StartsWith(start, StringComparison.Ordinal)
+            || block.StartsWith($"(umask 077 && {start}", StringComparison.Ordinal));
 
     /// <summary>Creates the role and the database of the deployment guide, and logs in as that role.</summary>
     public async Task<NodeDatabase> PreparePostgresAsync(PostgresServer server)

@@ -32,6 +32,9 @@ public sealed partial class MemoryBudget
         private bool _isAwaited;
         private bool _isRecovering;
 
+        /// <summary>The memory that the recovery reserves once it is admitted.</summary>
+        private long _recoveryBytes;
+
         /// <summary>The eviction callback; null while the share must not be evicted.</summary>
         private Action? _onEvictionRequested;
 
@@ -80,6 +83,7 @@ public sealed partial class MemoryBudget
 
                 _reason = reason < _reason ? reason : _reason;
                 _isAwaited |= reason is RecoveryReason.Request or RecoveryReason.Job;
+                _recoveryBytes = RecoveryBytes + backlogBytes;
                 var need = new RecoveryNeed(_reason, !_isAwaited && budget.IsLargeOnceScarce(backlogBytes));
                 // This overtakes no recovery: a queued one is admitted as soon as there is room for it.
                 if (budget.HasRoomFor(need))
@@ -156,7 +160,7 @@ public sealed partial class MemoryBudget
             lock (budget._lock)
             {
                 LeaveQueue();
-                budget._recovering -= _isRecovering ? 1 : 0;
+                budget._reserved -= _isRecovering ? _recoveryBytes : 0;
                 _isRecovering = false;
 
                 // The totals are read without the lock, so each changes in one step.
@@ -218,7 +222,7 @@ public sealed partial class MemoryBudget
             LeaveQueue();
             _onAdmitted = null;
             _isRecovering = true;
-            budget._recovering++;
+            budget._reserved += _recoveryBytes;
         }
 
         private void JoinQueue(RecoveryNeed need)

@@ -25,7 +25,10 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// </summary>
     private const int FreeBudgetDivisor = 128;
 
-    /// <summary>The memory reserved for each recovery, since a subscription's size is unknown until it has recovered.</summary>
+    /// <summary>
+    /// The memory reserved for each recovery, since a subscription's size is unknown until it has recovered. A backlog that is
+    /// known is reserved in addition, because its snapshot and its state are both in memory during the recovery.
+    /// </summary>
     private const long RecoveryBytes = DeliveryPolicy.MaxBytes;
 
     /// <summary>Eviction starts before the windows' budget is full, so that a job can recover while others leave.</summary>
@@ -65,7 +68,9 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>The part of <see cref="_windows"/> that running actors have in large windows.</summary>
     private long _largeWindows;
 
-    private int _recovering;
+    /// <summary>The memory reserved for the recoveries in progress.</summary>
+    private long _reserved;
+
     private int _waiting;
     private long _lastShareId;
     private long _lastTicket;
@@ -114,8 +119,8 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// </summary>
     private bool HasRoomFor(RecoveryNeed need)
     {
-        var held = _recovering == 0 ? _held - _retained : _held + (_recovering * RecoveryBytes);
-        var windows = _recovering == 0 ? _windows - _retainedWindows : _windows;
+        var held = _reserved == 0 ? _held - _retained : _held + _reserved;
+        var windows = _reserved == 0 ? _windows - _retainedWindows : _windows;
         var heldLimit = need.HasLargeBacklog ? limit - (limit / 4) : limit;
         var windowLimit = need.Reason switch
         {

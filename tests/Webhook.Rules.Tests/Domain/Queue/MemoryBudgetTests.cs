@@ -200,6 +200,19 @@ public sealed class MemoryBudgetTests
         Assert.Equal(0, memory.Used);
     }
 
+    [Fact]
+    public void Fewer_large_backlogs_than_other_subscriptions_recover_at_the_same_time()
+    {
+        static int CountAdmitted(long backlogBytes)
+        {
+            var memory = new MemoryBudget(96 * Mebibyte);
+            return Enumerable.Range(0, 10).Count(_ =>
+                new MemoryBudget.Share(memory).TryReserve(() => { }, RecoveryReason.Retry, backlogBytes));
+        }
+
+        Assert.Equal((6, 3), (CountAdmitted(0), CountAdmitted(10 * Mebibyte)));
+    }
+
     private static string Payload { get; } = new('x', 60_000);
 
     private TestSubscription Active() => TestSubscription.Active(memory: _memory);

@@ -10,15 +10,28 @@ namespace Webhook.Bench.Commands;
 
 internal static class BenchCommand
 {
+    /// <summary>The <c>memory</c> scenario needs one for its full queue, one to warm up, and one to measure.</summary>
+    private const int MinGrownSubscriptions = 3;
+
+    /// <summary>The scenarios for a grown platform, in the order in which they run: the first needs idle subscriptions.</summary>
+    private static readonly string[] GrownScenarios = ["memory", "lookup", "steady", "retention"];
+
     public static RootCommand Create()
     {
-        var scenario = new Argument<string>("scenario") { Description = "One of the scenarios below", HelpName = "scenario" };
+        var scenario = new Argument<string[]>("scenario")
+        {
+            Description = "One of the scenarios below; several with --grown",
+            HelpName = "scenario",
+            Arity = ArgumentArity.OneOrMore,
+        };
         scenario.AcceptOnlyFromAmong([.. AllScenarios.List.Select(s => s.Name)]);
-        var database = Option("--database", "name", "PostgreSql, Sqlite, or MariaDb (failover only)", DatabaseKind.PostgreSql);
+        var database = Option(
+            "--database", "name", "PostgreSql, Sqlite, or MariaDb (failover, --grown)", DatabaseKind.PostgreSql);
         var nodes = Option("--nodes", "count", "Cluster size", 1).Within(1);
         var rounds = Option("--rounds", "count", "Rounds to measure", 5).Within(1);
         var events = Option<long?>("--events", "count", "Events per round (steady: per warm-up load)").Within(1);
         var subscriptions = Option<long?>("--subscriptions", "count", "Number of subscriptions").Within(1);
+        var grown = Option<long?>("--grown", "events", "First add a history with this many recent events").Within(1_000);
         var inFlight = Option<int?>("--in-flight", "count", "Events awaiting a receipt (many and its variants)")
             .Within(1, SenderRole.InFlightAtMost);
         var rates = Option("--rate", "rates", "steady: events a second", BenchSettings.DefaultRates);
@@ -42,18 +55,33 @@ internal static class BenchCommand
         var output = Option<string?>("--output", "file", "Save every round's figures as JSON");
         var root = new RootCommand("Measures the throughput, latency and cost of a cluster on this machine.")
         {
-            scenario, database, nodes, rounds, events, subscriptions, inFlight, rates, transports, seconds, faults, waiting,
-            settings, program, output,
+            scenario, database, nodes, rounds, events, subscriptions, grown, inFlight, rates, transports, seconds, faults,
+            waiting, settings, program, output,
         };
+        root.Validators.Add(result =>
+        {
+            var names = result.GetResult(scenario)?.Tokens.Select(token => token.Value).ToList() ?? [];
+            var count = result.GetResult(subscriptions)?.Tokens is [var token] ? token.Value : null;
+            if (FindGrownError(names, result.GetResult(grown) is not null, count) is { } error)
+            {
+                result.AddError(error);
+            }
+        });
         var help = root.Options.OfType<HelpOption>().Single();
         help.Action = new HelpWithScenarios((HelpAction)help.Action!);
         root.SetAction((parsed, cancellation) =>
         {
+            var names = parsed.GetRequiredValue(scenario).Distinct().OrderBy(name => Array.IndexOf(GrownScenarios, name))
+                .ToList();
+            var grownSubscriptions = parsed.GetValue(grown) is { } size
+                ? Math.Max(MinGrownSubscriptions, size / HistoryShape.EventsPerCustomer)
+                : default(long?);
             var chosen = new BenchSettings(
-                parsed.GetRequiredValue(scenario), parsed.GetValue(database), parsed.GetValue(nodes), parsed.GetValue(rounds),
-                parsed.GetValue(events), parsed.GetValue(subscriptions), parsed.GetValue(inFlight), parsed.GetValue(output),
-                parsed.GetValue(settings) ?? [])
+                string.Join(' ', names), parsed.GetValue(database), parsed.GetValue(nodes), parsed.GetValue(rounds),
+                parsed.GetValue(events), parsed.GetValue(subscriptions) ?? grownSubscriptions, parsed.GetValue(inFlight),
+                parsed.GetValue(output), parsed.GetValue(settings) ?? [])
             {
+                Grown = parsed.GetValue(grown),
                 Rates = parsed.GetRequiredValue(rates),
                 Transports = parsed.GetRequiredValue(transports),
                 Seconds = parsed.GetValue(seconds),
@@ -61,9 +89,27 @@ internal static class BenchCommand
                 Waiting = parsed.GetValue(waiting),
                 Program = parsed.GetValue(program)?.FullName,
             };
-            return BenchRun.RunAsync(AllScenarios.List.Single(s => s.Name == chosen.Scenario), chosen, cancellation);
+            var scenarios = names.ConvertAll(name => AllScenarios.List.Single(s => s.Name == name));
+            return BenchRun.RunAsync(scenarios, chosen, cancellation);
         });
         return root;
+    }
+
+    private static string? FindGrownError(List<string> scenarios, bool isGrown, string? subscriptions)
+    {
+        if (!isGrown)
+        {
+            return scenarios.Count > 1 ? "Only --grown can run several scenarios. Name one scenario." : null;
+        }
+
+        if (scenarios.Except(GrownScenarios).FirstOrDefault() is { } other)
+        {
+            return $"--grown: {other} cannot run on a grown platform. Use {string.Join(", ", GrownScenarios)}.";
+        }
+
+        return long.TryParse(subscriptions, out var count) && count < MinGrownSubscriptions
+            ? $"--grown needs at least {MinGrownSubscriptions} subscriptions."
+            : null;
     }
 
     /// <summary>Without a <paramref name="valueName"/>, the help would list all allowed values in its first column.</summary>

@@ -11,7 +11,7 @@ internal enum DatabaseKind
     /// <summary>A SQLite file, synced to disk at each commit.</summary>
     Sqlite,
 
-    /// <summary>A throw-away MariaDB server; only for the <c>failover</c> scenario.</summary>
+    /// <summary>A throw-away MariaDB server; only for <c>failover</c>, and for a grown platform.</summary>
     MariaDb,
 }
 
@@ -49,6 +49,9 @@ internal sealed record BenchSettings(
 
     /// <summary>How many further subscriptions are waiting for a retry during each fault.</summary>
     public long? Waiting { get; init; }
+
+    /// <summary>The number of events with payloads that the database gets first; null for an empty database.</summary>
+    public long? Grown { get; init; }
 
     /// <summary>The program that nodes and relays run; null for this build.</summary>
     public string? Program { get; init; }

@@ -1,33 +1,36 @@
-using Npgsql;
+using LinqToDB.Data;
+using Webhook.Cluster.Actors;
+using Webhook.Persistence;
 
 namespace Webhook.Bench.Measuring;
 
-/// <summary>How much PostgreSQL keeps.</summary>
 internal static class DatabaseSize
 {
-    private const string Snapshot = """
-        SELECT COALESCE(max(sequence_number), 0), COALESCE((array_agg(octet_length(snapshot) ORDER BY sequence_number DESC))[1], 0)::bigint
-        FROM snapshot WHERE persistence_id = 'subscription-' || $1
-        """;
+    private const string LatestSnapshot =
+        "SELECT sequence_number, length(snapshot) FROM snapshot WHERE persistence_id = @id ORDER BY sequence_number DESC LIMIT 1";
 
     /// <summary>Bytes on disk, indexes included.</summary>
-    public static async Task<long> BytesAsync(string connectionString, CancellationToken cancellation)
+    public static Task<long> BytesAsync(Database database, CancellationToken cancellation)
     {
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand("SELECT pg_database_size(current_database())", connection);
-        return (long)(await command.ExecuteScalarAsync(cancellation))!;
+        var query = database.Provider switch
+        {
+            DatabaseProvider.PostgreSql => "SELECT pg_database_size(current_database())",
+            DatabaseProvider.MySql =>
+                "SELECT SUM(data_length + index_length) FROM information_schema.tables WHERE table_schema = DATABASE()",
+            _ => "SELECT page_count * page_size FROM pragma_page_count(), pragma_page_size()",
+        };
+        return database.ReadAsync(connection => connection.ExecuteAsync<long>(query, cancellation), cancellation);
     }
 
-    /// <summary>Of a subscription's latest snapshot its sequence number, and its bytes before PostgreSQL compresses them; 0 when it has none.</summary>
-    public static async Task<(long Sequence, long Bytes)> SnapshotAsync(string connectionString, string subscription, CancellationToken cancellation)
+    /// <summary>The record number and uncompressed size of a subscription's latest snapshot; 0 if it has none.</summary>
+    public static async Task<(long Sequence, long Bytes)> SnapshotAsync(
+        Database database, string subscription, CancellationToken cancellation)
     {
-        await using var connection = new NpgsqlConnection(connectionString);
-        await connection.OpenAsync(cancellation);
-        await using var command = new NpgsqlCommand(Snapshot, connection);
-        command.Parameters.Add(new NpgsqlParameter<string> { TypedValue = subscription });
-        await using var reader = await command.ExecuteReaderAsync(cancellation);
-        await reader.ReadAsync(cancellation);
-        return (reader.GetInt64(0), reader.GetInt64(1));
+        var id = new DataParameter("id", SubscriptionActor.PersistenceIdOf(subscription));
+        var rows = await database.ReadAsync(
+            connection => connection.QueryToListAsync(
+                row => (Sequence: row.GetInt64(0), Bytes: row.GetInt64(1)), LatestSnapshot, cancellation, id),
+            cancellation);
+        return rows.FirstOrDefault();
     }
 }

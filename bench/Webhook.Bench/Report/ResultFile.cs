@@ -20,6 +20,7 @@ internal static class ResultFile
             settings.Events,
             settings.Subscriptions,
             settings.InFlight,
+            settings.Grown,
             At = DateTimeOffset.UtcNow,
             Cores = Environment.ProcessorCount,
             Rounds = rounds.Select(r => r.Values.ToDictionary(v => v.Key, v => (double?)(double.IsFinite(v.Value) ? v.Value : null))),

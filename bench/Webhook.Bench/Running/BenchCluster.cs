@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using Npgsql;
+using Spectre.Console;
 using Webhook.Bench.Commands;
 using Webhook.Bench.Measuring;
 using Webhook.Bench.Processes;
 using Webhook.Bench.Scenarios;
 using Webhook.Harness.Databases;
 using Webhook.Harness.Nodes;
+using Webhook.Persistence;
 
 namespace Webhook.Bench.Running;
 
@@ -25,6 +27,8 @@ internal sealed class BenchCluster : IAsyncDisposable
     private RoleProcess? _sender;
     private RoleProcess? _hostile;
     private LateProxy? _proxy;
+    private MySqlServer? _mariaDb;
+    private Database? _database;
     private readonly Dictionary<string, string> _environment;
     private string[] _endpointPorts = [];
     private long _nextEvent;
@@ -46,6 +50,11 @@ internal sealed class BenchCluster : IAsyncDisposable
 
     /// <summary>Set instead of <see cref="Postgres"/> if the scenario needs it.</summary>
     public ServerPair? Servers { get; private set; }
+
+    /// <summary>The nodes' database, without any added latency. Not available with <see cref="Servers"/>.</summary>
+    public Database Database => _database!;
+
+    public int? DatabaseProcessId => Postgres?.ProcessId ?? _mariaDb?.ProcessId;
 
     public IReadOnlyList<NodeProcess> Nodes => _nodes;
 
@@ -137,6 +146,7 @@ internal sealed class BenchCluster : IAsyncDisposable
             await Postgres.DisposeAsync();
         }
 
+        await (_mariaDb?.DisposeAsync() ?? ValueTask.CompletedTask);
         await (Servers?.DisposeAsync() ?? ValueTask.CompletedTask);
         Arrivals.Dispose();
         Failures.Dispose();
@@ -166,12 +176,18 @@ internal sealed class BenchCluster : IAsyncDisposable
             await _nodes[(int)(number % _nodes.Count)].ReadSubscriptionAsync(EventIds.Subscription(number)));
 
     /// <summary>
-    /// Kills all nodes and starts them again on the same ports and PostgreSQL database, with further settings. Gives the monotonic
+    /// Kills all nodes and starts them again on the same ports and database, with further settings. Gives the monotonic
     /// time of the start and the seconds from there until all are ready.
     /// </summary>
-    public async Task<(long Begin, double ReadySeconds)> RestartNodesAsync(IReadOnlyList<string> more, CancellationToken cancellation)
+    public Task<(long Begin, double ReadySeconds)> RestartNodesAsync(
+        IReadOnlyList<string> more, CancellationToken cancellation) =>
+        ReconfigureNodesAsync([.. _nodes[0].Setup.Settings, .. more], cancellation);
+
+    /// <summary>Like <see cref="RestartNodesAsync"/>, but replaces the nodes' settings.</summary>
+    public async Task<(long Begin, double ReadySeconds)> ReconfigureNodesAsync(
+        IReadOnlyList<string> settings, CancellationToken cancellation)
     {
-        var setups = _nodes.ConvertAll(n => n.Setup with { Settings = [.. n.Setup.Settings, .. more] });
+        var setups = _nodes.ConvertAll(n => n.Setup with { Settings = settings });
         _nodes.ForEach(n => n.Kill());
         _nodes.ForEach(n => n.Dispose());
         _nodes.Clear();
@@ -231,15 +247,9 @@ internal sealed class BenchCluster : IAsyncDisposable
         {
             Servers = await (settings.Database == DatabaseKind.MariaDb ? ServerPair.StartMySqlAsync() : ServerPair.StartPostgreSqlAsync());
         }
-        else if (settings.Database == DatabaseKind.MariaDb)
+        else
         {
-            throw new InvalidOperationException("Only the failover scenario runs on MariaDB.");
-        }
-        else if (settings.Database == DatabaseKind.PostgreSql)
-        {
-            Postgres = await PostgresServer.StartNewAsync();
-            await scenario.PrepareDatabaseAsync(Postgres, cancellation);
-            database = scenario.DatabaseLate > TimeSpan.Zero ? Late(Postgres, scenario.DatabaseLate) : Postgres.Database;
+            database = await StartDatabaseAsync(settings, scenario, cancellation);
         }
 
         var setups = Enumerable.Range(0, scenario.AddsNodes ? 1 : settings.Nodes).Select(_ => new NodeSetup
@@ -257,6 +267,40 @@ internal sealed class BenchCluster : IAsyncDisposable
         }
 
         _sender = RoleProcess.Start(SenderRole.Name, _environment, ["--times", ReceiptsPath, "--url", _nodes[0].Setup.Url.AbsoluteUri, "--contact", .. _nodes.Select(n => n.ContactPoint)]);
+    }
+
+    /// <summary>Starts or creates the database, and gives it the history that the run needs.</summary>
+    private async Task<NodeDatabase> StartDatabaseAsync(BenchSettings settings, Scenario scenario, CancellationToken cancellation)
+    {
+        var database = NodeDatabase.Sqlite(Path.Combine(_folder, "data", "webhook.db"));
+        if (settings.Database == DatabaseKind.MariaDb)
+        {
+            _mariaDb = settings.Grown is null
+                ? throw new InvalidOperationException("MariaDB needs --grown, or the failover scenario.")
+                : await MySqlServer.StartNewAsync();
+            database = _mariaDb.Database;
+        }
+        else if (settings.Database == DatabaseKind.PostgreSql)
+        {
+            Postgres = await PostgresServer.StartNewAsync();
+            await scenario.PrepareDatabaseAsync(Postgres, cancellation);
+            database = Postgres.Database;
+        }
+
+        _database = Database.Open(database.Provider, database.ConnectionString);
+        var history = settings.Grown is { } events
+            ? HistoryShape.Grown(events, settings.Subscriptions!.Value)
+            : scenario.HistoryFor(settings);
+        if (history is not null)
+        {
+            AnsiConsole.MarkupLineInterpolated($"Writing the history of {history.Events.Count:N0} subscriptions");
+            Arrivals.IsOpen = true;
+            await HistorySeed.WriteAsync(Database, history, UrlOf(EndpointPaths.Gated), cancellation);
+            var size = await DatabaseSize.BytesAsync(Database, cancellation);
+            AnsiConsole.MarkupLineInterpolated($"The database has {size / 1e6:N0} MB");
+        }
+
+        return Postgres is not null && scenario.DatabaseLate > TimeSpan.Zero ? Late(Postgres, scenario.DatabaseLate) : database;
     }
 
     private NodeSetup AddLinks(NodeSetup setup)

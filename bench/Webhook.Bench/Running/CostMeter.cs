@@ -57,9 +57,9 @@ internal sealed class CostMeter
             ["endpoint"] = ProcessCost.Of(cluster.Endpoint.Id),
             ["nodes"] = Sum(cluster.Nodes.Select(n => ProcessCost.Of(n.ProcessId))),
         };
-        if (cluster.Postgres is { } server)
+        if (cluster.DatabaseProcessId is { } server)
         {
-            costs["database"] = ProcessCost.Of(server.ProcessId);
+            costs["database"] = ProcessCost.Of(server);
         }
 
         return costs;

@@ -1,79 +1,129 @@
-using Npgsql;
-using Webhook.Bench.Processes;
+using LinqToDB.Data;
+using LinqToDB.Mapping;
+using Webhook.Cluster.Actors;
 using Webhook.Cluster.Actors.Serialization;
-using Webhook.Domain;
+using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Sweeps;
 using Webhook.Domain.Events;
-using Webhook.Harness.Databases;
-using Webhook.Messages;
+using Webhook.Persistence;
+using Webhook.Persistence.Journal;
 
 namespace Webhook.Bench.Running;
 
-/// <summary>Writes delivered events straight into the journal, in the node's formats. Every learner has ten results.</summary>
-/// <param name="subscriptions">How many subscriptions <see cref="JournalSeed"/> has registered.</param>
-/// <param name="eventsEach">The number of events with payloads in each subscription.</param>
-/// <param name="weeks">The number of weekly summaries before them.</param>
-internal sealed class HistorySeed(long subscriptions, int eventsEach, int weeks)
+/// <summary>How much history each subscription has.</summary>
+/// <param name="Events">For each subscription, the number of events with payloads.</param>
+/// <param name="PayloadPeriod">The period that those events cover. It ends now.</param>
+/// <param name="SummarizedPerEvent">How many times as many events are summarized, in the twelve weeks before.</param>
+internal sealed record HistoryShape(IReadOnlyList<int> Events, TimeSpan PayloadPeriod, double SummarizedPerEvent)
 {
-    private const int EventsPerSummary = 70;
-    private const int ResultsPerLearner = 10;
+    public const long EventsPerCustomer = 400;
 
-    private readonly DateTimeOffset _now = DateTimeOffset.UtcNow;
-
-    public static string EmailOf(long subscription, long learner) => $"learner-{learner}@customer-{subscription}.example.com";
-
-    /// <summary>Interleaves the subscriptions, as traffic does, so that one subscription's records are spread over the table.</summary>
-    public async Task WriteAsync(PostgresServer server, CancellationToken cancellation)
+    /// <summary>
+    /// A platform with the default retention, just before a sweep: its oldest six hours of payloads have expired. Sizes follow
+    /// Zipf's law, so subscription 0 is the largest.
+    /// </summary>
+    public static HistoryShape Grown(long events, long subscriptions)
     {
-        await using var connection = new NpgsqlConnection($"{server.ConnectionString};Pooling=false;Command Timeout=600");
-        await connection.OpenAsync(cancellation);
-        await using var copy = await connection.BeginBinaryImportAsync(
-            "COPY journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted) FROM STDIN (FORMAT BINARY)", cancellation);
-        // Record 1 has created the subscription.
-        for (var record = 2; record < 2 + weeks + (2 * eventsEach); record++)
+        var ranks = Enumerable.Range(1, (int)subscriptions).ToList();
+        var largest = events / ranks.Sum(rank => 1.0 / rank);
+        return new([.. ranks.Select(rank => Math.Max(1, (int)(largest / rank)))], TimeSpan.FromHours(84), SummarizedPerEvent: 24);
+    }
+}
+
+/// <summary>Writes subscriptions and their delivered events straight into a database, in the node's formats.</summary>
+internal static class HistorySeed
+{
+    private const int RecordsPerTransaction = 2_000;
+    private const int SubscriptionsPerTransaction = 100;
+
+    public static async Task WriteAsync(Database database, HistoryShape shape, string url, CancellationToken cancellation)
+    {
+        await DatabaseSchema.CreateAsync(database, [SubscriptionListTable.Definition, SweepTable.Definition], cancellation);
+        var now = DateTimeOffset.UtcNow;
+        var customers = shape.Events.Select((_, index) => new SeededCustomer(index, shape, url, now)).ToList();
+        await CopyAsync(database, Interleave(customers).Chunk(RecordsPerTransaction), cancellation);
+        await CopyAsync(database, customers.Select(c => SnapshotOf(c, now)).Chunk(SubscriptionsPerTransaction), cancellation);
+        foreach (var rows in customers.Select(customer => customer.ListRow).Chunk(SubscriptionsPerTransaction))
         {
-            // Subscription 0 is active, and its actor would not know these records.
-            for (var subscription = 1L; subscription < subscriptions; subscription++)
+            await new SubscriptionListTable(database).UpsertAsync(rows, cancellation);
+        }
+
+        // What a server would have done in the background by now.
+        string[] maintenance = database.Provider switch
+        {
+            DatabaseProvider.PostgreSql => ["VACUUM ANALYZE", "CHECKPOINT"],
+            DatabaseProvider.MySql => ["ANALYZE TABLE journal, snapshot"],
+            _ => [],
+        };
+        foreach (var statement in maintenance)
+        {
+            await database.RunAsync(statement, cancellation);
+        }
+    }
+
+    /// <summary>Orders the records by time, as traffic does, so that each subscription is spread over the table.</summary>
+    private static IEnumerable<JournalRecord> Interleave(List<SeededCustomer> customers)
+    {
+        var queue =
+            new PriorityQueue<(string Id, IEnumerator<(long Number, SubscriptionEvent Record)> Records), DateTimeOffset>();
+        customers.ForEach(c => EnqueueNext(SubscriptionActor.PersistenceIdOf(c.Id), c.Records().GetEnumerator()));
+        while (queue.TryDequeue(out var next, out var at))
+        {
+            var (number, record) = next.Records.Current;
+            yield return new JournalRecord
             {
-                var content = record - 2 < weeks ? Summary(subscription, record - 2) : Record(subscription, record);
-                await copy.WriteRowAsync(
-                    cancellation, $"subscription-{EventIds.Subscription(subscription)}", (long)record, content.At.UtcTicks, JournalRecords.Table.Write(content),
-                    JournalRecords.Table.ManifestOf(content), JournalSerializer.Number, "seed", false);
+                PersistenceId = next.Id,
+                SequenceNumber = number,
+                Created = at.UtcTicks,
+                Message = JournalRecords.Table.Write(record),
+                Manifest = JournalRecords.Table.ManifestOf(record),
+                Identifier = JournalSerializer.Number,
+                Writer = Guid.Empty.ToString(),
+            };
+            EnqueueNext(next.Id, next.Records);
+        }
+
+        void EnqueueNext(string id, IEnumerator<(long Number, SubscriptionEvent Record)> records)
+        {
+            if (records.MoveNext())
+            {
+                queue.Enqueue((id, records), records.Current.Record.At);
             }
         }
-
-        await copy.CompleteAsync(cancellation);
     }
 
-    private EventsSummarized Summary(long subscription, int week)
+    private static SnapshotRow SnapshotOf(SeededCustomer customer, DateTimeOffset now)
     {
-        var at = _now.AddDays(-4 - (6.5 * (weeks - week)));
-        var events = Enumerable.Range((week * EventsPerSummary) + 1, EventsPerSummary).Select(number => new EventSummary(number, EventId(subscription, number))
-        {
-            AcceptedAt = at.AddHours(2 * (number % EventsPerSummary)),
-            DeliveredAt = at.AddHours(2 * (number % EventsPerSummary)).AddMilliseconds(80),
-            Learner = LearnerHash.From(new LearnerKey(EmailOf(subscription, LearnerOf(number)), $"{subscription}-{LearnerOf(number)}")),
-        });
-        return new EventsSummarized([.. events], at);
+        var snapshot = customer.Snapshot();
+        return new SnapshotRow(
+            SubscriptionActor.PersistenceIdOf(customer.Id), snapshot.State.Sequence, now.UtcTicks,
+            JournalRecords.Table.Write(snapshot), JournalRecords.Table.ManifestOf(snapshot), JournalSerializer.Number);
     }
 
-    /// <summary>Acceptances and deliveries alternate.</summary>
-    private SubscriptionEvent Record(long subscription, int record)
+    /// <summary>Builds each chunk while the database is storing the previous one.</summary>
+    private static async Task CopyAsync<T>(Database database, IEnumerable<T[]> chunks, CancellationToken cancellation)
+        where T : class
     {
-        var (index, isDelivery) = Math.DivRem(record - 2 - weeks, 2);
-        var (number, at) = ((weeks * EventsPerSummary) + index + 1, _now.AddDays(-2.0 * (eventsEach - index) / eventsEach));
-        var eventId = EventId(subscription, number);
-        if (isDelivery == 1)
+        var type = database.Provider == DatabaseProvider.PostgreSql ? BulkCopyType.ProviderSpecific : BulkCopyType.MultipleRows;
+        var options = new BulkCopyOptions(BulkCopyType: type);
+        var writing = Task.CompletedTask;
+        foreach (var rows in chunks)
         {
-            var attempt = new AttemptRecord(eventId, record - 1, at, 80, Outcome.Delivered, 200, null, null, false) { Number = number };
-            return new EventsDelivered([new EventDelivered(attempt, RestoresBudget: true)], at);
+            await writing;
+            writing = Task.Run(
+                () => database.WriteAsync(connection => connection.BulkCopyAsync(options, rows, cancellation), cancellation),
+                cancellation);
         }
 
-        var (sample, learner) = (SampleEvent.Of(EventIds.Subscription(subscription), number), LearnerOf(number));
-        var user = sample.User with { Id = $"{subscription}-{learner}", Email = EmailOf(subscription, learner) };
-        return new EventAccepted(eventId, at, LessonPayload.Render(sample with { User = user })) { Number = number };
+        await writing;
     }
 
-    private long LearnerOf(int number) => number % Math.Max(1, ((weeks * EventsPerSummary) + eventsEach) / ResultsPerLearner);
-
-    private static string EventId(long subscription, int number) => $"result-{subscription}-{number}";
+    [Table("snapshot")]
+    private sealed record SnapshotRow(
+        [property: Column("persistence_id")] string PersistenceId,
+        [property: Column("sequence_number")] long SequenceNumber,
+        [property: Column("created")] long Created,
+        [property: Column("snapshot")] byte[] Snapshot,
+        [property: Column("manifest")] string Manifest,
+        [property: Column("serializer_id")] int SerializerId);
 }

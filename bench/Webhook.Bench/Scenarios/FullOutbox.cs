@@ -18,7 +18,8 @@ internal static class FullOutbox
     private static readonly TimeSpan Longest = TimeSpan.FromMinutes(5);
 
     /// <summary>Adds the figures. The nodes must let subscriptions sleep soon; nothing is awake, nor held, before and after.</summary>
-    public static async Task MeasureAsync(BenchCluster cluster, Figures figures, long events, CancellationToken cancellation)
+    public static async Task MeasureAsync(
+        BenchCluster cluster, Figures figures, long others, long events, CancellationToken cancellation)
     {
         var before = (await NodeMemory.OfAsync(cluster.Nodes, cancellation)).LiveBytes;
         cluster.Arrivals.IsOpen = false;
@@ -29,9 +30,9 @@ internal static class FullOutbox
         figures["bytes of the node per event held"] = ((await NodeMemory.OfAsync(cluster.Nodes, cancellation)).LiveBytes - before) / events;
 
         await cluster.SteerAsync(0, 1, "pause", cancellation);
-        figures["ms to wake it from its records"] = await WakeAsync(cluster, events, cancellation);
+        figures["ms to wake it from its records"] = await WakeAsync(cluster, others, events, cancellation);
         figures["bytes of its snapshot per event held"] = await SnapshotAsync(cluster, cancellation) / events;
-        figures["ms to wake it from its snapshot"] = await WakeAsync(cluster, events, cancellation);
+        figures["ms to wake it from its snapshot"] = await WakeAsync(cluster, others, events, cancellation);
 
         var arrived = cluster.Arrivals.Distinct;
         cluster.Arrivals.IsOpen = true;
@@ -41,12 +42,12 @@ internal static class FullOutbox
     }
 
     /// <summary>Milliseconds that a node that has just come back, and has read others before, takes until it answers for it.</summary>
-    private static async Task<double> WakeAsync(BenchCluster cluster, long events, CancellationToken cancellation)
+    private static async Task<double> WakeAsync(BenchCluster cluster, long others, long events, CancellationToken cancellation)
     {
         // What is awake is remembered, and woken before anybody asks.
         await AwakeSubscriptions.UntilNoneAsync(cluster, cancellation);
         await cluster.RestartNodesAsync([], cancellation);
-        await cluster.WakeAsync(1, WarmUp, cancellation);
+        await cluster.WakeAsync(1, Math.Min(WarmUp, others), cancellation);
         var begin = Stopwatch.GetTimestamp();
         var view = await cluster.Nodes[0].ReadSubscriptionAsync(EventIds.Subscription(0));
         var milliseconds = Stopwatch.GetElapsedTime(begin).TotalMilliseconds;
@@ -60,13 +61,12 @@ internal static class FullOutbox
     /// </summary>
     private static async Task<double> SnapshotAsync(BenchCluster cluster, CancellationToken cancellation)
     {
-        var server = cluster.Postgres!;
-        var earlier = await DatabaseSize.SnapshotAsync(server.ConnectionString, EventIds.Subscription(0), cancellation);
+        var earlier = await DatabaseSize.SnapshotAsync(cluster.Database, EventIds.Subscription(0), cancellation);
         for (var put = 0L; ; put += PutsAtATime)
         {
             await Parallel.ForAsync(put, put + PutsAtATime, cancellation, async (number, _) =>
                 await cluster.Nodes[0].CreateSubscriptionAsync(EventIds.Subscription(0), $"{cluster.UrlOf(EndpointPaths.Gated)}?n={number}"));
-            var latest = await DatabaseSize.SnapshotAsync(server.ConnectionString, EventIds.Subscription(0), cancellation);
+            var latest = await DatabaseSize.SnapshotAsync(cluster.Database, EventIds.Subscription(0), cancellation);
             if (latest.Sequence > earlier.Sequence)
             {
                 return latest.Bytes;

@@ -19,6 +19,7 @@ internal sealed class Lookup(string name, string description, int summarizedWeek
 {
     private const long Subscriptions = 10_000;
     private const long Events = 300_000;
+    private const int EventsPerSummarizedWeek = 70;
 
     /// <summary>The condition of <c>LearnerRecords.Candidates</c>, for the manifests that the seed writes.</summary>
     private const string OnePass = """
@@ -28,41 +29,72 @@ internal sealed class Lookup(string name, string description, int summarizedWeek
           OR manifest = 'ed1' AND position('"late":'::bytea IN message) > 0)
         """;
 
+    private const string SearchPath = "/v1/learners/search";
+
     private long _lookups;
 
     public override string Name => name;
 
     public override string Description => description;
 
-    public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
+    public override HistoryShape HistoryFor(BenchSettings settings)
     {
-        var subscriptions = Math.Max(2, settings.Subscriptions ?? Subscriptions);
-        await JournalSeed.RegisterAsync(cluster, subscriptions, EndpointPaths.Well, cancellation);
-        var eventsEach = (int)Math.Max(1, (settings.Events ?? Events) / subscriptions);
-        await new HistorySeed(subscriptions, eventsEach, summarizedWeeks).WriteAsync(cluster.Postgres!, cancellation);
-        await cluster.Postgres!.RunAsync("VACUUM ANALYZE journal", cancellation);
-        await cluster.Postgres!.RunAsync("CHECKPOINT", cancellation);
-        await RunAsync(cluster, settings, cancellation);
+        var subscriptions = (int)(settings.Subscriptions ?? Subscriptions);
+        var each = (int)Math.Max(1, (settings.Events ?? Events) / subscriptions);
+        var summarized = summarizedWeeks * EventsPerSummarizedWeek;
+        return new HistoryShape([.. Enumerable.Repeat(each, subscriptions)], TimeSpan.FromDays(2), (double)summarized / each);
     }
+
+    /// <summary>Warms up the node. On a grown platform, one search takes long enough to do that by itself.</summary>
+    public override Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
+        settings.Grown is null ? RunAsync(cluster, settings, cancellation) : Task.CompletedTask;
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
         // Each round finds another customer's learner, so that the search has to wake the subscription.
-        var email = HistorySeed.EmailOf(1 + (_lookups++ * 1_237 % (Math.Max(2, settings.Subscriptions ?? Subscriptions) - 1)), learner: 0);
-        var pass = await TimePassAsync(cluster, email, cancellation);
-        var (lookup, found) = await TimeRequestsAsync(cluster, "/v1/learners/search", after => new { email, after }, cancellation);
-        var (erasure, erased) = await TimeRequestsAsync(cluster, "/v1/erasures", after => new { email, after, dry_run = true }, cancellation);
-        return found == 0 || found != erased
-            ? throw new InvalidOperationException($"The lookup found {found} events, and the erasure {erased}.")
-            : new Figures
-            {
-                ["one pass, ms"] = pass,
-                ["lookup, ms"] = lookup,
-                ["lookup in passes"] = lookup / pass,
-                ["erasure's dry run, ms"] = erasure,
-                ["events found"] = found,
-                ["journal, MB"] = await cluster.Postgres!.RunAsync("SELECT pg_total_relation_size('journal')", cancellation) / 1e6,
-            };
+        var customer = ++_lookups * 1_237 % (settings.Subscriptions ?? Subscriptions);
+        var (email, subscription) = (SeededCustomer.EmailOf(customer, learner: 0), EventIds.Subscription(customer));
+        var (lookup, found) = await TimeRequestsAsync(cluster, SearchPath, after => new { email, after }, cancellation);
+        var (scoped, foundThere) =
+            await TimeRequestsAsync(cluster, SearchPath, after => new { email, subscription, after }, cancellation);
+        var (erasure, erased) =
+            await TimeRequestsAsync(cluster, "/v1/erasures", after => new { email, after, dry_run = true }, cancellation);
+        if (foundThere == 0 || found < foundThere || found != erased)
+        {
+            throw new InvalidOperationException(
+                $"The lookup found {found} events, the lookup in {subscription} {foundThere}, and the erasure {erased}.");
+        }
+
+        var figures = new Figures
+        {
+            ["lookup, ms"] = lookup,
+            ["lookup in one subscription, ms"] = scoped,
+            ["erasure's dry run, ms"] = erasure,
+            ["events found"] = found,
+            ["database, MB"] = await DatabaseSize.BytesAsync(cluster.Database, cancellation) / 1e6,
+        };
+        if (cluster.Postgres is not null)
+        {
+            figures["one pass, ms"] = await TimePassAsync(cluster, email, cancellation);
+            figures["lookup in passes"] = lookup / figures["one pass, ms"];
+        }
+
+        if (settings.Grown is not null)
+        {
+            (figures["one day's statement, ms"], figures["lines in it"]) = await TimeStatementAsync(cluster, cancellation);
+        }
+
+        return figures;
+    }
+
+    /// <summary>Downloads the largest subscription's delivery statement for a summarized day.</summary>
+    private static async Task<(double Milliseconds, int Lines)> TimeStatementAsync(
+        BenchCluster cluster, CancellationToken cancellation)
+    {
+        var (day, startedAt) = (DateTime.UtcNow.Date.AddDays(-40), Stopwatch.GetTimestamp());
+        var path = $"/v1/subscriptions/{EventIds.Subscription(0)}/statement?since={day:O}&until={day.AddDays(1):O}";
+        var csv = await cluster.Nodes[0].Api.GetStringAsync(new Uri(path, UriKind.Relative), cancellation);
+        return (Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds, csv.Count(c => c == '\n') - 1);
     }
 
     private static async Task<double> TimePassAsync(BenchCluster cluster, string email, CancellationToken cancellation)

@@ -24,7 +24,10 @@ internal sealed class Memory : Scenario
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
         cluster.Arrivals.IsOpen = true;
-        await JournalSeed.RegisterAsync(cluster, Of(settings), EndpointPaths.Gated, cancellation);
+        if (settings.Grown is null)
+        {
+            await JournalSeed.RegisterAsync(cluster, Of(settings), EndpointPaths.Gated, cancellation);
+        }
     }
 
     public override async Task<Figures> RunAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
@@ -32,7 +35,7 @@ internal sealed class Memory : Scenario
         var figures = new Figures { ["subscriptions"] = Of(settings) };
         await AwakeAsync(cluster, figures, Of(settings), cancellation);
         await AsleepAsync(cluster, figures, Of(settings), cancellation);
-        await FullOutbox.MeasureAsync(cluster, figures, settings.Events ?? Events, cancellation);
+        await FullOutbox.MeasureAsync(cluster, figures, Of(settings) - 1, settings.Events ?? Events, cancellation);
         return figures;
     }
 
@@ -40,7 +43,7 @@ internal sealed class Memory : Scenario
     {
         await cluster.RestartNodesAsync(["--Webhook:Cluster:PassivateAfter=01:00:00"], cancellation);
         // What a node compiles and sets up at its first calls belongs to no subscription.
-        var warm = subscriptions / WarmOf;
+        var warm = Math.Max(1, subscriptions / WarmOf);
         await cluster.WakeAsync(1, warm, cancellation);
         var before = await LiveAsync(cluster, cancellation);
         await cluster.WakeAsync(1 + warm, subscriptions - 1 - warm, cancellation);
@@ -57,7 +60,7 @@ internal sealed class Memory : Scenario
         await AwakeSubscriptions.UntilAsync(cluster, 1, cancellation);
         await AwakeSubscriptions.UntilNoneAsync(cluster, cancellation);
         await cluster.RestartNodesAsync([], cancellation);
-        var warm = subscriptions / WarmOf;
+        var warm = Math.Max(1, subscriptions / WarmOf);
         await SendEachAsync(cluster, subscriptions, 1, warm, cancellation);
         await AwakeSubscriptions.UntilNoneAsync(cluster, cancellation);
         var before = await LiveAsync(cluster, cancellation);
@@ -74,5 +77,7 @@ internal sealed class Memory : Scenario
         (await NodeMemory.OfAsync(cluster.Nodes, cancellation)).LiveBytes;
 
     /// <summary>Enough for each warm-up to be a part of them.</summary>
-    private static long Of(BenchSettings settings) => Math.Max(2 * FullOutbox.WarmUp, settings.Subscriptions ?? Subscriptions);
+    private static long Of(BenchSettings settings) => settings.Grown is null
+        ? Math.Max(2 * FullOutbox.WarmUp, settings.Subscriptions ?? Subscriptions)
+        : settings.Subscriptions!.Value;
 }

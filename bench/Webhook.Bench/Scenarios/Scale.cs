@@ -91,7 +91,7 @@ internal sealed class Scale : Scenario
 
     /// <summary>0 without PostgreSQL; the seed says then that it cannot do without.</summary>
     private static async Task<long> SizeAsync(BenchCluster cluster, CancellationToken cancellation) =>
-        cluster.Postgres is { } server ? await DatabaseSize.BytesAsync(server.ConnectionString, cancellation) : 0;
+        cluster.Postgres is not null ? await DatabaseSize.BytesAsync(cluster.Database, cancellation) : 0;
 
     private static async Task<double> WaitingAsync(BenchCluster cluster, CancellationToken cancellation) =>
         (await NodeMetrics.ReadAsync(cluster.Nodes[0], cancellation)).Sum("webhook_subscriptions", "waiting");

@@ -40,6 +40,9 @@ internal abstract class Scenario
     /// <summary>Configures PostgreSQL before any node starts.</summary>
     public virtual Task PrepareDatabaseAsync(PostgresServer server, CancellationToken cancellation) => Task.CompletedTask;
 
+    /// <summary>The history to write before any node starts, unless the platform is grown; null for none.</summary>
+    public virtual HistoryShape? HistoryFor(BenchSettings settings) => null;
+
     /// <summary>What comes before the first round: subscriptions, warm-up.</summary>
     public abstract Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation);
 

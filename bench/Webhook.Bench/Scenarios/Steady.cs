@@ -27,7 +27,11 @@ internal sealed class Steady : Scenario
 
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
-        await cluster.SubscribeAsync(0, settings.Subscriptions ?? Subscriptions, EndpointPaths.Well, 1, cancellation);
+        if (settings.Grown is null)
+        {
+            await cluster.SubscribeAsync(0, settings.Subscriptions ?? Subscriptions, EndpointPaths.Well, 1, cancellation);
+        }
+
         var fastEvents = settings.Events ?? WarmUpEvents;
         var pacedEvents = (long)(WarmUpRate * Math.Min(settings.Seconds, MaxWarmUpSeconds));
         for (var load = 0; load < WarmUpLoads * settings.Nodes; load++)
@@ -85,9 +89,13 @@ internal sealed class Steady : Scenario
             ["receipt p99 ms"] = Quantiles.Of(receipts, 0.99),
             ["node CPU µs/event"] = CpuPerEvent("nodes"),
         };
-        if (work is not null && workBefore is not null)
+        if (costs.ContainsKey("database"))
         {
             figures["database CPU µs/event"] = CpuPerEvent("database");
+        }
+
+        if (work is not null && workBefore is not null)
+        {
             figures["commits/event"] = (double)(work.Commits - workBefore.Commits) / order.Count;
             figures["WAL bytes/event"] = (double)(work.LogBytes - workBefore.LogBytes) / order.Count;
             figures["stored bytes/event"] = (double)(work.KeptBytes - workBefore.KeptBytes) / order.Count;

@@ -38,6 +38,9 @@ public sealed class MySqlServer : IReplicatedServer
     /// <summary>The first database.</summary>
     public NodeDatabase Database => NodeDatabase.MySql(_connection.ConnectionString);
 
+    /// <summary>The process id of the server.</summary>
+    public int ProcessId => _process!.Id;
+
     private string DataFolder => Path.Combine(_folder, "data");
 
     /// <summary>Creates the data folder and starts the server.</summary>

@@ -40,8 +40,8 @@ internal sealed class CheckpointService(CheckpointTable table, IServiceProvider 
     public async Task<Result<OutboxList>> ListAsync(CancellationToken cancellationToken) =>
         CheckCluster() is { } rejection ? rejection : await table.ListAsync(cancellationToken);
 
-    /// <summary>Returns the silent outboxes' ids, or null if the table is unreadable.</summary>
-    public Task<List<string>?> TryListSilentAsync(CancellationToken cancellationToken) =>
+    /// <summary>Returns the silent outboxes, or null if the table is unreadable.</summary>
+    public Task<List<SilentOutbox>?> TryListSilentAsync(CancellationToken cancellationToken) =>
         TryListAsync(table.ListSilentAsync, cancellationToken);
 
     /// <summary>Returns the incomplete outboxes' ids, or null if the table is unreadable.</summary>
@@ -60,8 +60,8 @@ internal sealed class CheckpointService(CheckpointTable table, IServiceProvider 
             : new CommandRejected(CommandError.NotFound, "outbox", "No outbox has this id. `webhook outbox list` shows the ids.");
     }
 
-    private static async Task<List<string>?> TryListAsync(
-        Func<CancellationToken, Task<List<string>>> list, CancellationToken cancellationToken)
+    private static async Task<List<T>?> TryListAsync<T>(
+        Func<CancellationToken, Task<List<T>>> list, CancellationToken cancellationToken)
     {
         try
         {

@@ -98,12 +98,12 @@ internal sealed class CheckpointTable(Database database, DatabaseEpoch epochs, T
             (await rows.OrderBy(r => r.Outbox).ToListAsync(cancellationToken)).ConvertAll(r => ToView(r, epoch))),
         cancellationToken);
 
-    /// <summary>Returns the silent outboxes' ids. Unlike the other methods, this never replaces the epoch.</summary>
+    /// <summary>Returns the silent outboxes. Unlike the other methods, this never replaces the epoch.</summary>
     /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    public async Task<List<string>> ListSilentAsync(CancellationToken cancellationToken)
+    public async Task<List<SilentOutbox>> ListSilentAsync(CancellationToken cancellationToken)
     {
         var rows = await database.ReadAsync(c => c.GetTable<CheckpointRow>().ToListAsync(cancellationToken), cancellationToken);
-        return [.. rows.Where(IsSilent).Select(r => r.Outbox)];
+        return [.. rows.Where(IsSilent).Select(r => new SilentOutbox(r.Outbox, new DateTimeOffset(r.UpdatedAt, TimeSpan.Zero)))];
     }
 
     /// <summary>Returns the incomplete outboxes' ids, even if they are still resending, unless they are retired.</summary>

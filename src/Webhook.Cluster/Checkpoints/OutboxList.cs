@@ -29,11 +29,6 @@ internal sealed record OutboxView(
     /// <summary>True if an operator has retired the outbox since its last checkpoint.</summary>
     public bool Retired { get; init; }
 
-    /// <summary>Starts a sentence about one or more silent outboxes.</summary>
-    public static string DescribeSilence(IReadOnlyList<string> ids) =>
-        (ids is [var id] ? $"The outbox {id} has" : $"{ids.Count} outboxes have")
-        + $" been silent for over {SilenceLimit.Minutes} minutes";
-
     public static OutboxView Create(string id, Checkpoint checkpoint, string currentEpoch, DateTimeOffset updatedAt)
     {
         var status = checkpoint.Epoch != currentEpoch ? "behind"

@@ -10,7 +10,7 @@ internal sealed class SilentOutboxGauge(IMeterFactory meters, CheckpointService 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan RetryInterval = TimeSpan.FromSeconds(10);
 
-    private volatile List<string>? _silent;
+    private volatile List<SilentOutbox>? _silent;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {

@@ -47,7 +47,7 @@ internal sealed class ClusterOperations(
             return null;
         }
 
-        return $"{OutboxView.DescribeSilence(silent)}, so the result may not have been sent yet. Ask an operator to check the "
+        return $"{SilentOutbox.Describe(silent)}, so the result may not have been sent yet. Ask an operator to check the "
             + "relay or service.";
     }
 

@@ -151,7 +151,7 @@ public sealed class CheckpointTableTests : IDisposable
         Assert.Empty(await table.ListSilentAsync(default));
         clock.Advance(TimeSpan.FromSeconds(1));
 
-        Assert.Equal(["a", "b"], (await table.ListSilentAsync(default)).Order(StringComparer.Ordinal));
+        Assert.Equal(["a", "b"], (await table.ListSilentAsync(default)).Select(o => o.Id).Order(StringComparer.Ordinal));
         Assert.True(await table.RetireAsync("c", default) is { Silent: false, Retired: true, Status: "current" });
         Assert.Equal(checkpoint, (await table.ReadAsync("c", default)).Checkpoint);
     }

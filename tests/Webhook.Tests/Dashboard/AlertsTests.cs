@@ -63,7 +63,7 @@ public sealed class AlertsTests
     }
 
     [Theory]
-    [InlineData(1, "lms-0 has been silent")]
+    [InlineData(1, "lms-0 has been silent since 0001-01-01")]
     [InlineData(2, "2 outboxes")]
     public void Silent_outboxes_raise_one_alert(int count, string text)
     {

@@ -33,11 +33,12 @@ internal static class Alerts
 
     private static IEnumerable<Alert> ForOutboxes(OverviewData overview)
     {
-        if (overview.Outboxes.Where(outbox => outbox.Silent).Select(outbox => outbox.Id).ToList() is { Count: > 0 } silent)
+        var silent = overview.Outboxes.Where(o => o.Silent).Select(o => new SilentOutbox(o.Id, o.UpdatedAt)).ToList();
+        if (silent.Count > 0)
         {
             yield return new Alert(
                 Severity.Error,
-                $"{OutboxView.DescribeSilence(silent)}, so new events may not be reaching customers. Check the relay or service.",
+                $"{SilentOutbox.Describe(silent)}, so new events may not be reaching customers. Check the relay or service.",
                 "cluster");
         }
 

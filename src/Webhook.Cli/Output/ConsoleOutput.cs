@@ -148,7 +148,7 @@ internal static class ConsoleOutput
         var rows = page.GetProperty("events").EnumerateArray().ToList();
         var table = TableOf(
             rows, "event_id", "state", "name", "email", "lesson", "number", "accepted_at", "delivered_at", "refusals",
-            "next_due_at");
+            "next_due_at", "delay");
         Print(table.Fits ? table : NarrowEventTable(rows));
         foreach (var e in page.TryGetProperty("rejected", out var rejected) ? rejected.EnumerateArray().ToList() : [])
         {
@@ -194,11 +194,13 @@ internal static class ConsoleOutput
         string[] columns =
         [
             "state", "subscription", "event_id", "lesson", "at", "delivered_at", "reason", "link", "name", "learner_id", "match",
+            "completed_at", "delay",
         ];
         var rows = found.GetProperty("events").EnumerateArray().Select(row => Array.ConvertAll(columns, name => name switch
         {
             "link" => nodeUrl + Text(row.GetProperty("path")),
             "name" => Column(row, name),
+            "delay" => ExplainDelay(row),
             "learner_id" => row.GetProperty("learner") is { ValueKind: JsonValueKind.Object } found ? Column(found, "id") : "",
             "match" => row.GetProperty("probable").GetBoolean() ? "probable" : "",
             "lesson" when row.GetProperty(name).ValueKind == JsonValueKind.Object => Column(row, name),
@@ -210,9 +212,16 @@ internal static class ConsoleOutput
             return;
         }
 
+        // Scripts rely on the columns' positions, while people read the times in order.
+        string[] order =
+        [
+            "state", "subscription", "event_id", "lesson", "completed_at", "at", "delivered_at", "reason", "delay", "link",
+            "name", "learner_id", "match",
+        ];
         foreach (var row in rows)
         {
-            TextLayout.PrintFields([.. row.Select((cell, i) => (columns[i], cell)).Where(field => field.cell.Length > 0)]);
+            var fields = order.Select(name => (Name: name, Value: row[Array.IndexOf(columns, name)]));
+            TextLayout.PrintFields([.. fields.Where(field => field.Value.Length > 0)]);
             Console.WriteLine();
         }
     }
@@ -248,17 +257,47 @@ internal static class ConsoleOutput
     public static void OutboxList(JsonElement list)
     {
         var rows = list.GetProperty("outboxes").EnumerateArray().ToList();
-        Rows(rows, "id", "status", "resending", "checked_until", "updated_at", "silent", "retired");
-        if (rows.Exists(row => Column(row, "silent") == "true"))
+        string[] columns = ["id", "status", "resending", "checked_until", "updated_at", "silent", "retired"];
+        Print(new TextTable(
+            columns, rows.ConvertAll(row => Array.ConvertAll(columns, c => c == "status" ? OutboxStatus(row) : Column(row, c)))));
+        var silent = rows.FindAll(IsSilent);
+        foreach (var outbox in silent)
+        {
+            Note($"{Column(outbox, "id")} has been silent since {FormatValue("updated_at", outbox.GetProperty("updated_at"))}.");
+        }
+
+        if (silent.Count > 0)
         {
             Note("Check each silent outbox's relay or service. If an outbox is no longer used, run `webhook outbox retire ID`.");
         }
+
+        static bool IsSilent(JsonElement outbox) => Column(outbox, "silent") == "true";
+
+        // The API's status describes the last checkpoint, however old that is.
+        static string OutboxStatus(JsonElement outbox) => (IsSilent(outbox), Column(outbox, "status")) switch
+        {
+            (true, "current") => "silent",
+            (true, var status) => $"silent, {status}",
+            (false, var status) => status,
+        };
     }
 
     /// <summary>Prints an event with its payload and attempts. The curl and PowerShell commands are never wrapped.</summary>
     public static void Event(JsonElement detail)
     {
-        TextLayout.PrintFields(FieldsOf(detail, except: ["payload", "attempts", "curl", "powershell"]));
+        var fields = FieldsOf(detail, except: ["payload", "attempts", "curl", "powershell", "completed_at", "delay"]);
+        if (detail.TryGetProperty("completed_at", out var completed))
+        {
+            var accepted = fields.FindIndex(field => field.Name == "accepted_at");
+            fields.Insert(accepted, ("completed_at", FormatValue("completed_at", completed)));
+        }
+
+        if (ExplainDelay(detail) is { Length: > 0 } delay)
+        {
+            fields.Add(("delay", delay));
+        }
+
+        TextLayout.PrintFields(fields);
         Attempts(detail);
         Console.WriteLine();
         Block("", JsonSerializer.Serialize(detail.GetProperty("payload"), Indented));
@@ -312,6 +351,9 @@ internal static class ConsoleOutput
         row.TryGetProperty("problems", out var problems) && problems.GetArrayLength() > 0
             ? string.Join(", ", problems.EnumerateArray().Select(problem => Column(problem, "kind")))
             : Column(row, "status");
+
+    private static string ExplainDelay(JsonElement e) =>
+        e.TryGetProperty("delay", out var delay) && delay.ValueKind == JsonValueKind.Object ? Column(delay, "explanation") : "";
 
     private static string DescribeProblem(JsonElement problem) =>
         $"{Column(problem, "kind")}: {Column(problem, "message")}"
@@ -368,7 +410,7 @@ internal static class ConsoleOutput
     private static TextTable NarrowEventTable(List<JsonElement> rows)
     {
         return new(
-            ["event_id", "state", "when", "number", "learner", "lesson"],
+            ["event_id", "state", "when", "number", "learner", "lesson", "delay"],
             rows.ConvertAll<string[]>(row =>
             [
                 Column(row, "event_id"),
@@ -377,6 +419,7 @@ internal static class ConsoleOutput
                 Column(row, "number"),
                 First(row, "name", "email"),
                 Column(row, "lesson"),
+                Column(row, "delay"),
             ]));
 
         static string First(JsonElement row, params string[] names) =>
@@ -420,6 +463,7 @@ internal static class ConsoleOutput
                 ? Column(learner, name)
                 : ""
         : name == "lesson" ? Column(value, "title")
+        : name == "delay" ? Column(value, "summary")
         : name == "rejected" && value.ValueKind == JsonValueKind.Object ? CountRejected(value)
         : !TextLayout.IsRedirected && ParseTimestamp(name, value) is { } time
             ? TimeText.Format(time, DateTimeOffset.UtcNow)

@@ -9,15 +9,20 @@ const year = new Intl.DateTimeFormat('en-GB', { dateStyle: 'medium' });
 const short = (at, inMinutes) => {
   const now = new Date();
   const date = (at.getFullYear() === now.getFullYear() ? day : year).format(at);
-  if (inMinutes) return `${date}, ${minute.format(at)}`;
-  return at.toDateString() === now.toDateString() ? time.format(at) : `${date}, ${time.format(at)}`;
+  return `${date}, ${(inMinutes ? minute : time).format(at)}`;
+};
+
+// The date in the browser's time zone, as a date field has it: 2026-01-31.
+window.localDate = instant => {
+  const at = new Date(instant);
+  return new Date(Date.UTC(at.getFullYear(), at.getMonth(), at.getDate())).toISOString().slice(0, 10);
 };
 
 // The last `count` days and tomorrow, in the browser's time zone. `now` is the server's time, because the browser's may be wrong.
 window.recentDays = (now, count) => Array.from({ length: count + 1 }, (_, index) => {
   const today = new Date(now);
   const start = new Date(today.getFullYear(), today.getMonth(), today.getDate() - count + 1 + index);
-  return { start: start.toISOString(), label: day.format(start) };
+  return { start: start.toISOString(), label: day.format(start), date: localDate(start) };
 });
 
 customElements.define('local-time', class extends HTMLElement {

@@ -32,5 +32,15 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     /// <summary>The valid values of <see cref="State"/>.</summary>
     public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, Filtered, All];
 
+    /// <summary>Matches delivered events by acceptance too. This is slower, because it reads all later deliveries.</summary>
+    internal bool IsByAcceptance { get; init; }
+
     internal bool Includes(DateTimeOffset time) => !(time < Since) && !(time >= Until);
+
+    /// <summary>Whether an event that was delivered at this time can be in range, before its acceptance has been read.</summary>
+    internal bool MayIncludeDelivery(DateTimeOffset deliveredAt) =>
+        IsByAcceptance ? Since is null || deliveredAt >= Since : Includes(deliveredAt);
+
+    internal bool Includes(DateTimeOffset? acceptedAt, DateTimeOffset deliveredAt) =>
+        Includes(IsByAcceptance ? acceptedAt ?? deliveredAt : deliveredAt);
 }

@@ -61,6 +61,12 @@ public sealed record LearnerEvent(
     /// <summary>When the event was last delivered, in UTC; null if it was not.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
+    /// <summary>When the learner completed the lesson, in UTC; null if the search saw no payload.</summary>
+    public DateTimeOffset? CompletedAt { get; init; }
+
+    /// <summary>How late the event is, and why; null if it was on time and no outage held it up.</summary>
+    public EventDelay? Delay { get; init; }
+
     /// <summary>The learner as the event names them; null if no payload is stored.</summary>
     public FoundLearner? Learner { get; init; }
 

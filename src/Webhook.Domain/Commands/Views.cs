@@ -211,6 +211,10 @@ public sealed record EventView(
     /// <summary>The completed lesson. Omitted if the payload was deleted or has no lesson.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public LessonSummary? Lesson { get; init; }
+
+    /// <summary>How late a delivered event was. Omitted if the event was on time or is not delivered.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EventDelay? Delay { get; init; }
 }
 
 /// <summary>A page of events.</summary>

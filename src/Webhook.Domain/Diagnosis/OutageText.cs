@@ -1,32 +1,39 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// Explains delays by past outages. These sentences never say that the endpoint was down: it may have been repaired long before
-/// the next event, or may have refused only one event.
+/// Describes past outages. These sentences never say that the endpoint was down: it may have been repaired long before the next
+/// event, or may have refused only one event.
 /// </summary>
 internal static class OutageText
 {
-    public static string DescribeLatest(PastOutage outage) =>
-        $"Delivery was interrupted for {TimeText.Format(outage.EndedAt - outage.StartedAt)} ({Identify(outage)}).";
+    private static readonly TimeSpan RecentPeriod = TimeSpan.FromDays(7);
 
-    /// <summary>One sentence for each outage during which an event was queued, oldest first.</summary>
-    public static IEnumerable<string> DescribeWaits(IEnumerable<PastOutage> outages, IReadOnlyList<QueuedPeriod> periods)
+    /// <summary>Describes the longest outage of the last week, so that a short one does not hide it; else the latest.</summary>
+    /// <param name="outages">At least one outage, newest first.</param>
+    /// <param name="now">The current time.</param>
+    public static string DescribeRecent(IReadOnlyList<PastOutage> outages, DateTimeOffset now)
     {
-        foreach (var outage in outages.OrderBy(outage => outage.StartedAt))
+        var recent = outages.Where(outage => now - outage.EndedAt < RecentPeriod).ToList();
+        var longest = recent.MaxBy(outage => outage.EndedAt - outage.StartedAt) ?? outages[0];
+        var description = $"{TimeText.Format(longest.EndedAt - longest.StartedAt)} ({Identify(longest)})";
+        if (recent.Count <= 1)
         {
-            var wait = TimeSpan.FromTicks(periods.Sum(period => outage.Overlap(period.Since, period.Until).Ticks));
-            // The event that ends a suspension overlaps the outage by one request.
-            if (wait >= TimeSpan.FromSeconds(1))
-            {
-                yield return $"Waited {TimeText.Format(wait)} while delivery was interrupted ({Identify(outage)}).";
-            }
+            return $"Delivery was interrupted for {description}.";
         }
+
+        var count = recent.Count < OutageHistory.MaxEnded ? $"{recent.Count}" : $"at least {recent.Count}";
+        return $"Delivery was interrupted {count} times in the last {TimeText.Format(RecentPeriod)}. The longest recorded outage "
+            + $"lasted {description}.";
     }
+
+    /// <summary>Describes an event's total <paramref name="wait"/> during <paramref name="count"/> outages.</summary>
+    public static string DescribeWait(TimeSpan wait, int count, PastOutage longest) =>
+        count == 1
+            ? $"The event waited {TimeText.Format(wait)} while delivery was interrupted ({Identify(longest)})."
+            : $"The event waited {TimeText.Format(wait)} in total while delivery was interrupted {count} times "
+                + $"(longest: {Identify(longest)}).";
 
     /// <summary>Leaves out the advice that can follow an error's first sentence.</summary>
     private static string Identify(PastOutage outage) =>
         $"{outage.Error.Split(". ")[0].TrimEnd('.')}, from {TimeText.Utc(outage.StartedAt)}";
 }
-
-/// <summary>A time in the queue: from an event's acceptance or replay, until it was delivered or parked.</summary>
-internal readonly record struct QueuedPeriod(DateTimeOffset Since, DateTimeOffset Until);

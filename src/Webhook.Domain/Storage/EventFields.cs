@@ -58,6 +58,32 @@ internal sealed record EventFields(Learner? Learner, string UserId, string ExtUi
         return fields;
     }
 
+    /// <summary>Reads <c>completed_at</c>; null if there is none. <see cref="FromPayload"/> stops before it.</summary>
+    public static DateTimeOffset? ReadCompletedAt(ReadOnlyMemory<byte> payload)
+    {
+        try
+        {
+            var reader = new Utf8JsonReader(payload.Span);
+            reader.Read();
+            while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
+            {
+                if (reader.ValueTextEquals("completed_at"u8))
+                {
+                    reader.Read();
+                    return reader.TryGetDateTimeOffset(out var time) ? time : null;
+                }
+
+                reader.Skip();
+            }
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            // A malformed payload must not break the event list.
+        }
+
+        return null;
+    }
+
     /// <summary>Reads the named strings of the current object; missing values are empty. Null if it is not an object.</summary>
     private static string[]? ReadStrings(ref Utf8JsonReader reader, string[] names)
     {

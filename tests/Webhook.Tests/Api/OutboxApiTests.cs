@@ -86,7 +86,7 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
         await node.Services.GetRequiredService<Database>().ExecuteAsync(
             $"UPDATE webhook_checkpoints SET updated_at = updated_at - {TimeSpan.TicksPerHour} WHERE outbox = 'stopped'", []);
 
-        Assert.Matches(@"stopped\s+current.*true\s+false", await RunAsync("outbox", "list"));
+        Assert.Matches(@"(?s)stopped\s+silent.*true\s+false.*silent since .*60 min", await RunAsync("outbox", "list"));
         Assert.Matches("stopped.*silent", await RunAsync("learner", "find", "ann@example.com"));
         await node.CreateAsync("returning", "https://example.com/hook");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/returning/pause");

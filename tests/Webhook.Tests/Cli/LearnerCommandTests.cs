@@ -3,6 +3,27 @@ namespace Webhook.Tests.Cli;
 public sealed class LearnerCommandTests
 {
     [Fact]
+    public async Task Find_and_event_show_give_the_same_account_of_a_delay()
+    {
+        await using var node = await ApiNode.StartAsync();
+        await node.CreateAsync("customer-1", "https://example.com/hook");
+        await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/customer-1/pause");
+        // The sample lesson was completed in 2015.
+        await node.SendAsync("customer-1", "event-1");
+
+        var delay = (await node.GetAsync("/v1/subscriptions/customer-1/events/event-1")).GetProperty("delay");
+        var explanation = delay.GetProperty("explanation").GetString()!;
+
+        Assert.False(delay.GetProperty("late").GetBoolean());
+        Assert.Contains("completed (2015", explanation, StringComparison.Ordinal);
+        foreach (var command in new string[][] { ["learner", "find", "1"], ["event", "show", "customer-1", "event-1"] })
+        {
+            var (_, output, _) = await CommandRunner.RunAsync([.. command, "--url", $"{node.Http.BaseAddress}"]);
+            Assert.Contains(explanation, output, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task Erase_is_audited_without_identifying_the_learner()
     {
         await using var node = await ApiNode.StartAsync();

@@ -39,6 +39,11 @@ internal sealed record EventDetail(
     [JsonPropertyName("powershell")]
     public string PowerShell { get; init; } = "";
 
-    /// <summary>For the dashboard: how long the event waited during each outage.</summary>
-    internal IReadOnlyList<string> Waits { get; init; } = [];
+    /// <summary>When the learner completed the lesson, from the payload. Omitted for an operator notification.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? CompletedAt { get; init; }
+
+    /// <summary>How late the event is, and why. Omitted if it was on time and no outage held it up.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EventDelay? Delay { get; init; }
 }

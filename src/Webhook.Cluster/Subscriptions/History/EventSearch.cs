@@ -10,7 +10,8 @@ using Webhook.Domain.Commands;
 namespace Webhook.Cluster.Subscriptions.History;
 
 /// <summary>Searches a subscription's events: queued and parked events in the actor, all others in the journal.</summary>
-public sealed class EventSearch(SubscriptionClient client, EventHistory history, SecretVault vault, TimeProvider clock)
+public sealed class EventSearch(
+    SubscriptionClient client, EventHistory history, SecretVault vault, DeliveryPolicy policy, TimeProvider clock)
 {
     private const string UnknownId =
         "No event with this id is stored. If it was delivered or dropped before the retention period, or erased, its payload "
@@ -58,7 +59,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
                 return reply;
             }
 
-            events.AddRange(page.Events);
+            AddSection(events, page.Events);
             if (page.Next is { } next)
             {
                 return page with { Events = events, Next = (next * Sections.Length) + section };
@@ -88,6 +89,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         var (view, payload, trail, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
         var (curl, powerShell) = BuildCommands(subscription.Value, found, view.EventId, view.Number, json.GetRawText());
+        var timeline = GetTimeline(view, payload, trail);
         return new EventDetail(
             view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json,
             trail?.Attempts ?? [], curl)
@@ -95,8 +97,26 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             Number = view.Number,
             AttemptsIncomplete = isIncomplete,
             PowerShell = powerShell,
-            Waits = [.. OutageText.DescribeWaits(subscription.Value.Outages ?? [], trail?.GetQueuedPeriods(view) ?? [])],
+            CompletedAt = timeline.CompletedAt,
+            Delay = DelayRules.Describe(timeline, subscription.Value.Outages ?? [], policy.Interval),
         };
+    }
+
+    /// <summary>Sections are read in turn, so an event that moves on meanwhile is in two. The later one is current.</summary>
+    internal static void AddSection(List<EventView> events, IReadOnlyList<EventView> section)
+    {
+        var current = section.Select(e => (e.EventId, e.Number)).ToHashSet();
+        events.RemoveAll(e => current.Contains((e.EventId, e.Number)));
+        events.AddRange(section);
+    }
+
+    private EventTimeline GetTimeline(EventView view, ReadOnlyMemory<byte> payload, EventTrail? trail)
+    {
+        var completedAt = EventFields.ReadCompletedAt(payload);
+        var acceptedAt = view.AcceptedAt!.Value;
+        // Only a queued or parked event can lack a trail.
+        return trail?.GetTimeline(view.State, completedAt, acceptedAt, clock.GetUtcNow())
+            ?? new EventTimeline(completedAt, acceptedAt) { UndeliveredAt = clock.GetUtcNow() };
     }
 
     private async Task<Result<StoredEvent>> ReadEventAsync(string id, string reference, CancellationToken cancellation)
@@ -167,6 +187,7 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
             Learner = fields.Learner?.ForList(),
             Lesson = fields.Lesson?.ForList(),
         };
+        view = view with { Delay = DelayRules.Summarize(GetTimeline(view, payload, trail)) };
         return new StoredEvent(view, payload, trail, lookup.StoppedEarly, found);
 
         async Task<EventLocation?> FindAsync() =>
@@ -263,7 +284,8 @@ public sealed class EventSearch(SubscriptionClient client, EventHistory history,
         {
             { Value.View: { State: EventFilter.Delivered or EventFilter.Filtered } view }
                 when (filter.State == EventFilter.All || filter.State == view.State)
-                    && filter.Includes(view.DeliveredAt ?? view.AcceptedAt!.Value) => new EventList([view], null),
+                    && filter.Includes(view.AcceptedAt, view.DeliveredAt ?? view.AcceptedAt!.Value) =>
+                new EventList([view], null),
             { Rejection: { Reason: CommandError.Conflict, Field: "event" } } => default(Result<EventList>),
             { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,
             _ => new EventList([], null),

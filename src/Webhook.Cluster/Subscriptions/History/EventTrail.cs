@@ -9,10 +9,16 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
     private readonly List<AttemptRecord> _attempts = [];
     private readonly DateTimeOffset _firstWrittenAt = first.WrittenAt;
     private readonly List<QueuedPeriod> _endedPeriods = [];
+
+    /// <summary>Whether the trail starts with a delivered or filtered event's replay. Other replays have no number.</summary>
+    private readonly bool _startsWithReplay = first is { Step: HistoryStep.Replayed, Event.Number: > 0 };
     private EventSummary _summary = first.Event;
 
     /// <summary>Null while the event is not queued. The minimum stands for its acceptance, whose record can expire.</summary>
-    private DateTimeOffset? _queuedSince = first.Step == HistoryStep.Replayed ? null : DateTimeOffset.MinValue;
+    private DateTimeOffset? _queuedSince =
+        first.Step == HistoryStep.Replayed || first.Event.IsFiltered ? null : DateTimeOffset.MinValue;
+
+    private DateTimeOffset? _firstDeliveredAt;
 
     public string EventId { get; } = first.EventId;
 
@@ -51,16 +57,28 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
     /// </summary>
     public string? Outcome => _summary.Outcome ?? (IsRemoved ? EventStates.Dropped : null);
 
-    /// <summary>When the event was in the queue, given its current <paramref name="view"/>.</summary>
-    public List<QueuedPeriod> GetQueuedPeriods(EventView view)
+    /// <summary>Collects what <see cref="DelayRules"/> needs, given the event's current <paramref name="state"/>.</summary>
+    public EventTimeline GetTimeline(string state, DateTimeOffset? completedAt, DateTimeOffset acceptedAt, DateTimeOffset now)
     {
         var periods = _endedPeriods.ToList();
-        if (view.State == EventFilter.Undelivered && _queuedSince is { } since)
+        if (state == EventFilter.Undelivered && _queuedSince is { } since)
         {
-            periods.Add(new(since, DateTimeOffset.MaxValue));
+            periods.Add(new(since, now));
         }
 
-        return periods.ConvertAll(period => period.Since < view.AcceptedAt ? new(view.AcceptedAt.Value, period.Until) : period);
+        var isOnlyReplayed = _startsWithReplay || _summary.IsFiltered;
+        var delivered = isOnlyReplayed ? null : _firstDeliveredAt;
+        var isHeld = state is EventFilter.Undelivered or EventFilter.Parked;
+        // A summary repeats a delivery's time, but only in milliseconds.
+        var wasDeliveredAgain = DeliveredAt - _firstDeliveredAt >= TimeSpan.FromMilliseconds(1);
+        return new EventTimeline(completedAt, acceptedAt)
+        {
+            DeliveredAt = delivered,
+            ReplayDeliveredAt = isOnlyReplayed || wasDeliveredAgain ? DeliveredAt : null,
+            UndeliveredAt = isHeld && !isOnlyReplayed && delivered is null ? now : null,
+            Queued = periods.ConvertAll(period => period.Since < acceptedAt ? period with { Since = acceptedAt } : period),
+            Attempts = _attempts,
+        };
     }
 
     /// <summary>Returns false if the entry changes nothing.</summary>
@@ -102,6 +120,7 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         if (entry.Event.DeliveredAt is { } deliveredAt)
         {
             DeliveredAt = entry.Attempt?.EndedAt ?? deliveredAt;
+            _firstDeliveredAt ??= DeliveredAt;
             Delivery = entry.Attempt is null ? Delivery : (entry.Attempt, record);
         }
 

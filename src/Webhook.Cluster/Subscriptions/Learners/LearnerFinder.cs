@@ -116,7 +116,7 @@ internal sealed class LearnerFinder(
             await ReadAsync();
         }
 
-        var results = new LearnerResults(id, trails, policy);
+        var results = new LearnerResults(id, trails, policy, clock.GetUtcNow());
         var events = results.Describe(subscription, start?.Sequence ?? 1, isAnswered && !isCut ? readBeforeAsking : 0);
         return (events.Concat(results.Describe(rejected)), isCut ? read : null, isAnswered);
 

@@ -5,7 +5,7 @@ using Webhook.Messages;
 namespace Webhook.Cluster.Subscriptions.Learners;
 
 /// <summary>Turns what a search found in one subscription into results, each with a reason and a link.</summary>
-internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails, DeliveryPolicy policy)
+internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails, DeliveryPolicy policy, DateTimeOffset now)
 {
     private string SubscriptionPath => $"/subscriptions/{subscriptionId}";
 
@@ -36,10 +36,13 @@ internal sealed class LearnerResults(string subscriptionId, LearnerTrails trails
                 EventStates.Removed => (EventReasons.Removed, AuditPath),
                 _ => (EventReasons.Unknown, path),
             };
+            var timeline = trail.GetTimeline(state, match.CompletedAt, match.At, now);
             return new LearnerEvent(subscriptionId, trail.EventId, state, reason, match.At, page)
             {
                 Number = trail.Number > 0 ? trail.Number : null,
+                CompletedAt = match.CompletedAt,
                 DeliveredAt = trail.DeliveredAt,
+                Delay = DelayRules.Describe(timeline, subscription?.Outages ?? [], policy.Interval),
                 Learner = match.Learner,
                 Lesson = match.Lesson,
                 Probable = match.IsProbable,

@@ -146,6 +146,8 @@ internal sealed class LearnerMatch(EventTrail trail)
 
     public LessonSummary? Lesson { get; set; }
 
+    public DateTimeOffset? CompletedAt { get; private set; }
+
     /// <summary>The event as its subscription holds it; null if it is neither queued nor parked.</summary>
     public EventView? Held { get; set; }
 
@@ -167,6 +169,7 @@ internal sealed class LearnerMatch(EventTrail trail)
         {
             var fields = EventFields.FromPayload(entry.Payload);
             (Learner, Lesson, IsProbable) = (FoundLearner.From(fields), fields.Lesson?.ForList(), false);
+            CompletedAt = EventFields.ReadCompletedAt(entry.Payload);
         }
     }
 }

@@ -57,7 +57,7 @@ public sealed class EventTrailsTests
         var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, RestoresBudget: false, At.AddHours(2));
         var filtered = Accepted(1) with { IsFiltered = true };
 
-        Assert.Matches("^Waited 10 hours .*interrupted .*401", Wait(Accepted(1), DeliveredAt(30)));
+        Assert.Matches("waited 10 hours .*interrupted .*401", Wait(Accepted(1), DeliveredAt(30)));
         Assert.Matches("10 hours", Wait(Accepted(1)));
         Assert.Matches("10 hours", Wait(DeliveredAt(30)));
         Assert.Matches(" 5 hours", Wait(Accepted(15)));
@@ -70,19 +70,38 @@ public sealed class EventTrailsTests
         Assert.Null(Wait(Accepted(1), parked, new ParkedEventReplayed("x", At.AddHours(25), Payload), DeliveredAt(25)));
         Assert.Null(Wait(Accepted(1), DeliveredAt(2), ReplayedAt(25), DeliveredAt(25)));
 
-        string? Wait(params SubscriptionEvent[] records)
-        {
-            var trail = Assert.Single(Trails(records));
-            var state = trail.Place == EventPlace.Queue ? EventFilter.Undelivered : trail.Outcome ?? EventFilter.Parked;
-            var view = new EventView("x", state, trail.AcceptedAt ?? At, null, null, 0, null, 0);
-            return OutageText.DescribeWaits([outage], trail.GetQueuedPeriods(view)).SingleOrDefault();
-        }
-
-        static DeliveredEventReplayed ReplayedAt(int hour) => new("x", At.AddHours(hour), Payload) { Number = 1 };
-
-        static EventsDelivered DeliveredAt(int hour) =>
-            new([new(Attempt(1, 1, Outcome.Delivered) with { StartedAt = At.AddHours(hour) }, false)], At.AddHours(hour));
+        string? Wait(params SubscriptionEvent[] records) =>
+            DelayRules.Describe(Timeline(records), [outage], TimeSpan.FromMinutes(5))?.Explanation!.Split(". ")
+                .SingleOrDefault(sentence => sentence.Contains("interrupted", StringComparison.Ordinal));
     }
+
+    [Fact]
+    public void Only_an_events_first_delivery_can_be_late()
+    {
+        var parked = new EventRefused(Attempt(1, 1, Outcome.Refused), Deferral: null, RestoresBudget: false, At.AddHours(2));
+        var unparked = new ParkedEventReplayed("x", At.AddHours(25), Payload);
+
+        Assert.Equal("24 hours late", Summary(Accepted(1), DeliveredAt(25)));
+        Assert.Equal("24 hours late", Summary(Accepted(1), parked, unparked, DeliveredAt(25)));
+        Assert.Equal("Replayed after 24 hours", Summary(Accepted(1), DeliveredAt(1), ReplayedAt(25), DeliveredAt(25)));
+        Assert.Equal("Replayed after 24 hours", Summary(Accepted(1) with { IsFiltered = true }, ReplayedAt(25), DeliveredAt(25)));
+        Assert.Equal("Replayed after 25 hours", Summary(ReplayedAt(25), DeliveredAt(25)));
+        Assert.Null(Timeline([Accepted(1), DeliveredAt(1), ReplayedAt(25)]).UndeliveredAt);
+
+        static string? Summary(params SubscriptionEvent[] records) => DelayRules.Summarize(Timeline(records))?.Summary;
+    }
+
+    private static EventTimeline Timeline(SubscriptionEvent[] records)
+    {
+        var trail = Assert.Single(Trails(records));
+        var state = trail.Place == EventPlace.Queue ? EventFilter.Undelivered : trail.Outcome ?? EventFilter.Parked;
+        return trail.GetTimeline(state, completedAt: null, trail.AcceptedAt ?? At, now: At.AddHours(40));
+    }
+
+    private static DeliveredEventReplayed ReplayedAt(int hour) => new("x", At.AddHours(hour), Payload) { Number = 1 };
+
+    private static EventsDelivered DeliveredAt(int hour) =>
+        new([new(Attempt(1, 1, Outcome.Delivered) with { StartedAt = At.AddHours(hour) }, false)], At.AddHours(hour));
 
     private static EventAccepted Accepted(long number) => new("x", At.AddHours(number), Payload) { Number = number };
 

@@ -1,0 +1,19 @@
+using System.Text.Json.Serialization;
+
+namespace Webhook.Domain;
+
+/// <summary>How long a result took to reach the endpoint, and why. The wording may change.</summary>
+/// <param name="Late">
+/// True if five minutes or more passed between the event's acceptance and its first delivery, or have passed without a delivery.
+/// The time before the acceptance does not count, because senders also send past results on purpose.
+/// </param>
+public sealed record EventDelay(bool Late)
+{
+    /// <summary>A label for lists, such as <c>3 days late</c>. Omitted unless the event was delivered after a delay.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Summary { get; init; }
+
+    /// <summary>The whole delay, and its causes as far as they are recorded. Omitted in a subscription's event list.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Explanation { get; init; }
+}

@@ -79,17 +79,15 @@ internal sealed class JournalTable(Database database)
         TypedValue = [.. ids, .. Enumerable.Repeat<string?>(null, Math.Max(0, MinIdArrayLength - ids.Count))],
     };
 
-    /// <summary>
-    /// Reads a record from the current row, whose <see cref="Columns"/> start at index <paramref name="first"/>.
-    /// </summary>
-    internal static SerializedRecord ReadRecord(string persistenceId, NpgsqlDataReader reader, int first = 0) => new(
+    /// <summary>Reads a record from the current row, which has the <see cref="Columns"/>.</summary>
+    private static SerializedRecord ReadRecord(string persistenceId, NpgsqlDataReader reader) => new(
         persistenceId,
-        reader.GetInt64(first),
-        reader.GetInt64(first + 1),
-        reader.GetFieldValue<byte[]>(first + 2),
-        Text(reader, first + 3),
-        reader.GetInt32(first + 4),
-        Text(reader, first + 5));
+        reader.GetInt64(0),
+        reader.GetInt64(1),
+        reader.GetFieldValue<byte[]>(2),
+        Text(reader, 3),
+        reader.GetInt32(4),
+        Text(reader, 5));
 
     /// <summary>
     /// Inserts <paramref name="records"/> atomically, provided that all <paramref name="required"/> records exist.

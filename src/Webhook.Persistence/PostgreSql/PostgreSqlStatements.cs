@@ -1,3 +1,4 @@
+using System.Data;
 using System.Runtime.CompilerServices;
 using Npgsql;
 
@@ -53,12 +54,20 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
         Func<NpgsqlDataReader, Task<T>> read,
         CancellationToken cancellationToken = default
     ) =>
+        ReadAsync(statements, read, CommandBehavior.Default, cancellationToken);
+
+    internal Task<T> ReadAsync<T>(
+        Func<NpgsqlBatchCommand[]> statements,
+        Func<NpgsqlDataReader, Task<T>> read,
+        CommandBehavior behavior,
+        CancellationToken cancellationToken
+    ) =>
         database.RetryAsync(
             remaining => TryAsync(
                 [new NpgsqlBatchCommand(ReadSettings), .. statements()],
                 async batch =>
                 {
-                    await using var reader = await batch.ExecuteReaderAsync(cancellationToken);
+                    await using var reader = await batch.ExecuteReaderAsync(behavior, cancellationToken);
                     await reader.NextResultAsync(cancellationToken);
                     return await read(reader);
                 },

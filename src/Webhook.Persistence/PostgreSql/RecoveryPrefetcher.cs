@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Data;
 using Akka.Actor;
 using Npgsql;
 using Webhook.Persistence.Journal;
@@ -240,24 +241,46 @@ internal sealed record PrefetchedRecovery(SerializedSnapshot? Snapshot, IReadOnl
                 var found = persistenceIds.ToDictionary(id => id, _ => new ActorRows(), StringComparer.Ordinal);
                 while (await reader.ReadAsync(cancellationToken))
                 {
-                    found[reader.GetString(0)].Snapshot = ReadSnapshot(reader);
+                    var id = await ReadTextAsync(reader, 0, cancellationToken);
+                    found[id].Snapshot = await ReadSnapshotAsync(reader, cancellationToken);
                 }
 
                 await reader.NextResultAsync(cancellationToken);
                 while (await reader.ReadAsync(cancellationToken))
                 {
-                    var id = reader.GetString(0);
-                    found[id].Rows.Add((JournalTable.ReadRecord(id, reader, first: 1), reader.GetBoolean(7)));
+                    var id = await ReadTextAsync(reader, 0, cancellationToken);
+                    var record = await ReadRecordAsync(id, reader, cancellationToken);
+                    found[id].Rows.Add((record, await reader.GetFieldValueAsync<bool>(7, cancellationToken)));
                 }
 
                 return found;
             },
+            // Otherwise Npgsql rents a buffer for each large snapshot, and the shared pool keeps one for every thread.
+            CommandBehavior.SequentialAccess,
             cancellationToken);
 
-    private static SerializedSnapshot ReadSnapshot(NpgsqlDataReader reader) =>
+    private static async ValueTask<SerializedSnapshot> ReadSnapshotAsync(
+        NpgsqlDataReader reader, CancellationToken cancellation) =>
         new(
-            reader.GetInt64(1), reader.GetInt64(2), reader.GetFieldValue<byte[]>(3),
-            reader.IsDBNull(4) ? "" : reader.GetString(4), reader.GetInt32(5));
+            await reader.GetFieldValueAsync<long>(1, cancellation),
+            await reader.GetFieldValueAsync<long>(2, cancellation),
+            await reader.GetFieldValueAsync<byte[]>(3, cancellation),
+            await ReadTextAsync(reader, 4, cancellation),
+            await reader.GetFieldValueAsync<int>(5, cancellation));
+
+    private static async ValueTask<SerializedRecord> ReadRecordAsync(
+        string id, NpgsqlDataReader reader, CancellationToken cancellation) =>
+        new(
+            id,
+            await reader.GetFieldValueAsync<long>(1, cancellation),
+            await reader.GetFieldValueAsync<long>(2, cancellation),
+            await reader.GetFieldValueAsync<byte[]>(3, cancellation),
+            await ReadTextAsync(reader, 4, cancellation),
+            await reader.GetFieldValueAsync<int>(5, cancellation),
+            await ReadTextAsync(reader, 6, cancellation));
+
+    private static async ValueTask<string> ReadTextAsync(NpgsqlDataReader reader, int column, CancellationToken cancellation) =>
+        await reader.IsDBNullAsync(column, cancellation) ? "" : await reader.GetFieldValueAsync<string>(column, cancellation);
 
     /// <summary>The query results for one actor.</summary>
     private sealed class ActorRows

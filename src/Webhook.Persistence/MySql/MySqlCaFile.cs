@@ -55,8 +55,7 @@ public static class MySqlCaFile
 
             chain.ChainPolicy.TrustMode = X509ChainTrustMode.CustomRootTrust;
             chain.ChainPolicy.VerificationFlags = isStrict ? default : X509VerificationFlags.IgnoreNotTimeValid;
-            VerifyChain(chain, server, Read(path));
-            return true;
+            return BuildChain(chain, server, Read(path)) ? true : throw CreateFailure(chain);
         }
     }
 
@@ -71,7 +70,7 @@ public static class MySqlCaFile
         }
     }
 
-    private static void VerifyChain(X509Chain chain, X509Certificate2 server, List<X509Certificate2> authorities)
+    private static bool BuildChain(X509Chain chain, X509Certificate2 server, List<X509Certificate2> authorities)
     {
         // OpenSSL tries only the first CA with the issuer's name. MySQL's generated CAs share a name, and have no key identifier.
         var namesakes = authorities.GroupBy(ca => ca.Subject).Where(group => group.Count() > 1).SelectMany(group => group);
@@ -82,13 +81,18 @@ public static class MySqlCaFile
             chain.ChainPolicy.CustomTrustStore.AddRange(store.ToArray());
             if (chain.Build(server))
             {
-                return;
+                return true;
             }
         }
 
+        return false;
+    }
+
+    private static ServerCertificateException CreateFailure(X509Chain chain)
+    {
         var status = chain.ChainStatus.FirstOrDefault().Status;
         var advice = status == X509ChainStatusFlags.PartialChain ? "; the file must contain the server's root CA" : "";
-        throw new ServerCertificateException($"the CA file does not verify the server's certificate ({status}){advice}");
+        return new ServerCertificateException($"the CA file does not verify the server's certificate ({status}){advice}");
     }
 
     /// <summary>Reads the PEM or DER file for each handshake, so that a rotated CA needs no restart.</summary>

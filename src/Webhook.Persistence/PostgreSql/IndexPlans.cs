@@ -8,9 +8,10 @@ namespace Webhook.Persistence.PostgreSql;
 internal static class IndexPlans
 {
     /// <summary>A select list. The settings end with the transaction, because a pooler shares the session.</summary>
+    /// <remarks>A plan that cannot avoid a disabled step gets a huge cost, which would start the JIT compiler.</remarks>
     public const string Settings =
         "set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), "
-            + "set_config('enable_sort', 'off', true)";
+            + "set_config('enable_sort', 'off', true), set_config('jit', 'off', true)";
 
     /// <summary>The comment that marks a linq2db statement for these settings.</summary>
     public const string Tag = "by key";

@@ -108,6 +108,29 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    public async Task A_bar_leads_to_its_days_events_whose_delay_a_phone_also_shows()
+    {
+        await Customers.CreateAsync("events-late", Endpoint.UrlOf("well"), events: 2);
+        await Customers.UntilAsync("events-late", v => v.GetProperty("delivered").GetInt64() == 2, "both are delivered");
+        await OpenAsync("events-late");
+
+        await Window.Page.Locator(".daily a").Last.ClickAsync();
+        await Window.SaysAsync("accepted on these dates");
+        await Expect(Window.Page).ToHaveURLAsync(new Regex(@"from=(\d{4}-\d\d-\d\d)&to=\1&by=accepted"));
+        await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 800);
+
+        // The sample lesson was completed in 2015.
+        await Expect(Rows.First.GetByText("after completion")).ToBeVisibleAsync();
+        await Window.AssertNoSidewaysScrollAsync();
+        await Window.AssertAccessibleAsync();
+        await Window.OpenDialogAsync("Show event lesson-2");
+        await Expect(Window.Page.Locator(".event-times dd")).ToHaveTextAsync(
+            [new Regex("2015"), new Regex(@"^\d+ \w+, "), new Regex(@"^\d+ \w+, ")]);
+        await Window.SaysAsync("after the lesson was completed");
+        Window.AssertQuiet();
+    }
+
+    [Fact]
     public async Task Events_can_be_filtered_by_date_and_an_event_opens_from_its_link()
     {
         await Customers.CreateAsync("events-4", Endpoint.UrlOf("well"), events: 2);

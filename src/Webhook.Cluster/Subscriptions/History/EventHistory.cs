@@ -259,7 +259,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var events = new List<EventView>();
         var startedAt = Stopwatch.GetTimestamp();
-        if (filter.Until is { } until)
+        if (filter is { Until: { } until, IsByAcceptance: false })
         {
             to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Sequence, until, cancellation));
         }
@@ -330,7 +330,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, IReadOnlyList<JournalRow> page, EventFilter filter, CancellationToken cancellation)
     {
         var deliveries = page.SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.SequenceNumber, Delivery: d)))
-            .Where(d => filter.Includes(d.Delivery.Attempt.EndedAt))
+            .Where(d => filter.MayIncludeDelivery(d.Delivery.Attempt.EndedAt))
             .ToList();
         var accepted = await AcceptancesAsync(subscriptionId, page, deliveries.Select(d => d.Delivery), cancellation);
         var matches = new List<EventView>();
@@ -339,7 +339,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         {
             var acceptance = accepted.GetValueOrDefault((attempt.PayloadRecord, attempt.EventId));
             var fields = acceptance?.Fields ?? EventFields.None;
-            if (search.Matches(attempt.EventId, attempt.Number, fields))
+            if (filter.Includes(acceptance?.At, attempt.EndedAt) && search.Matches(attempt.EventId, attempt.Number, fields))
             {
                 matches.Add(
                     new EventView(
@@ -349,6 +349,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                         Learner = fields.Learner?.ForList(),
                         Lesson = fields.Lesson?.ForList(),
                         Number = attempt.Number,
+                        Delay = acceptance?.GetDelay(attempt.EndedAt),
                     });
             }
         }
@@ -400,7 +401,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 {
                     if (FindPayload(parts, eventId) is { } accepted)
                     {
-                        found[(row.SequenceNumber, eventId)] = Acceptance.From(accepted);
+                        var isReplay = parts.OfType<DeliveredEventReplayed>().Any(replay => replay.EventId == eventId);
+                        found[(row.SequenceNumber, eventId)] = Acceptance.From(accepted) with { IsReplay = isReplay };
                     }
                 }
             }
@@ -417,9 +419,25 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             : [];
 
     /// <summary>What the event list shows about an event. <c>At</c> is null if only the time of a replay is known.</summary>
-    private sealed record Acceptance(DateTimeOffset? At, int Bytes, EventFields Fields)
+    private sealed record Acceptance(DateTimeOffset? At, int Bytes, EventFields Fields, DateTimeOffset? CompletedAt)
     {
-        public static Acceptance From(EventAccepted accepted) =>
-            new(accepted.At == default ? null : accepted.At, accepted.Payload.Length, EventFields.FromPayload(accepted.Payload));
+        /// <summary>Whether a delivered or filtered event was replayed. A late delivery's payload copy does not say.</summary>
+        public bool IsReplay { get; init; }
+
+        public static Acceptance From(EventAccepted accepted) => new(
+            accepted.At == default ? null : accepted.At, accepted.Payload.Length, EventFields.FromPayload(accepted.Payload),
+            EventFields.ReadCompletedAt(accepted.Payload));
+
+        public EventDelay? GetDelay(DateTimeOffset deliveredAt)
+        {
+            if (At is not { } acceptedAt)
+            {
+                return null;
+            }
+
+            var timeline = new EventTimeline(CompletedAt, acceptedAt);
+            return DelayRules.Summarize(
+                IsReplay ? timeline with { ReplayDeliveredAt = deliveredAt } : timeline with { DeliveredAt = deliveredAt });
+        }
     }
 }

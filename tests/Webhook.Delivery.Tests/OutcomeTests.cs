@@ -52,6 +52,18 @@ public sealed class OutcomeTests
         Assert.Contains(firewall, ErrorSummary.From(result.Error), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_firewalls_header_counts_even_if_it_arrives_long_after_the_status_line()
+    {
+        await using var endpoint = new RawEndpoint(async (stream, stop) =>
+        {
+            await stream.WriteAsync("HTTP/1.1 202 Accepted\r\nServer: nginx\r\n"u8.ToArray(), stop);
+            await Task.Delay(TimeSpan.FromSeconds(1), stop);
+            await stream.WriteAsync("SG-Captcha: challenge\r\nContent-Length: 0\r\n\r\n"u8.ToArray(), stop);
+        });
+        Assert.True((await Posting.PostAsync(endpoint.Url, timeoutMs: 15_000)).IsChallenged);
+    }
+
     [Theory]
     [InlineData("Server: cloudflare", "")]
     [InlineData("x-amzn-waf-action: allow", "")]

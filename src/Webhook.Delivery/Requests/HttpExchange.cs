@@ -19,7 +19,7 @@ internal sealed class PostMessage(Uri url, HttpExchange exchange) : HttpRequestM
 /// <param name="clock">Measures elapsed time.</param>
 internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan timeout, TimeProvider clock)
 {
-    /// <summary>The timeout for the response's headers and body. The status line alone decides the outcome.</summary>
+    /// <summary>The timeout for the rest of a response, once its outcome is known.</summary>
     private static readonly TimeSpan AfterStatusTimeout = TimeSpan.FromMilliseconds(500);
 
     /// <summary>How often a pooled connection re-resolves its host name, so that deliveries follow DNS changes.</summary>
@@ -194,7 +194,7 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
         [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
         {
-            if (Status is not null)
+            if (IsOutcomeKnown())
             {
                 _exchange!.ShortenDeadline();
             }
@@ -259,6 +259,11 @@ internal sealed class HttpExchange(CancellationTokenSource deadline, TimeSpan ti
             exchange.IsResolving = false;
             await WriteAsync(buffer, cancellation);
         }
+
+        /// <summary>Bot checks return 202, and only a header tells them from the endpoint.</summary>
+        private bool IsOutcomeKnown() => Status == (int)HttpStatusCode.Accepted
+            ? LenientReader.HasAllHeaders(_response.AsSpan(0, _length))
+            : Status is not null;
 
         private void Record(ReadOnlySpan<byte> read)
         {

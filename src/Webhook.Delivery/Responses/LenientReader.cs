@@ -40,6 +40,10 @@ internal static class LenientReader
         }
     }
 
+    /// <summary>Whether the final response's headers have ended.</summary>
+    public static bool HasAllHeaders(ReadOnlySpan<byte> data) =>
+        FindStatus(data, out var start) is not null && EndOfHeaders(data[start..]) is not null;
+
     /// <summary>Whether <paramref name="data"/> could be the start of an HTTP response.</summary>
     public static bool CouldBeHttp(ReadOnlySpan<byte> data)
     {

@@ -130,7 +130,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
         await StopAsync(node);
     }
 
-    private async Task SignUpAsync(INode node)
+    private async Task SignUpAsync(NodeProcess node)
     {
         foreach (var id in Customers)
         {
@@ -196,7 +196,7 @@ public sealed class AgedInstallationTests : IAsyncLifetime, IDisposable
         Assert.Matches(@"Secrets decrypted +10\n(?s:.*)The copy is complete", output);
     }
 
-    private async Task AssertDeliveriesAsync(INode node)
+    private async Task AssertDeliveriesAsync(LocalNode node)
     {
         if (!IsSqlite)
         {

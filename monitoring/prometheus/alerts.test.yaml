@@ -245,7 +245,7 @@ tests:
         alertname: WebhookRetentionOverdue
         exp_alerts:
           - exp_labels: { severity: warning }
-            exp_annotations: { summary: 'No retention sweep has been complete for over 14 hours, so expired payloads may not be deleted in time.', runbook: docs/monitoring.md#webhookretentionoverdue }
+            exp_annotations: { summary: 'No retention sweep has completed in the last 14 hours, so expired payloads may not be deleted in time.', runbook: docs/monitoring.md#webhookretentionoverdue }
       - { eval_time: 122m, alertname: WebhookRetentionOverdue, exp_alerts: [] }
 
   - interval: 1m

@@ -172,7 +172,7 @@ groups:
         for: 15m
         labels: { severity: warning }
         annotations:
-          summary: "No retention sweep has been complete for over 14 hours, so expired payloads may not be deleted in time."
+          summary: "No retention sweep has completed in the last 14 hours, so expired payloads may not be deleted in time."
           runbook: docs/monitoring.md#webhookretentionoverdue
 
       - alert: WebhookOutboxSilent

@@ -112,7 +112,9 @@ internal static class DatabaseCommands
         return Task.FromResult(
             node.GetRequiredService<IDatabaseRepair>().AddKey(() => Confirmation.Ask(parsed, effect))
                 ? Succeed("Added a key. Run database verify to list the subscriptions whose secrets must be set again.")
-                : Succeed("No key was added, because nodes with these settings do not need one."));
+                : Succeed(
+                    "No key was added, because nodes with these settings do not need one. If your node does, run this command "
+                        + "in the folder that has the node's settings."));
     }
 
     private static int Succeed(string message)

@@ -95,7 +95,8 @@ internal sealed class RecoveryReport(RecoveryInput input)
         ("check these subscriptions' filters with --keep-running, because a pause does not stop filtering",
             Paused.Where(id => Reasons[id].Exists(reason => reason.DoubtsFilter))),
         ("add the learners of these events to --erase, and run this command again", NotErased),
-        ("check these lines of --erase for typos. They matched nothing, which is normal if an earlier run erased the learner",
+        ("check these lines of --erase for typos, and write id: before an id with an @. They matched nothing, which is normal "
+            + "if an earlier run erased the learner",
             UnmatchedLines.Select(line => $"Line {line}")),
         ("check the unused columns of --erase. If one has learners' ids, add a line id:ID for each, and run this command again",
             ListUnusedColumns()),

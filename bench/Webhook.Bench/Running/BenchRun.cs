@@ -56,7 +56,9 @@ internal static class BenchRun
         BenchCluster cluster, Scenario scenario, BenchSettings settings, CancellationToken cancellation)
     {
         var setup = $"{settings.Database}, {settings.Nodes} node(s), {settings.Rounds} round(s)";
-        AnsiConsole.MarkupLineInterpolated($"[bold]{scenario.Name}[/]: {scenario.Description}; {setup}");
+        // A description names the scenario's own sizes.
+        var description = settings.Grown is null ? scenario.Description : "On a grown platform";
+        AnsiConsole.MarkupLineInterpolated($"[bold]{scenario.Name}[/]: {description}; {setup}");
         await scenario.PrepareAsync(cluster, settings, cancellation);
         var rounds = new List<Figures>();
         for (var round = 1; round <= settings.Rounds; round++)

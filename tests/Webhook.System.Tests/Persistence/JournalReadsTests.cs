@@ -89,8 +89,8 @@ public sealed class JournalReadsTests(SharedPostgres postgres, ITestOutputHelper
 
         // Copies of a recent record. Nothing wakes the quiet subscriptions, and snapshots cover the busy ones' copies.
         var copied = (2 * ExpiredEventsOfEach) + 2;
-        var rest = $"j.created, j.message, j.manifest, j.identifier, j.writer_uuid, j.deleted FROM {Numbers()} CROSS JOIN journal j "
-            + $"WHERE j.sequence_number = {copied}";
+        var rest = $"j.created, j.message, j.manifest, j.identifier, j.writer_uuid, j.deleted "
+            + $"FROM {Numbers()} CROSS JOIN journal j WHERE j.sequence_number = {copied}";
         await RunAsync(
             $"INSERT INTO journal ({Columns}) SELECT CONCAT('subscription-quiet-', n), 1, {rest} "
             + $"AND j.persistence_id = 'subscription-busy-0' AND n <= {ids - Busy.Length}");
@@ -127,12 +127,13 @@ public sealed class JournalReadsTests(SharedPostgres postgres, ITestOutputHelper
         await journal.FlushAsync();
     }
 
-    /// <summary>A table of the numbers <c>n</c> from 1 to <see cref="RecordsOfEach"/>, which every database understands.</summary>
+    /// <summary>A table of the numbers <c>n</c> from 1 to <see cref="RecordsOfEach"/>, for any of the databases.</summary>
     private static string Numbers()
     {
         return $"(SELECT 1 + a.n + 100 * b.n AS n FROM {Below(100)} a CROSS JOIN {Below(RecordsOfEach / 100)} b) numbers";
 
-        static string Below(int end) => $"({string.Join(" UNION ALL ", Enumerable.Range(0, end).Select(n => $"SELECT {n} AS n"))})";
+        static string Below(int end) =>
+            $"({string.Join(" UNION ALL ", Enumerable.Range(0, end).Select(n => $"SELECT {n} AS n"))})";
     }
 
     private static async Task SendToUnknownAsync(ApiNode node, string id)

@@ -29,7 +29,8 @@ public sealed class ReleasedRetentionTests
 
         await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
 
-        var summarized = await ListAsync(JournalRecords.Summaries, row => RecordSummaries.From(row).Events.Select(e => e.EventId));
+        var summarized = await ListAsync(JournalRecords.Summaries, row =>
+            RecordSummaries.From(row).Events.Select(e => e.EventId));
         Assert.Empty(await ListAsync([JournalRecords.EventsErased], row => [row.Manifest]));
         Assert.NotEmpty(summarized);
         Assert.Empty(summarized.Intersect(removed));

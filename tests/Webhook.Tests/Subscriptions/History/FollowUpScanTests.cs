@@ -28,7 +28,8 @@ public sealed class FollowUpScanTests
         await journal.FlushAsync();
         var start = new GenerationStart(1) { FollowUps = [new RecordRange(5, 6)], FollowUpsFrom = trackedFrom, Latest = latest };
 
-        var removed = await new FollowUpScan(new JournalReader(database), "a", start).FindRemovedAsync(from, CancellationToken.None);
+        var removed = await new FollowUpScan(new JournalReader(database), "a", start)
+            .FindRemovedAsync(from, CancellationToken.None);
 
         Assert.Equal(expected, string.Join(' ', records.Where(record => removed.Contains($"e{record}", null, record: 1))));
     }

@@ -83,6 +83,13 @@ internal static class EventCommands
                 page =>
                 {
                     ConsoleOutput.EventList(page);
+                    if (parsed.GetValue(until) is not null && parsed.GetValue(state) is EventFilter.All or EventFilter.Delivered)
+                    {
+                        ConsoleOutput.Note(
+                            "Results that were delivered after --until are not listed, even if they were accepted before it. "
+                                + "`webhook event statement` selects events by their acceptance.");
+                    }
+
                     if (parsed.GetValue(search) is not null && parsed.GetValue(after) is null)
                     {
                         ConsoleOutput.EmptySearchHint(page);

@@ -47,8 +47,8 @@ internal sealed class ClusterOperations(
             return null;
         }
 
-        return $"{SilentOutbox.Describe(silent)}, so the result may not have been sent yet. Ask an operator to check the "
-            + "relay or service.";
+        return $"{SilentOutbox.Describe(silent)}, so a missing result may not have been sent yet. Ask an operator to "
+            + "check the relay or service.";
     }
 
     public Task<Result<Erasure>> EraseLearnerAsync(

@@ -2,7 +2,7 @@ namespace Webhook.Domain;
 
 /// <summary>
 /// Accounts for the time between a lesson's completion and its delivery. A cause is stated only for the time that an outage or
-/// the event's own history proves. Pauses and backlogs leave no such proof.
+/// the event's own history proves. Neither of them records a pause or a backlog.
 /// </summary>
 internal static class DelayRules
 {
@@ -18,11 +18,10 @@ internal static class DelayRules
     public static EventDelay? Describe(EventTimeline timeline, IReadOnlyList<PastOutage> outages, TimeSpan retryInterval)
     {
         List<string> sentences = [.. DescribeTimes(timeline), .. DescribeCauses(timeline, outages, retryInterval)];
-        if (timeline.ReplayDeliveredAt is { } replayed && (sentences.Count > 0 || replayed - timeline.AcceptedAt >= MinDelay))
+        var isLaterReplay = timeline.ReplayDeliveredAt - timeline.AcceptedAt >= MinDelay;
+        if (sentences.Count > 0 || isLaterReplay || timeline.HasPendingReplay)
         {
-            sentences.Add(
-                $"A replay was delivered {TimeText.Format(replayed - timeline.AcceptedAt)} after the event was accepted "
-                    + $"({TimeText.Utc(replayed)}).");
+            sentences.AddRange(DescribeReplays(timeline));
         }
 
         if (sentences.Count == 0)
@@ -43,15 +42,19 @@ internal static class DelayRules
         }
 
         var labels = new List<string>();
-        if (delivered - timeline.AcceptedAt >= MinDelay)
+        if (timeline.DeliveredAt is { } first && IsLate(timeline))
         {
-            var wait = TimeText.Format(delivered - timeline.AcceptedAt);
-            labels.Add(timeline.ReplayDeliveredAt is null ? $"{wait} late" : $"Replayed after {wait}");
+            // A later replay does not change how late the result was.
+            labels.Add($"{TimeText.Format(first - timeline.AcceptedAt)} late");
+        }
+        else if (delivered - timeline.AcceptedAt >= MinDelay)
+        {
+            labels.Add($"Replayed after {TimeText.Format(delivered - timeline.AcceptedAt)}");
         }
 
         if (timeline.CompletedAt is { } completed && timeline.AcceptedAt - completed >= MinDelay)
         {
-            labels.Add($"{TimeText.Format(delivered - completed)} after completion");
+            labels.Add($"{TimeText.Format((timeline.DeliveredAt ?? delivered) - completed)} after completion");
         }
 
         return labels.Count == 0 ? null : new EventDelay(IsLate(timeline)) { Summary = string.Join(", ", labels) };
@@ -65,8 +68,9 @@ internal static class DelayRules
         var accepted = timeline.AcceptedAt;
         if (timeline.CompletedAt is { } completed && accepted - completed >= MinDelay)
         {
-            yield return $"The event was accepted {TimeText.Format(accepted - completed)} after the lesson was completed "
-                + $"({TimeText.Utc(completed)}). The sender may have been held up, or may have sent a past result on purpose.";
+            yield return $"The event arrived from the sender {TimeText.Format(accepted - completed)} after the lesson was "
+                + $"completed ({TimeText.Utc(completed)}). The sender may have been held up, or may have sent a past result on "
+                + "purpose.";
         }
 
         if (!IsLate(timeline))
@@ -86,52 +90,81 @@ internal static class DelayRules
         }
     }
 
+    private static IEnumerable<string> DescribeReplays(EventTimeline timeline)
+    {
+        var isReplayed = timeline.ReplayDeliveredAt is not null || timeline.HasPendingReplay;
+        if (isReplayed && timeline.DeliveredAt is { } first && !IsLate(timeline))
+        {
+            yield return $"The event was first delivered on {TimeText.Utc(first)}.";
+        }
+
+        if (timeline.ReplayDeliveredAt is { } replayed)
+        {
+            yield return $"A replay was delivered on {TimeText.Utc(replayed)}.";
+        }
+
+        if (timeline.HasPendingReplay)
+        {
+            yield return "The event was replayed, and that replay has not been delivered yet.";
+        }
+    }
+
+    /// <summary>Describes the parts of the time between acceptance and delivery, longest first.</summary>
     private static IEnumerable<string> DescribeCauses(
         EventTimeline timeline, IReadOnlyList<PastOutage> outages, TimeSpan retryInterval)
     {
         var end = timeline.DeliveredAt ?? DateTimeOffset.MaxValue;
         var queued = timeline.Queued.Where(period => period.Since <= end).ToList();
-        var explained = TimeSpan.Zero;
+        var causes = new List<(TimeSpan Duration, string Text)>();
 
         var waits = outages.Select(outage => (Outage: outage, Wait: Sum(queued.Select(p => outage.Overlap(p.Since, p.Until)))))
             .Where(wait => wait.Wait >= MinOutageWait)
             .ToList();
         if (waits.Count > 0)
         {
-            explained = Sum(waits.Select(wait => wait.Wait));
-            yield return OutageText.DescribeWait(explained, waits.Count, waits.MaxBy(wait => wait.Wait).Outage);
+            var total = Sum(waits.Select(wait => wait.Wait));
+            causes.Add((total, OutageText.DescribeWait(total, waits.Count, waits.MaxBy(wait => wait.Wait).Outage)));
         }
 
         if (timeline.DeliveredAt is null || !IsLate(timeline))
         {
             // An undelivered event's state says what it is waiting for.
-            yield break;
+            return causes.Select(cause => cause.Text);
         }
 
         var retries = Sum(GetRetryPeriods(timeline, queued, retryInterval).Select(period => TimeOutside(outages, period)));
         if (retries >= MinRetryWait)
         {
-            explained += retries;
-            yield return $"The event waited {TimeText.Format(retries)} for retries after failed or refused attempts.";
+            causes.Add((retries, $"The event waited {TimeText.Format(retries)} for retries after failed or refused attempts."));
         }
 
         var parked = Sum(queued.Zip(queued.Skip(1), (before, after) => after.Since - before.Until));
         if (parked > TimeSpan.Zero)
         {
-            explained += parked;
-            yield return $"The event was parked for {TimeText.Format(parked)}, until it was replayed.";
+            causes.Add((parked, $"The event was parked for {TimeText.Format(parked)}, until it was replayed."));
         }
 
+        var explained = Sum(causes.Select(cause => cause.Duration));
         var rest = end - timeline.AcceptedAt - explained;
         if (rest >= MinDelay)
         {
-            var part = explained == TimeSpan.Zero ? "this delay" : $"the other {TimeText.Format(rest)}";
-            yield return $"No cause is recorded for {part}. Delivery may have been paused, or had a backlog.";
-            if (outages.Count >= OutageHistory.MaxEnded && outages.All(outage => outage.StartedAt > timeline.AcceptedAt))
-            {
-                yield return $"Only the last {OutageHistory.MaxEnded} outages are recorded.";
-            }
+            var mayLackOutages = outages.Count >= OutageHistory.MaxEnded && outages.All(o => o.StartedAt > timeline.AcceptedAt);
+            causes.Add((rest, DescribeUnknown(rest, explained, mayLackOutages)));
         }
+
+        return causes.OrderByDescending(cause => cause.Duration).Select(cause => cause.Text);
+    }
+
+    private static string DescribeUnknown(TimeSpan unknown, TimeSpan explained, bool mayLackOutages)
+    {
+        var part = "this delay";
+        if (explained > TimeSpan.Zero)
+        {
+            part = unknown > explained ? "most of this delay" : $"{TimeText.Format(unknown)} of this delay";
+        }
+
+        return $"The cause of {part} is unknown: there may have been a backlog, or a pause, which the platform's audit log shows."
+            + (mayLackOutages ? $" Only the last {OutageHistory.MaxEnded} outages are recorded." : "");
     }
 
     /// <summary>An unsuccessful attempt explains at most one retry interval, because a pause may have followed.</summary>

@@ -14,6 +14,9 @@ internal sealed record EventTimeline(DateTimeOffset? CompletedAt, DateTimeOffset
     /// <summary>The current time, if the event is queued or parked and is not a replay of that kind.</summary>
     public DateTimeOffset? UndeliveredAt { get; init; }
 
+    /// <summary>Whether a replay of a delivered or filtered event is queued or parked.</summary>
+    public bool HasPendingReplay { get; init; }
+
     /// <summary>Oldest first. Before its first delivery, the event was parked between these periods.</summary>
     public IReadOnlyList<QueuedPeriod> Queued { get; init; } = [];
 

@@ -69,13 +69,15 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         var isOnlyReplayed = _startsWithReplay || _summary.IsFiltered;
         var delivered = isOnlyReplayed ? null : _firstDeliveredAt;
         var isHeld = state is EventFilter.Undelivered or EventFilter.Parked;
+        var hasPendingReplay = isHeld && (isOnlyReplayed || delivered is not null);
         // A summary repeats a delivery's time, but only in milliseconds.
         var wasDeliveredAgain = DeliveredAt - _firstDeliveredAt >= TimeSpan.FromMilliseconds(1);
         return new EventTimeline(completedAt, acceptedAt)
         {
             DeliveredAt = delivered,
             ReplayDeliveredAt = isOnlyReplayed || wasDeliveredAgain ? DeliveredAt : null,
-            UndeliveredAt = isHeld && !isOnlyReplayed && delivered is null ? now : null,
+            UndeliveredAt = isHeld && !hasPendingReplay ? now : null,
+            HasPendingReplay = hasPendingReplay,
             Queued = periods.ConvertAll(period => period.Since < acceptedAt ? period with { Since = acceptedAt } : period),
             Attempts = _attempts,
         };

@@ -162,8 +162,9 @@ internal sealed class LearnerFinder(
         (query.Subscription is { } id ? $"{LearnerScan.DescribeScope(id)} " : "")
         + "The search covers queued and parked events, deliveries and rejections of the last "
         + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
-        + (query.Since is { } since ? $" Events before {TimeText.Utc(since)} are left out." : "")
-        + (query.Until is { } until ? $" Events from {TimeText.Utc(until)} on are left out." : "");
+        + (query.Since is { } since ? $" Events that arrived before {TimeText.Utc(since)} are left out." : "")
+        + (query.Until is { } until ? $" Events that arrived at or after {TimeText.Utc(until)} are left out." : "")
+        + (query.Until is null ? "" : " If the sender was delayed, a result arrived later than its lesson was completed.");
 
     private async Task<List<string>> ListCausesAsync(LearnerQuery query, CancellationToken cancellation)
     {

@@ -32,7 +32,7 @@ public sealed class DelayRulesTests
     {
         var delay = Describe(DeliveredAfter(72 * Hour), Outage(Friday, 25 * Minute))!;
 
-        Assert.Matches("took 3 days.*waited 25 min.*No cause .* 3 days", delay.Explanation);
+        Assert.Matches("took 3 days.*most of this delay is unknown.*waited 25 min", delay.Explanation);
     }
 
     [Fact]
@@ -42,7 +42,7 @@ public sealed class DelayRulesTests
 
         Assert.False(delay.Late);
         Assert.Equal("3 days after completion", delay.Summary);
-        Assert.Matches("accepted 3 days after.*may have.*on purpose", delay.Explanation);
+        Assert.Matches("sender 3 days after.*may have.*on purpose", delay.Explanation);
     }
 
     [Fact]
@@ -60,7 +60,7 @@ public sealed class DelayRulesTests
 
         var delay = Describe(DeliveredAfter(4 * Hour), outages)!;
 
-        Assert.Matches("waited 3 hours in total .* 2 times.*other 60 min", delay.Explanation);
+        Assert.Matches("waited 3 hours in total .* 2 times.*60 min .*unknown", delay.Explanation);
     }
 
     [Fact]
@@ -78,8 +78,8 @@ public sealed class DelayRulesTests
         AttemptRecord[] attempts = [Attempt(Friday, Outcome.Refused), Attempt(Friday + (10 * Hour), Outcome.Delivered)];
         var timeline = DeliveredAfter(10 * Hour) with { Attempts = attempts };
 
-        Assert.Matches("5 min for retries.*other 10 hours", Describe(timeline)!.Explanation);
-        Assert.DoesNotMatch("retries|No cause", Describe(timeline, Outage(Friday, 10 * Hour))!.Explanation);
+        Assert.Matches("unknown.*5 min for retries", Describe(timeline)!.Explanation);
+        Assert.DoesNotMatch("retries|unknown", Describe(timeline, Outage(Friday, 10 * Hour))!.Explanation);
     }
 
     [Fact]
@@ -93,7 +93,7 @@ public sealed class DelayRulesTests
         var explanation = Describe(timeline, Outage(Friday + Hour, Hour))!.Explanation;
 
         Assert.Matches("parked for 30 hours", explanation);
-        Assert.DoesNotMatch("interrupted|No cause", explanation);
+        Assert.DoesNotMatch("interrupted|unknown", explanation);
     }
 
     [Fact]
@@ -103,7 +103,16 @@ public sealed class DelayRulesTests
 
         Assert.False(delay.Late);
         Assert.Equal("Replayed after 2 days", delay.Summary);
+        Assert.Matches("first delivered .*01-02.*replay .*01-04", delay.Explanation);
     }
+
+    [Fact]
+    public void A_replay_does_not_change_how_late_a_result_was() =>
+        Assert.Equal("3 hours late", Describe(DeliveredAfter(3 * Hour) with { ReplayDeliveredAt = Friday.AddDays(2) })!.Summary);
+
+    [Fact]
+    public void A_queued_replay_says_that_the_result_was_already_delivered() =>
+        Assert.Matches("first delivered.*replay", Describe(DeliveredAfter(Minute) with { HasPendingReplay = true })!.Explanation);
 
     [Fact]
     public void An_undelivered_result_shows_its_delay_so_far()

@@ -86,7 +86,7 @@ public sealed class EventTrailsTests
         Assert.Equal("Replayed after 24 hours", Summary(Accepted(1), DeliveredAt(1), ReplayedAt(25), DeliveredAt(25)));
         Assert.Equal("Replayed after 24 hours", Summary(Accepted(1) with { IsFiltered = true }, ReplayedAt(25), DeliveredAt(25)));
         Assert.Equal("Replayed after 25 hours", Summary(ReplayedAt(25), DeliveredAt(25)));
-        Assert.Null(Timeline([Accepted(1), DeliveredAt(1), ReplayedAt(25)]).UndeliveredAt);
+        Assert.True(Timeline([Accepted(1), DeliveredAt(1), ReplayedAt(25)]) is { UndeliveredAt: null, HasPendingReplay: true });
 
         static string? Summary(params SubscriptionEvent[] records) => DelayRules.Summarize(Timeline(records))?.Summary;
     }

@@ -34,7 +34,7 @@ internal sealed class LongestFirst(
     [
         nameof(Browsers), nameof(Clustering.DatabaseFailoverTests), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Actors.ShardingMonitorTests),
         nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Subscriptions.History.StatementPropertyTests),
-        nameof(Outbox.ClusterDataLossTests),
+        nameof(Outbox.ClusterDataLossTests), nameof(Documentation.AgedInstallationTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Clustering.NoDatabaseTests), nameof(Documentation.MoveFromSqliteTests), nameof(Outbox.RelayTests),
         nameof(Clustering.EvictionTests), nameof(Clustering.SilentFaultTests), nameof(Persistence.SilentHostTests),

@@ -10,6 +10,7 @@ using Webhook.Persistence.Journal;
 namespace Webhook.Tests.Actors;
 
 /// <summary>A whole node whose subscriptions' deduplication windows do not fit into its budget.</summary>
+[HasSystemTests]
 public sealed class WindowBudgetNodeTests : IDisposable
 {
     /// <summary>Room for about ten windows that have one id each.</summary>
@@ -23,6 +24,7 @@ public sealed class WindowBudgetNodeTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
+    [SystemTest]
     public async Task An_export_reads_every_subscription_and_duplicates_are_still_recognized()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
@@ -43,6 +45,7 @@ public sealed class WindowBudgetNodeTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Waiting_subscriptions_are_unloaded_and_all_deliver_after_a_restart()
     {
         string[] settings = ["--Webhook:Delivery:Interval=00:00:02", "--Webhook:Delivery:Retries=20"];

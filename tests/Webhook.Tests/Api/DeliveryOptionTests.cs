@@ -8,6 +8,7 @@ using Webhook.Messages;
 namespace Webhook.Tests.Api;
 
 /// <summary>Verifies that delivery options take effect through the production wiring.</summary>
+[HasSystemTests]
 public sealed class DeliveryOptionTests
 {
     private const string Id = "customer-1";
@@ -53,6 +54,7 @@ public sealed class DeliveryOptionTests
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerHost))]
     [InlineData(nameof(DeliveryOptions.MaxInFlightPerNode))]
     public async Task Concurrency_limits_cap_requests_in_flight_and_queue_the_rest(string cap)

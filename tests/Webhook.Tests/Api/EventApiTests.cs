@@ -5,6 +5,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private readonly ApiNode _node = shared.Node;
@@ -198,6 +199,7 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_lesson_is_not_blamed_once_other_lessons_get_the_same_response()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -97,6 +97,7 @@ public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, S
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]

@@ -10,6 +10,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Api;
 
+[HasSystemTests]
 public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
 {
     private const string Noon = "2026-03-01T12:00:00Z";
@@ -56,6 +57,7 @@ public sealed class OutboxApiTests(KeyedNode keyed) : IClassFixture<KeyedNode>
     }
 
     [Fact]
+    [SystemTest]
     public async Task Command_calls_an_outbox_current_only_once_it_has_resent_everything_also_with_delivery_off()
     {
         using var folder = new TempFolder();

@@ -35,6 +35,7 @@ public sealed class RejectionStatusTests(SharedNode shared) : IClassFixture<Shar
     }
 
     [Fact]
+    [SystemTest]
     public async Task An_event_that_is_corrected_before_its_rejection_is_stored_resolves_it_but_a_conflict_stays()
     {
         const string id = "unresolved-2";

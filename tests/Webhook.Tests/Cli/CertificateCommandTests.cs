@@ -56,6 +56,7 @@ public sealed class CertificateCommandTests : IDisposable
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(20, 0)]
     [InlineData(-1, 1)]
     public async Task A_CA_that_cannot_give_a_full_year_is_reported_with_its_date_and_how_to_replace_it(int days, int exitCode)

@@ -43,6 +43,7 @@ public sealed class MistakenUrlTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Node_gets_the_key_and_the_whole_request()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -2,6 +2,7 @@ using System.Net;
 
 namespace Webhook.Tests.Dashboard;
 
+[HasSystemTests]
 public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
 {
     private static readonly string[] Pages = ["/", "/subscriptions", "/learners", "/cluster", "/audit"];
@@ -136,6 +137,7 @@ public sealed class SignInTests(KeyedNode shared) : IClassFixture<KeyedNode>
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_session_outlives_a_restart_unless_its_key_is_no_longer_configured()
     {
         const string newKey = "new-operator-key-of-these-tests";

@@ -44,6 +44,7 @@ public sealed class DatabaseRepairTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Subscriptions_are_still_verified_if_a_page_with_sharding_records_is_corrupt()
     {
         const int pageSize = 4096;

@@ -77,6 +77,7 @@ public sealed class AuditLogTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Every_way_of_discarding_events_lists_them_and_an_erasure_lists_only_numbers()
     {
         await using var node = await ApiNode.StartAsync();

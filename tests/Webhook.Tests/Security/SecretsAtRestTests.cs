@@ -64,6 +64,7 @@ public sealed class SecretsAtRestTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task Lost_key_is_reported_as_the_last_error_uses_up_retries_and_is_fixed_by_setting_the_value_again()
     {
         using var folder = new TempFolder();

@@ -2,6 +2,7 @@ using Webhook.Cluster.Subscriptions;
 
 namespace Webhook.Tests.Subscriptions;
 
+[HasSystemTests]
 public sealed class SubscriptionDirectoryTests : IDisposable
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
@@ -27,6 +28,7 @@ public sealed class SubscriptionDirectoryTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task Lookups_made_during_a_query_share_the_next_query()
     {
         var queries = new List<string[]>();

@@ -32,6 +32,7 @@ public abstract class LivenessTests(bool hasQuickRetries)
         AssertNoViolation(1_524, RunGoodEvents(maxLength: 7));
 
     [Fact]
+    [SystemTest]
     public void Sending_ends_and_the_newest_event_is_tried_in_random_timelines() =>
         AssertNoViolation(1_000, Enumerable.Range(0, 1_000).Select(seed => ($"seed {seed}", RunRandom(seed))));
 

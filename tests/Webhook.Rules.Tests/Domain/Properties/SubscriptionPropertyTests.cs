@@ -29,6 +29,7 @@ public class SubscriptionPropertyTests
     public void Clock_jumps_lose_block_and_reorder_no_events() => Sample(Gen.Int[1, 3], jumps: true, times: 300);
 
     [Fact]
+    [SystemTest]
     public void Sending_ends_if_the_endpoint_never_recovers()
     {
         End[] errors =

@@ -5,6 +5,7 @@ using Webhook.Messages;
 namespace Webhook.Tests.Domain;
 
 /// <summary>Which event ids stay in the deduplication window.</summary>
+[HasSystemTests]
 public class DeduplicationWindowTests
 {
     private static readonly TimeSpan TenMinutes = TimeSpan.FromMinutes(10);
@@ -109,6 +110,7 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
+    [SystemTest]
     public void Windows_that_share_a_log_do_not_see_each_others_ids() => Gen.Select(Gen.Int[0, 9], Gen.Int[0, 400]).List[1, 60].Sample(steps =>
     {
         // Each step extends any earlier instance, although the actor only ever extends the latest.

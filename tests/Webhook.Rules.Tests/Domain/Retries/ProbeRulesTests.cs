@@ -1,6 +1,7 @@
 namespace Webhook.Tests.Domain;
 
 /// <summary>Which lesson a probe is taken from. An event's id is its learner's digit and its lesson's letter.</summary>
+[HasSystemTests]
 public class ProbeRulesTests
 {
     [Theory]
@@ -47,6 +48,7 @@ public class ProbeRulesTests
     }
 
     [Fact]
+    [SystemTest]
     public void With_one_bad_event_the_lessons_do_not_change_the_order_of_any_queue_of_four()
     {
         // Two bits for each event choose its learner and its lesson.

@@ -6,6 +6,7 @@ using Webhook.Outbox;
 namespace Webhook.Tests.Messages;
 
 /// <summary>What the sender promises with every transport.</summary>
+[HasSystemTests]
 public abstract class SenderTests(SenderTransport transport)
 {
     private const string Id = "customer-1";
@@ -270,6 +271,7 @@ public abstract class SenderTests(SenderTransport transport)
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_node_that_dies_and_comes_back_on_its_address_is_found_again()
     {
         int port;

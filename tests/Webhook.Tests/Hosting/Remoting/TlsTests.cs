@@ -130,6 +130,7 @@ public sealed class TlsTests(TlsCluster cluster) : IClassFixture<TlsCluster>
     }
 
     [Fact]
+    [SystemTest]
     public async Task A_node_logs_a_failed_outbound_handshake_and_keeps_working()
     {
         using var unavailable = new TcpRelay(Ports.Free());

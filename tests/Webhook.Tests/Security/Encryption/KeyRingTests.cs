@@ -10,6 +10,7 @@ using Secret = Webhook.Domain.Secret;
 
 namespace Webhook.Tests.Security.Encryption;
 
+[HasSystemTests]
 public sealed class KeyRingTests : IDisposable
 {
     private static readonly Secret Clear = new("Bearer of-this-test");
@@ -32,6 +33,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public void Certificate_protects_the_keys_and_a_previous_certificate_still_decrypts_them()
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"), "trial");
@@ -55,6 +57,7 @@ public sealed class KeyRingTests : IDisposable
     }
 
     [Theory]
+    [SystemTest]
     [InlineData(false)]
     [InlineData(true)]
     public void A_node_that_can_read_no_key_creates_none_even_if_all_have_expired(bool inDatabase)

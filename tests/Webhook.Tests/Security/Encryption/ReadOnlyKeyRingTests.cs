@@ -6,6 +6,7 @@ using Secret = Webhook.Domain.Secret;
 
 namespace Webhook.Tests.Security.Encryption;
 
+[HasSystemTests]
 public sealed class ReadOnlyKeyRingTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -39,6 +40,7 @@ public sealed class ReadOnlyKeyRingTests : IDisposable
     }
 
     [Fact]
+    [SystemTest]
     public async Task An_expired_key_still_needs_its_own_certificate()
     {
         using var authority = ShortKeys.Open(Path.Combine(_folder.Path, "certificates"));

@@ -15,6 +15,7 @@ public sealed class ReplayerTests
     private const int Events = 300;
 
     [Fact]
+    [SystemTest]
     public async Task Long_replay_continues_in_the_background_and_redelivers_every_event_in_order()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

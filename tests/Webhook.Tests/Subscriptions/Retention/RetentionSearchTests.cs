@@ -4,6 +4,7 @@ using Webhook.Tests.Subscriptions.History;
 
 namespace Webhook.Tests.Subscriptions.Retention;
 
+[HasSystemTests]
 public sealed class RetentionSearchTests
 {
     [Fact]
@@ -31,6 +32,7 @@ public sealed class RetentionSearchTests
     }
 
     [Fact]
+    [SystemTest]
     public async Task No_subscription_is_missed_wherever_a_query_ends()
     {
         using var folder = new TempFolder();

@@ -29,6 +29,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
     public void Dispose() => _folder.Dispose();
 
     [Theory]
+    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]

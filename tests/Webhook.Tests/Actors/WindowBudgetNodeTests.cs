@@ -1,8 +1,11 @@
+using System.Diagnostics.Metrics;
 using System.Net;
 using LinqToDB;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Webhook.Cluster.Actors;
 using Webhook.Cluster.Subscriptions.Listing;
+using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Persistence;
 using Webhook.Persistence.Journal;
@@ -90,11 +93,14 @@ public sealed class WindowBudgetNodeTests : IDisposable
         new MemoryBudget.Share(_memory).Hold(EventQueue.None, 0, Budget * 3 / 2);
 
         using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
-        var metrics = await node.Http.GetStringAsync(new Uri("/metrics", UriKind.Relative));
+        // A scrape would also see the gauges of other tests' nodes in this process.
+        using var used = new MetricCollector<double>(
+            node.Services.GetRequiredService<IMeterFactory>(), WebhookMeter.Name, "webhook.memory.deduplication_used");
+        used.RecordObservableInstruments();
 
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
         Assert.Matches("(?s)Degraded.*Deduplication windows", await ready.Content.ReadAsStringAsync());
-        Assert.Matches(@"webhook_memory_deduplication_used\S* 1\.5", metrics);
+        Assert.Equal(1.5, used.LastMeasurement?.Value);
     }
 
     [Fact]

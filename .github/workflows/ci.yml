@@ -77,7 +77,7 @@ jobs:
       - if: contains(steps.*.outcome, 'failure')
         run: echo "::warning::The quick tests or a demo failed on ${{ matrix.os }}."
 
-  # The only check of this optional build. A failure blocks neither a merge nor a release.
+  # The only check of this optional build. The release job does not depend on it.
   petabridge-cmd:
     runs-on: ubuntu-24.04
     timeout-minutes: 20
@@ -89,14 +89,9 @@ jobs:
         with:
           global-json-file: global.json
       - name: Compile the build with Petabridge.Cmd
-        id: compile
-        continue-on-error: true
         timeout-minutes: 10
         run: dotnet build src/Webhook.Cluster --configuration Release -p:PetabridgeCmd=true
       - name: Start a node, and list its members with pbm
-        id: pbm
-        if: steps.compile.outcome == 'success'
-        continue-on-error: true
         timeout-minutes: 5
         shell: bash
         run: |
@@ -107,10 +102,6 @@ jobs:
           curl --fail --silent --show-error --retry 60 --retry-delay 1 --retry-all-errors http://127.0.0.1:8080/healthz/ready
           ~/.dotnet/tools/pbm 127.0.0.1:9110 cluster show | tee members.txt
           grep -i 'webhook@127.0.0.1:4053 .* up ' members.txt
-      - if: steps.compile.outcome == 'failure'
-        run: echo "::warning::The build with -p:PetabridgeCmd=true does not compile."
-      - if: steps.pbm.outcome == 'failure'
-        run: echo "::warning::The build with -p:PetabridgeCmd=true compiles, but pbm did not list its node."
 
   release:
     if: github.ref_type == 'tag'

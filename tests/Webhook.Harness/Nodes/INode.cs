@@ -70,6 +70,11 @@ public static class NodeCalls
         return JsonSerializer.Deserialize<JsonElement>(text);
     }
 
+    /// <summary>Sends a command such as <c>resume</c>, and retries for a minute after a 503, as during a rebalance.</summary>
+    /// <exception cref="InvalidOperationException">The node rejected the command.</exception>
+    public static Task CommandAsync(this INode node, string id, string command) =>
+        UntilTakenAsync(() => node.Api.PostAsync(new Uri($"/v1/subscriptions/{id}/{command}", UriKind.Relative), null));
+
     /// <summary>Hands over a small event, once, and gives the node's answer.</summary>
     public static async Task<HttpResponseMessage> HandOverAsync(this INode node, string subscription, string eventId)
     {

@@ -56,7 +56,7 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
                 await old[0].Api.GetStringAsync(new Uri($"/v1/{path}", UriKind.Relative));
             }
 
-            await PostAsync(old[0], "subscriptions/paused/resume");
+            await old[0].CommandAsync("paused", "resume");
             await Eventually.TrueAsync(() => endpoint.Has("paused", "event-1"), "the old version delivers what the new one accepted");
             var headers = endpoint.All.First(post => post.Subscription == "paused").Headers;
             Assert.Equal((Token, "their-key"), (headers["Authorization"], headers["X-Api-Key"]));

@@ -29,7 +29,7 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
                 await nodes[0].CreateSubscriptionAsync(id, endpoint.UrlOf(id));
             }
 
-            await SteerAsync(nodes[0], "pause");
+            await nodes[0].CommandAsync(Paused, "pause");
             await using var sender = ReleasedSender.Start(version, seeds);
             Assert.Equal("Accepted", await sender.SendAsync(Paused, "event-0"));
 
@@ -71,7 +71,7 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
             Assert.Equal((numbers.Count, numbers.Count), (numbers.DistinctBy(r => (r.Subscription, r.Number)).Count(), numbers.DistinctBy(r => (r.Subscription, r.WebhookId)).Count()));
 
             Assert.False(endpoint.Has(Paused, "event-0"));
-            await SteerAsync(nodes[0], "resume");
+            await nodes[0].CommandAsync(Paused, "resume");
             await Eventually.TrueAsync(() => endpoint.Has(Paused, "event-0"), "what a released node accepted before the update arrives after it");
 
             async Task SendOnAsync(string id, int place)
@@ -111,7 +111,4 @@ public sealed class RollingUpdateTests(SharedPostgres postgres) : IClassFixture<
             return await response.Content.ReadAsStringAsync();
         }));
     }
-
-    private static async Task SteerAsync(INode node, string how) =>
-        (await node.Api.PostAsync(new Uri($"/v1/subscriptions/{Paused}/{how}", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
 }

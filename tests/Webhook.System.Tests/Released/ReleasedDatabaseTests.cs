@@ -57,8 +57,8 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
             foreach (var eventId in Texts(listed.GetProperty("events").GetProperty("parked")))
             {
                 var email = JsonElement.Parse(released.EventOf(id, eventId).Payload.Span).GetProperty("user").GetProperty("email").GetString();
-                var found = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", JsonSerializer.Serialize(new { email }));
-                Assert.Contains($"{id} {eventId} parked", found.GetProperty("events").EnumerateArray().Select(e => Fields(e, "subscription", "event_id", "state")));
+                var found = await SearchAsync(node, email!);
+                Assert.Contains($"{id} {eventId} parked", found.Select(e => Fields(e, "subscription", "event_id", "state")));
             }
         }
 
@@ -224,11 +224,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
 
         static string Describe(JsonElement found) => $"{Fields(found, "subscription", "event_id", "state", "at", "path")} {Rejection(found.GetProperty("rejection"))}";
 
-        async Task<List<JsonElement>> FindAsync(string email)
-        {
-            var search = JsonSerializer.Serialize(new { email, since = "2026-01-01T00:00:00Z" });
-            return [.. (await node.OkAsync(HttpMethod.Post, "/v1/learners/search", search)).GetProperty("events").EnumerateArray()];
-        }
+        Task<List<JsonElement>> FindAsync(string email) => SearchAsync(node, email, since: "2026-01-01T00:00:00Z");
     }
 
     [Theory]
@@ -304,6 +300,22 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var (code, output, error) = await CommandRunner.RunAsync(
             ["database", "copy", "--from", _folder.File, .. new NodeSetup { Database = target }.Arguments(_folder.Path)]);
         Assert.True(code == 0, output + error);
+    }
+
+    /// <summary>Follows the cursor, because a search stops early on a busy machine.</summary>
+    private static async Task<List<JsonElement>> SearchAsync(ApiNode node, string email, string? since = null)
+    {
+        List<JsonElement> found = [];
+        string? after = null;
+        do
+        {
+            var search = JsonSerializer.Serialize(new { email, since, after });
+            var page = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", search);
+            found.AddRange(page.GetProperty("events").EnumerateArray());
+            after = page.GetProperty("next").GetString();
+        }
+        while (after is not null);
+        return found;
     }
 
     private static string OriginOf(string database) => database is CopyOnPostgreSql or CopyOnMySql ? "sqlite" : database;

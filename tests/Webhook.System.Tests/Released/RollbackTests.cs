@@ -134,8 +134,10 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
         })));
         await AssertHistoryAsync(outages: 2, ["dropped", "late"]);
 
-        await StepBackAsync(async () =>
-            (await old.Api.PostAsJsonAsync("/v1/erasures", new { id = "1" })).EnsureSuccessStatusCode().Dispose());
+        // The command follows the cursor, and fails while a subscription has not confirmed its erasure.
+        await StepBackAsync(() => Eventually.TrueAsync(
+            async () => (await CommandRunner.RunAsync("learner", "erase", "--id", "1", "--url", $"{setup.Url}")).Code == 0,
+            "the learner is erased"));
         await AssertHistoryAsync(outages: null, [""]);
 
         static Task PhaseAsync(INode node, string id, string phase) => Eventually.TrueAsync(

@@ -11,7 +11,8 @@ namespace Webhook.Tests.Actors;
 
 /// <summary>The node's services that an actor calls. Each succeeds immediately unless a test replaces it.</summary>
 internal sealed class FakeSurroundings(IActorRef region)
-    : IRequiredActor<SubscriptionActor>, IOperatorNotifier, IJournalPruner, ISubscriptionListWriter, ILostRecords, IListedWorkLookup
+    : IRequiredActor<SubscriptionActor>, IOperatorNotifier, IJournalPruner, ISubscriptionListWriter, ILostRecords,
+        IListedWorkLookup
 {
     public Func<AcceptEvent, Task<Receipt>> OnNotify { get; set; } = notification => Task.FromResult(TestSubscription.NoOperators(notification));
 

@@ -33,9 +33,13 @@ public sealed class CertificateCommandTests : IDisposable
     public void Certificates_do_not_outlive_the_CA_and_an_expired_CA_issues_none()
     {
         using var authority = ShortKeys.Open(_folder.Path);
-        using var late = X509CertificateLoader.LoadPkcs12FromFile(authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(114)), null);
+        using var late = X509CertificateLoader.LoadPkcs12FromFile(
+            authority.Issue("late", DateTimeOffset.UtcNow.AddMonths(114)), null);
         Assert.InRange(late.NotAfter, DateTime.Now.AddMonths(119), DateTime.Now.AddMonths(121));
-        Assert.Contains("expired", Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(11))).Message, StringComparison.Ordinal);
+        Assert.Contains(
+            "expired",
+            Assert.Throws<CryptographicException>(() => authority.Issue("later", DateTimeOffset.UtcNow.AddYears(11))).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]

@@ -141,7 +141,8 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         do
         {
             var page = (await erasure.RunAsync(
-                new LearnerKey(null, learner), null, after, isDryRun: false, _ => Task.CompletedTask, CancellationToken.None)).Value!;
+                new LearnerKey(null, learner), null, after, isDryRun: false, _ => Task.CompletedTask,
+                CancellationToken.None)).Value!;
             erased.AddRange(page.Events);
             after = page.Next is null ? null : ScanPosition.Parse(page.Next);
         }

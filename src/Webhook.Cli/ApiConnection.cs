@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using Webhook.Domain;
 
 namespace Webhook.Cli;
 
@@ -153,6 +154,16 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
     {
         using var request = CreateRequest(method, path, content, headers);
         var response = await _http.SendAsync(request, completion);
+        if (FindFirewall(response) is { } firewall)
+        {
+            var status = response.StatusCode;
+            response.Dispose();
+            throw new ApiException($"{(int)status}: {firewall} responded in place of the node. Exempt {url} from its bot check.")
+            {
+                Status = status,
+            };
+        }
+
         if (!_awaitsChallenge)
         {
             return response;
@@ -175,6 +186,9 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
 
         return response;
     }
+
+    private static string? FindFirewall(HttpResponseMessage response) =>
+        FirewallChallenge.Find(name => response.Headers.TryGetValues(name, out var values) ? string.Join(", ", values) : "");
 
     /// <summary>
     /// Whether a node rejected the request for lack of an API key: with 401, or under its rate limit for anonymous requests.

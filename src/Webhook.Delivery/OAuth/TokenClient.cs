@@ -153,6 +153,13 @@ internal sealed class TokenClient : IDisposable
         var body = buffer.AsMemory(
             0, await stream.ReadAtLeastAsync(buffer, MaxResponseBytes, throwOnEndOfStream: false, deadline));
         var json = Parse(body);
+        if (ResponseReader.FindFirewall(response) is { } firewall)
+        {
+            var reason = $"{firewall} returned HTTP {(int)response.StatusCode} in place of the token server. Exempt the token URL "
+                + "from the firewall's bot check.";
+            return (new TokenResult(null, reason, ErrorKind.EndpointSetup), null);
+        }
+
         if (response.IsSuccessStatusCode)
         {
             return (ReadToken(json, (int)response.StatusCode), null);

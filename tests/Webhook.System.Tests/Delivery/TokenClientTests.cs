@@ -86,6 +86,16 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
     }
 
     [Fact]
+    public async Task Firewall_in_front_of_the_token_server_is_named_in_the_error()
+    {
+        var challenge = "HTTP/1.1 202 Accepted\r\nSG-Captcha: challenge\r\nContent-Length: 0\r\n\r\n"u8.ToArray();
+        await using var firewall = new RawEndpoint((stream, stop) => stream.WriteAsync(challenge, stop).AsTask());
+        var result = await PostAsync(Request("http://127.0.0.1:9/hook", $"{firewall.Url}"));
+        Assert.Equal(Outcome.Failed, result.Outcome);
+        Assert.Contains("SiteGround", result.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Unreachable_or_slow_token_server_is_named_in_the_error()
     {
         await using var server = await ScriptedEndpoint.StartAsync(_ => Reply.Never);

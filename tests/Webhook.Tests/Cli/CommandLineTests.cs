@@ -70,6 +70,16 @@ public sealed class CommandLineTests
     }
 
     [Fact]
+    public async Task A_firewalls_202_is_an_error_that_names_the_firewall()
+    {
+        var challenge = "HTTP/1.1 202 Accepted\r\nx-amzn-waf-action: challenge\r\nContent-Length: 2\r\n\r\n{}"u8.ToArray();
+        await using var firewall = new RawEndpoint((stream, stop) => stream.WriteAsync(challenge, stop).AsTask());
+        var (code, output, error) = await CommandRunner.RunAsync("subscription", "pause", "a", "--url", $"{firewall.Url}");
+        Assert.Equal((1, ""), (code, output));
+        Assert.Contains("AWS WAF", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Redirect_error_names_the_target_URL()
     {
         await using var program = await OtherProgram.StartAsync(Results.Redirect("https://webhooks.example.com/v1/subscriptions"));

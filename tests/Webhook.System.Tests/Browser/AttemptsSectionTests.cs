@@ -1,3 +1,4 @@
+using System.Globalization;
 using Microsoft.Playwright;
 using static Microsoft.Playwright.Assertions;
 
@@ -49,6 +50,23 @@ public sealed class AttemptsSectionTests(DashboardCluster cluster, Chromium chro
         await Expect(failed.Locator(".outcome-failed")).ToHaveCountAsync(25);
         await Window.OpenTabAsync("Events");
         await Window.By(AriaRole.Table, "Events").WaitForAsync();
+        Window.AssertQuiet();
+    }
+
+    [Fact]
+    public async Task An_empty_list_of_failed_attempts_names_the_retention_cutoff()
+    {
+        await Customers.CreateAsync("outage-none", Endpoint.Url, events: 1);
+        await Customers.UntilAsync("outage-none", view => view.GetProperty("delivered").GetInt32() == 1, "it is delivered");
+        await Window.Page.GotoAsync(await Customers.LinkAsync("outage-none"));
+        await Window.By(AriaRole.Button, "Open portal").ClickAsync();
+        await Window.OpenTabAsync("Attempts");
+
+        await Window.By(AriaRole.Link, "Failed").ClickAsync();
+
+        var cutoff = await Window.Page.Locator("p.empty local-time").GetAttributeAsync("datetime");
+        var age = DateTimeOffset.UtcNow - DateTimeOffset.Parse(cutoff!, CultureInfo.InvariantCulture);
+        Assert.Equal(3, age.TotalDays, tolerance: 0.1);
         Window.AssertQuiet();
     }
 

@@ -61,8 +61,19 @@ public static class SubscriptionViews
 
             var before = last;
             last = held.Position;
-            if ((query.Deferred && held.Deferral is null) || held.AcceptedAt < query.Since || held.AcceptedAt >= query.Until
-                || (search.Number is not null && held.Number != search.Number))
+            if ((query.Deferred && held.Deferral is null) || (search.Number is not null && held.Number != search.Number))
+            {
+                continue;
+            }
+
+            var time = held.AcceptedAt;
+            if (query.ByCompletion)
+            {
+                time = EventFilter.GetCompletion(EventFields.ReadCompletedAt(held.Payload), held.AcceptedAt);
+                searched += held.Payload.Length;
+            }
+
+            if (time < query.Since || time >= query.Until)
             {
                 continue;
             }

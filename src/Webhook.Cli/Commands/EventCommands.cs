@@ -63,8 +63,12 @@ internal static class EventCommands
         {
             Description = "Words in the event id, learner's name, email, id or ext_uid, or lesson's id or title; or '#17'",
         };
-        var since = TimeOption.Create("--since", "Only events delivered (or, if undelivered, accepted) at or after this time");
+        var since = TimeOption.Create("--since", "Only events at or after this time");
         var until = TimeOption.Create("--until", "Only events before this time");
+        var by = new Option<string?>("--by")
+        {
+            Description = "Which time --since and --until apply to: delivered (default), accepted or completed",
+        };
         var after = new Option<string?>("--after") { Description = "Cursor from the previous page" };
         var limit = new Option<int>("--limit") { Description = "Maximum number of results", DefaultValueFactory = _ => 100 };
         var command = new Command("list", "List queued, parked and delivered events")
@@ -73,21 +77,22 @@ internal static class EventCommands
             search,
             since,
             until,
+            by,
             after,
             limit,
         }.WithSubscription();
         command.SetAction(parsed =>
             ApiConnection.RunAsync(
                 parsed,
-                api => api.GetAsync($"{PathOf(parsed)}{ApiPath.Query(parsed, state, search, since, until, after, limit)}"),
+                api => api.GetAsync($"{PathOf(parsed)}{ApiPath.Query(parsed, state, search, since, until, by, after, limit)}"),
                 page =>
                 {
                     ConsoleOutput.EventList(page);
-                    if (parsed.GetValue(until) is not null && parsed.GetValue(state) is EventFilter.All or EventFilter.Delivered)
+                    if (parsed.GetValue(until) is not null && parsed.GetValue(by) is null)
                     {
                         ConsoleOutput.Note(
-                            "Results that were delivered after --until are not listed, even if they were accepted before it. "
-                                + "`webhook event statement` selects events by their acceptance.");
+                            "Late results that were accepted or delivered after --until are not listed. To select results by "
+                                + "when the lesson was completed, add --by completed.");
                     }
 
                     if (parsed.GetValue(search) is not null && parsed.GetValue(after) is null)

@@ -5,9 +5,7 @@ namespace Webhook.Domain.Commands;
 /// <param name="Search">
 /// Words to find, or a sequence number such as <c>#17</c>. See <see cref="SearchQuery"/>.
 /// </param>
-/// <param name="Since">
-/// The inclusive start time. Delivered events are matched by their last delivery, other events by their acceptance.
-/// </param>
+/// <param name="Since">The inclusive start time. See <see cref="By"/>.</param>
 /// <param name="Until">The exclusive end time.</param>
 public sealed record EventFilter(string State, string? Search = null, DateTimeOffset? Since = null, DateTimeOffset? Until = null)
 {
@@ -32,15 +30,40 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     /// <summary>The valid values of <see cref="State"/>.</summary>
     public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, Filtered, All];
 
-    /// <summary>Matches delivered events by acceptance too. This is slower, because it reads all later deliveries.</summary>
-    internal bool IsByAcceptance { get; init; }
+    /// <summary>Any time but the default is slower, because the search must read all later deliveries.</summary>
+    public EventTime By { get; init; }
 
-    internal bool Includes(DateTimeOffset time) => !(time < Since) && !(time >= Until);
+    /// <summary>Parses the name of an <see cref="EventTime"/> in any letter case. Returns null if it is unknown.</summary>
+    public static EventTime? ParseTime(string? name) => name?.Trim().ToLowerInvariant() switch
+    {
+        null or "" or "delivered" => EventTime.Delivered,
+        "accepted" => EventTime.Accepted,
+        "completed" => EventTime.Completed,
+        _ => null,
+    };
 
-    /// <summary>Whether an event that was delivered at this time can be in range, before its acceptance has been read.</summary>
+    /// <summary>
+    /// The time by which <see cref="EventTime.Completed"/> selects an event. The acceptance replaces a missing or later time,
+    /// so a search can stop at the events that were accepted before its range.
+    /// </summary>
+    internal static DateTimeOffset GetCompletion(DateTimeOffset? completedAt, DateTimeOffset acceptedAt) =>
+        completedAt < acceptedAt ? completedAt.Value : acceptedAt;
+
+    internal bool Includes(DateTimeOffset? completedAt, DateTimeOffset acceptedAt, DateTimeOffset? deliveredAt) =>
+        Includes(By switch
+        {
+            EventTime.Completed => GetCompletion(completedAt, acceptedAt),
+            EventTime.Accepted => acceptedAt,
+            _ => deliveredAt ?? acceptedAt,
+        });
+
+    /// <summary>Whether an event that was delivered at this time can be in range, before its payload has been read.</summary>
     internal bool MayIncludeDelivery(DateTimeOffset deliveredAt) =>
-        IsByAcceptance ? Since is null || deliveredAt >= Since : Includes(deliveredAt);
+        By == EventTime.Delivered ? Includes(deliveredAt) : !(deliveredAt < Since);
 
-    internal bool Includes(DateTimeOffset? acceptedAt, DateTimeOffset deliveredAt) =>
-        Includes(IsByAcceptance ? acceptedAt ?? deliveredAt : deliveredAt);
+    /// <summary>A rejection does not record when the lesson was completed, so any later rejection may be in range.</summary>
+    internal bool MayIncludeRejection(DateTimeOffset rejectedAt) =>
+        By == EventTime.Completed ? !(rejectedAt < Since) : Includes(rejectedAt);
+
+    private bool Includes(DateTimeOffset time) => !(time < Since) && !(time >= Until);
 }

@@ -142,7 +142,10 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("No events in this date range");
         await Window.SaysAsync("by their delivery date");
         await Window.ShootAsync("events-by-date");
-        await Window.Labelled("End date").FillAsync("2999-01-01");
+        await Window.Labelled("End date").FillAsync("2016-01-01");
+        await Expect(Window.Page).ToHaveURLAsync(new Regex("to=2016"));
+        await Expect(Window.By(AriaRole.Link, "Filter by completion date")).ToHaveAttributeAsync("href", new Regex("to=2016"));
+        await Window.By(AriaRole.Link, "Filter by completion date").ClickAsync();
         await Window.OpenDialogAsync("Show event lesson-1");
         var link = await Window.ClipboardAfterAsync(async () =>
         {

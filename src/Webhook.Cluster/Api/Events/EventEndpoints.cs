@@ -114,7 +114,11 @@ internal static class EventEndpoints
         // Strings rather than DateTimeOffset: clients generated from a date-time format may omit the UTC offset.
         [Description("Only events at or after this time, in ISO 8601 with an offset, such as 2015-04-28T14:36:22Z.")]
             string? since = null,
-        [Description("Only events before this time.")] string? until = null)
+        [Description("Only events before this time.")] string? until = null,
+        [Description(
+            "Which time `since` and `until` apply to: `delivered` (the default; the acceptance if the event is not delivered), "
+                + "`accepted`, or `completed` (the lesson's `completed_at`).")]
+            string? by = null)
     {
         if (Problem.CheckLimit(limit) is { } invalidLimit)
         {
@@ -131,10 +135,14 @@ internal static class EventEndpoints
             return invalid;
         }
 
+        if (EventFilter.ParseTime(by) is not { } time)
+        {
+            return Problem.Invalid("by", "Unknown time. Use one of: delivered, accepted, completed.");
+        }
+
         var text = InvisibleCharacters.Trim(search ?? "");
-        return ApiResults.From(
-            await events.ListAsync(
-                caller, id, new EventFilter(wanted, text.Length == 0 ? null : text, from, to), after, limit, cancellation));
+        var filter = new EventFilter(wanted, text.Length == 0 ? null : text, from, to) { By = time };
+        return ApiResults.From(await events.ListAsync(caller, id, filter, after, limit, cancellation));
     }
 
     private static async Task<IResult> GetAsync(

@@ -259,7 +259,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     {
         var events = new List<EventView>();
         var startedAt = Stopwatch.GetTimestamp();
-        if (filter is { Until: { } until, IsByAcceptance: false })
+        if (filter is { Until: { } until, By: EventTime.Delivered })
         {
             to = Math.Min(to, await journal.FindLastUntilAsync(subscriptionId, start.Sequence, until, cancellation));
         }
@@ -314,7 +314,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         return from row in page
                where row.Manifest is JournalRecords.EventFiltered or JournalRecords.EventsAcceptedWithFiltered
                from e in FilteredIn(ReadParts(row)).Reverse()
-               where filter.Includes(e.At)
+               where filter.Includes(EventFields.ReadCompletedAt(e.Payload), e.At, deliveredAt: null)
                let fields = EventFields.FromPayload(e.Payload)
                where search.Matches(e.EventId, e.Number, fields)
                select new EventView(e.EventId, EventFilter.Filtered, e.At, null, e.Payload.Length, 0, null, row.SequenceNumber)
@@ -339,7 +339,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         {
             var acceptance = accepted.GetValueOrDefault((attempt.PayloadRecord, attempt.EventId));
             var fields = acceptance?.Fields ?? EventFields.None;
-            if (filter.Includes(acceptance?.At, attempt.EndedAt) && search.Matches(attempt.EventId, attempt.Number, fields))
+            if (filter.Includes(acceptance?.CompletedAt, acceptance?.At ?? attempt.EndedAt, attempt.EndedAt)
+                && search.Matches(attempt.EventId, attempt.Number, fields))
             {
                 matches.Add(
                     new EventView(

@@ -273,6 +273,7 @@ public sealed class EventSearch(
                 Search = filter.Search,
                 Since = filter.Since,
                 Until = filter.Until,
+                ByCompletion = filter.By == EventTime.Completed,
             },
             cancellation);
     }
@@ -282,9 +283,9 @@ public sealed class EventSearch(
         string id, EventFilter filter, CancellationToken cancellation) =>
         await ReadEventAsync(id, filter.Search!, cancellation) switch
         {
-            { Value.View: { State: EventFilter.Delivered or EventFilter.Filtered } view }
+            { Value: { View: { State: EventFilter.Delivered or EventFilter.Filtered } view, Payload: var payload } }
                 when (filter.State == EventFilter.All || filter.State == view.State)
-                    && filter.Includes(view.AcceptedAt, view.DeliveredAt ?? view.AcceptedAt!.Value) =>
+                    && filter.Includes(EventFields.ReadCompletedAt(payload), view.AcceptedAt!.Value, view.DeliveredAt) =>
                 new EventList([view], null),
             { Rejection: { Reason: CommandError.Conflict, Field: "event" } } => default(Result<EventList>),
             { Rejection: { } rejected and not { Reason: CommandError.NotFound, Field: "event" } } => rejected,

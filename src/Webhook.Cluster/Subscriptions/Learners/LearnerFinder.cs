@@ -163,8 +163,10 @@ internal sealed class LearnerFinder(
         + "The search covers queued and parked events, deliveries and rejections of the last "
         + $"{TimeText.Format(RejectionTable.GetLifetime(policy))}, and discards of the last {TimeText.Format(policy.Retention)}."
         + (query.Since is { } since ? $" Events that arrived before {TimeText.Utc(since)} are left out." : "")
-        + (query.Until is { } until ? $" Events that arrived at or after {TimeText.Utc(until)} are left out." : "")
-        + (query.Until is null ? "" : " If the sender was delayed, a result arrived later than its lesson was completed.");
+        + (query.Until is { } until
+            ? $" Events that arrived at or after {TimeText.Utc(until)} are left out, even if the lesson was completed earlier. "
+                + "To find results that were sent late, search without an end date."
+            : "");
 
     private async Task<List<string>> ListCausesAsync(LearnerQuery query, CancellationToken cancellation)
     {

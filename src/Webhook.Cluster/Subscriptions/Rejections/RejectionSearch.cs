@@ -27,7 +27,7 @@ internal sealed class RejectionSearch(RejectionTable table, EventSearch events, 
 
         var found = await table.SearchAsync(id, generation, text, FindLearners(text, page), cancellation);
         var all = found.Union(await FindByLearnerAndLessonAsync(id, generation, filter, cancellation));
-        var rejected = all.Where(r => filter.Includes(r.At)).OrderByDescending(r => r.At).ToList();
+        var rejected = all.Where(r => filter.MayIncludeRejection(r.At)).OrderByDescending(r => r.At).ToList();
         return rejected.Count > 0 ? page with { Rejected = rejected } : page;
     }
 

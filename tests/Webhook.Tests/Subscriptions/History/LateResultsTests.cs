@@ -23,7 +23,7 @@ public sealed class LateResultsTests
         var day = new EventFilter(EventFilter.Delivered, null, SimulatedJournal.Start, SimulatedJournal.Start.AddDays(1));
 
         var byDelivery = await ListAsync(day);
-        var byAcceptance = await ListAsync(day with { IsByAcceptance = true });
+        var byAcceptance = await ListAsync(day with { By = EventTime.Accepted });
 
         Assert.Equal([friday[0].EventId], byDelivery.Select(e => e.EventId));
         Assert.Equal([friday[1].EventId, friday[0].EventId], byAcceptance.Select(e => e.EventId));
@@ -33,7 +33,7 @@ public sealed class LateResultsTests
         journal.Deliver(journal.Held);
         await journal.FlushAsync();
 
-        var replayed = (await ListAsync(day with { IsByAcceptance = true }))[0].Delay!;
+        var replayed = (await ListAsync(day with { By = EventTime.Accepted }))[0].Delay!;
         Assert.False(replayed.Late);
         Assert.StartsWith("Replayed", replayed.Summary, StringComparison.Ordinal);
 

@@ -29,7 +29,7 @@ internal static class DelayRules
             return null;
         }
 
-        var delay = Summarize(timeline) ?? new EventDelay(IsLate(timeline));
+        var delay = Summarize(timeline) ?? CreateDelay(timeline);
         return delay with { Explanation = string.Join(' ', sentences) };
     }
 
@@ -57,8 +57,11 @@ internal static class DelayRules
             labels.Add($"{TimeText.Format((timeline.DeliveredAt ?? delivered) - completed)} after completion");
         }
 
-        return labels.Count == 0 ? null : new EventDelay(IsLate(timeline)) { Summary = string.Join(", ", labels) };
+        return labels.Count == 0 ? null : CreateDelay(timeline) with { Summary = string.Join(", ", labels) };
     }
+
+    private static EventDelay CreateDelay(EventTimeline timeline) =>
+        new((timeline.DeliveredAt ?? timeline.UndeliveredAt) is null ? null : IsLate(timeline));
 
     private static bool IsLate(EventTimeline timeline) =>
         (timeline.DeliveredAt ?? timeline.UndeliveredAt) - timeline.AcceptedAt >= MinDelay;

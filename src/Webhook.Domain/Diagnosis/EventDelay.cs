@@ -5,9 +5,10 @@ namespace Webhook.Domain;
 /// <summary>How long a result took to reach the endpoint, and why. The wording may change.</summary>
 /// <param name="Late">
 /// True if five minutes or more passed between the event's acceptance and its first delivery, or have passed without a delivery.
-/// The time before the acceptance does not count, because senders also send past results on purpose.
+/// The time before the acceptance does not count, because senders also send past results on purpose. Null if that is unknown,
+/// as for a replayed event in a list, which shows only the latest delivery.
 /// </param>
-public sealed record EventDelay(bool Late)
+public sealed record EventDelay(bool? Late)
 {
     /// <summary>A label for lists, such as <c>3 days late</c>. Omitted unless the event was delivered after a delay.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

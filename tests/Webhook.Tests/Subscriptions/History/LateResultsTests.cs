@@ -34,7 +34,7 @@ public sealed class LateResultsTests
         await journal.FlushAsync();
 
         var replayed = (await ListAsync(day with { By = EventTime.Accepted }))[0].Delay!;
-        Assert.False(replayed.Late);
+        Assert.Null(replayed.Late);
         Assert.StartsWith("Replayed", replayed.Summary, StringComparison.Ordinal);
 
         async Task<IReadOnlyList<EventView>> ListAsync(EventFilter filter)

@@ -129,10 +129,12 @@ internal static class DelayRules
             causes.Add((total, OutageText.DescribeWait(total, waits.Count, waits.MaxBy(wait => wait.Wait).Outage)));
         }
 
+        var mayLackOutages = OutageText.MayLackOutagesSince(outages, timeline.AcceptedAt);
         if (timeline.DeliveredAt is null || !IsLate(timeline))
         {
             // An undelivered event's state says what it is waiting for.
-            return causes.Select(cause => cause.Text);
+            var texts = causes.Select(cause => cause.Text);
+            return mayLackOutages && IsLate(timeline) ? texts.Append(OutageText.DescribeLimit(outages)) : texts;
         }
 
         var retries = Sum(GetRetryPeriods(timeline, queued, retryInterval).Select(period => TimeOutside(outages, period)));
@@ -151,14 +153,13 @@ internal static class DelayRules
         var rest = end - timeline.AcceptedAt - explained;
         if (rest >= MinDelay)
         {
-            var mayLackOutages = outages.Count >= OutageHistory.MaxEnded && outages.All(o => o.StartedAt > timeline.AcceptedAt);
-            causes.Add((rest, DescribeUnknown(rest, explained, mayLackOutages)));
+            causes.Add((rest, DescribeUnknown(rest, explained, mayLackOutages ? OutageText.DescribeLimit(outages) : null)));
         }
 
         return causes.OrderByDescending(cause => cause.Duration).Select(cause => cause.Text);
     }
 
-    private static string DescribeUnknown(TimeSpan unknown, TimeSpan explained, bool mayLackOutages)
+    private static string DescribeUnknown(TimeSpan unknown, TimeSpan explained, string? outageLimit)
     {
         var part = "this delay";
         if (explained > TimeSpan.Zero)
@@ -166,8 +167,10 @@ internal static class DelayRules
             part = unknown > explained ? "most of this delay" : $"{TimeText.Format(unknown)} of this delay";
         }
 
-        return $"The cause of {part} is unknown: there may have been a backlog, or a pause, which the platform's audit log shows."
-            + (mayLackOutages ? $" Only the last {OutageHistory.MaxEnded} outages are recorded." : "");
+        return $"The cause of {part} is unknown"
+            + (outageLimit is null
+                ? ": there may have been a backlog, or a pause, which the platform's audit log shows."
+                : $", but may be an earlier outage. {outageLimit}");
     }
 
     /// <summary>An unsuccessful attempt explains at most one retry interval, because a pause may have followed.</summary>

@@ -21,10 +21,20 @@ internal static class OutageText
             return $"Delivery was interrupted for {description}.";
         }
 
-        var count = recent.Count < OutageHistory.MaxEnded ? $"{recent.Count}" : $"at least {recent.Count}";
-        return $"Delivery was interrupted {count} times in the last {TimeText.Format(RecentPeriod)}. The longest recorded outage "
-            + $"lasted {description}.";
+        var period = TimeText.Format(RecentPeriod);
+        return MayLackOutagesSince(outages, now - RecentPeriod)
+            ? $"Delivery was interrupted at least {recent.Count} times in the last {period}. {DescribeLimit(outages)} The "
+                + $"longest of them lasted {description}, but an earlier outage may have been longer."
+            : $"Delivery was interrupted {recent.Count} times in the last {period}. The longest recorded outage lasted "
+                + $"{description}.";
     }
+
+    /// <summary>Whether later outages may have displaced an outage after <paramref name="time"/>.</summary>
+    public static bool MayLackOutagesSince(IReadOnlyList<PastOutage> outages, DateTimeOffset time) =>
+        outages.Count >= OutageHistory.MaxEnded && outages.All(outage => outage.StartedAt > time);
+
+    public static string DescribeLimit(IReadOnlyList<PastOutage> outages) =>
+        $"Only the last {outages.Count} outages are recorded, back to {TimeText.Utc(outages.Min(outage => outage.StartedAt))}.";
 
     /// <summary>Describes an event's total <paramref name="wait"/> during <paramref name="count"/> outages.</summary>
     public static string DescribeWait(TimeSpan wait, int count, PastOutage longest) =>

@@ -69,7 +69,14 @@ public sealed class DelayRulesTests
         var outages = Enumerable.Range(1, OutageHistory.MaxEnded).Select(i => Outage(Friday + (i * Hour), Minute)).ToArray();
 
         Assert.Matches("last 10 outages", Describe(DeliveredAfter(20 * Hour), outages)!.Explanation);
+        Assert.DoesNotMatch("pause", Describe(DeliveredAfter(20 * Hour), outages)!.Explanation);
         Assert.DoesNotMatch("outages", Describe(DeliveredAfter(20 * Hour), outages[1..])!.Explanation);
+
+        var queued = new EventTimeline(Friday, Friday) { UndeliveredAt = Friday + (20 * Hour) };
+        Assert.Matches("last 10 outages", Describe(queued, outages)!.Explanation);
+
+        Assert.Matches("last 10 outages.*longer", OutageText.DescribeRecent(outages, Friday + (20 * Hour)));
+        Assert.DoesNotMatch("longer", OutageText.DescribeRecent(outages[1..], Friday + (20 * Hour)));
     }
 
     [Fact]

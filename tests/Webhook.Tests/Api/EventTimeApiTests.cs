@@ -46,6 +46,7 @@ public sealed class EventTimeApiTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Contains("--by completed", byDelivery.Output + byDelivery.Error, StringComparison.Ordinal);
         var byCompletion = await CommandRunner.RunAsync([.. command, "--by", "completed"]);
         Assert.Contains("queued", byCompletion.Output, StringComparison.Ordinal);
+        Assert.Contains("Retention", byCompletion.Output + byCompletion.Error, StringComparison.Ordinal);
     }
 
     [Fact]

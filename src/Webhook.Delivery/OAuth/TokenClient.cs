@@ -155,8 +155,8 @@ internal sealed class TokenClient : IDisposable
         var json = Parse(body);
         if (ResponseReader.FindFirewall(response) is { } firewall)
         {
-            var reason = $"{firewall} returned HTTP {(int)response.StatusCode} in place of the token server. Exempt the token URL "
-                + "from the firewall's bot check.";
+            var reason = $"{firewall} returned HTTP {(int)response.StatusCode} in place of the token server. Exempt the token "
+                + "URL from the firewall's bot check.";
             return (new TokenResult(null, reason, ErrorKind.EndpointSetup), null);
         }
 

@@ -31,7 +31,7 @@ public static class GeneratedClientUse
         Assert.Equal(["missing_authorization", "wrong_authorization"], (await client.CheckEndpointAsync(Id)).Checks.Where(check => !check.Passed).Select(check => check.Name));
         Assert.Equal(200, Assert.Single((await client.ListAttemptsAsync(Id, null, null, null)).Attempts).Status);
         Assert.Empty((await client.ListAttemptsAsync(Id, failed: true, after: null, limit: 10)).Attempts);
-        Assert.Equal("event-1", Assert.Single((await client.ListEventsAsync(Id, State.Delivered, null, null, "sample", "2015-04-28T14:36:22Z", null)).Events).Event_id);
+        Assert.Equal("event-1", Assert.Single((await client.ListEventsAsync(Id, State.Delivered, null, null, "sample", "2015-04-28T14:36:22Z", null, "accepted")).Events).Event_id);
         Assert.NotNull((await client.GetEventAsync(Id, "event-1")).Delivered_at);
         Assert.Empty((await client.CompareEventsAsync(Id)).Differences);
         Assert.Equal("event-1", Assert.Single((await client.GetStatementAsync(Id, null, null)).Events).Event_id);

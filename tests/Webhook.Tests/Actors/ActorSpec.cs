@@ -100,11 +100,24 @@ public abstract class ActorSpec : TestKit
         return actor;
     }
 
-    /// <summary>Stops the actor as a crash would, and starts another on the same journal.</summary>
-    protected IActorRef Restart(IActorRef actor)
+    /// <summary>Stops the actor without any message to it, as a restarting shard does.</summary>
+    protected void Stop(IActorRef actor)
     {
         Sys.Stop(actor);
         ExpectTerminated(actor);
+    }
+
+    /// <summary>Waits until the actor has taken all earlier messages. Unlike a query, this does not affect the actor.</summary>
+    protected void AwaitMailbox(IActorRef actor)
+    {
+        actor.Tell(new Identify(null), TestActor);
+        ExpectMsg<ActorIdentity>();
+    }
+
+    /// <summary>Stops the actor as a crash would, and starts another on the same journal.</summary>
+    protected IActorRef Restart(IActorRef actor)
+    {
+        Stop(actor);
         return StartOnAnotherNode();
     }
 

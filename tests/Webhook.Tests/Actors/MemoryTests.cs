@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Webhook.Domain;
 using Webhook.Messages;
 
@@ -69,9 +70,26 @@ public sealed class MemoryTests : ActorSpec
 
         actor = StartActor();
         actor.Tell(Event(1), TestActor);
-        AwaitCondition(() => !((Akka.Actor.ActorRefWithCell)actor).Underlying.HasMessages);
+        AwaitCondition(() => !((ActorRefWithCell)actor).Underlying.HasMessages);
         recovering.Release();
         ExpectMsg<Accepted>();
+    }
+
+    [Fact]
+    public void An_actor_does_not_recover_on_the_admission_of_its_former_instance()
+    {
+        _others.Hold(EventQueue.None, Limit);
+        var actor = (IInternalActorRef)StartActor();
+        AwaitMailbox(actor);
+
+        actor.Suspend();
+        _others.Release();
+        _others.Hold(EventQueue.None, Limit);
+        actor.Restart(new InvalidOperationException());
+
+        // A recovered actor would know that the subscription does not exist.
+        actor.Tell(Event(1), TestActor);
+        Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
     }
 
     private void AwaitAsleep(double used = 0.5) => AwaitAssert(() =>

@@ -238,10 +238,4 @@ public sealed class UnplannedStopTests : ActorSpec
         actor.Tell(DatabaseLostRecords.Instance);
         View(actor);
     }
-
-    private void Stop(IActorRef actor)
-    {
-        Sys.Stop(actor);
-        ExpectTerminated(actor);
-    }
 }

@@ -131,7 +131,7 @@ public sealed partial class SubscriptionMachine
     {
         // A pending change, such as a reactivation, was decided on the state as it is. Events and duplicates are unaffected.
         var remaining =
-            Ahead.ControlVersion == Durable.ControlVersion ? RetentionRules.Expire(Durable, command.EndedBefore) : Durable;
+            Ahead.ControlVersion == Durable.ControlVersion ? RetentionRules.Expire(Durable, command.EndedBefore, now) : Durable;
         var isChanged = !ReferenceEquals(remaining, Durable);
         var reply = new ExpiredDeleted(_id)
         {
@@ -140,7 +140,7 @@ public sealed partial class SubscriptionMachine
         if (isChanged)
         {
             Durable = remaining;
-            _writes.UpdateStates(state => RetentionRules.Expire(state, command.EndedBefore));
+            _writes.UpdateStates(state => RetentionRules.Expire(state, command.EndedBefore, now));
             _list.Report(Durable, now, always: true);
         }
 

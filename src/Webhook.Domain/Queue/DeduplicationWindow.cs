@@ -25,41 +25,65 @@ public sealed class DeduplicationWindow
 
     public int Count => _end - _first;
 
-    /// <summary>The estimated memory use, including expired ids that the log still has.</summary>
+    /// <summary>The memory use, including the log's expired ids and spare capacity.</summary>
     public long Bytes => _log?.Bytes ?? 0;
 
-    /// <summary>All ids in the window, oldest first.</summary>
+    /// <summary>A copy of all ids in the window, oldest first.</summary>
     public IReadOnlyList<DeduplicationEntry> ByAge => _log is null ? [] : _log.Slice(_first, Count);
 
     /// <summary>Rebuilds the window from a snapshot's ids, which are ordered oldest first.</summary>
     public static DeduplicationWindow Restore(IReadOnlyList<DeduplicationEntry> byAge) =>
-        byAge.Count == 0 ? None : new(new DeduplicationLog(byAge), 0, byAge.Count);
+        byAge.Count == 0 ? None : new(DeduplicationLog.Create(byAge), 0, byAge.Count);
 
     public DeduplicationEntry? Find(string eventId) => _log?.Find(eventId, _first, _end);
 
     /// <summary>Adds <paramref name="id"/> and evicts up to two of the oldest ids, if they have expired.</summary>
     public DeduplicationWindow Add(DeduplicationEntry id)
     {
-        var (log, first) = Appendable();
+        var (log, first) = Appendable(id.EventId);
         log.Append(id);
-        var end = log.Count;
-        var maxFirst = Math.Min(first + MaxEvictedPerEvent, end - MinCount);
-        while (first < maxFirst && (end - first > MaxCount || id.AcceptedAt - log[first].AcceptedAt > MinAge))
+        var maxFirst = first + MaxEvictedPerEvent;
+        while (first < maxFirst && HasExpired(log, first, log.Count, id.AcceptedAt))
         {
             first++;
         }
 
-        return new DeduplicationWindow(log, first, end);
+        return new DeduplicationWindow(log, first, log.Count);
     }
 
+    /// <summary>Whether adding <paramref name="count"/> ids would evict fewer ids than that.</summary>
+    public bool WouldGrow(int count, DateTimeOffset now) =>
+        _log is null || count > Count || !HasExpired(_log, _first + count - 1, _end + count, now);
+
     /// <summary>
-    /// Returns the shared log, or a copy of the window if another instance has appended to the log or too many of its entries
-    /// have expired.
+    /// Evicts all expired ids from before <paramref name="acceptedBefore"/>. After an import, <see cref="Add"/> could take years.
     /// </summary>
-    private (DeduplicationLog Log, int First) Appendable() =>
-        _log is { } log && log.Count == _end && _first <= Math.Max(MinCount, Count) / 2
-            ? (log, _first)
-            : (new DeduplicationLog(ByAge), 0);
+    public DeduplicationWindow Trim(DateTimeOffset acceptedBefore, DateTimeOffset now)
+    {
+        if (_log is null)
+        {
+            return this;
+        }
+
+        var first = _first;
+        while (HasExpired(_log, first, _end, now) && _log.AcceptedAt(first) < acceptedBefore)
+        {
+            first++;
+        }
+
+        return first == _first ? this : new DeduplicationWindow(_log.Copy(first, _end), 0, _end - first);
+    }
+
+    /// <summary>Whether a window that ends before <paramref name="end"/> may evict the id at <paramref name="index"/>.</summary>
+    private static bool HasExpired(DeduplicationLog log, int index, int end, DateTimeOffset now) =>
+        end - index > MaxCount || (end - index > MinCount && now - log.AcceptedAt(index) > MinAge);
+
+    /// <summary>Returns the shared log, or a copy of the window if the log is full or another instance has appended.</summary>
+    private (DeduplicationLog Log, int First) Appendable(string eventId)
+    {
+        var log = _log ?? DeduplicationLog.Empty;
+        return log.Count == _end && log.HasRoomFor(eventId) ? (log, _first) : (log.Copy(_first, _end, eventId), 0);
+    }
 }
 
 /// <summary>An entry in the deduplication window.</summary>
@@ -68,71 +92,3 @@ public sealed class DeduplicationWindow
 /// <param name="AcceptedAt">When the event was accepted.</param>
 /// <param name="PayloadRecord">The number of the journal record that contains the payload.</param>
 public sealed record DeduplicationEntry(string EventId, PayloadHash Hash, DateTimeOffset AcceptedAt, long PayloadRecord);
-
-/// <summary>Event ids in order of acceptance. The log is append-only, so existing slices stay valid.</summary>
-internal sealed class DeduplicationLog
-{
-    /// <summary>The size of a <see cref="DeduplicationEntry"/> and of its id's string, without the characters.</summary>
-    private const int EntryBytes = 88;
-
-    private const int ArraySlotBytes = 8;
-    private const int DictionarySlotBytes = 28;
-
-    private readonly Dictionary<string, int> _latest;
-
-    /// <summary>For ids that were accepted again after expiring: maps the later index to the earlier index.</summary>
-    private Dictionary<int, int>? _earlier;
-    private DeduplicationEntry[] _ids;
-    private long _entryBytes;
-
-    public DeduplicationLog(IReadOnlyList<DeduplicationEntry> ids)
-    {
-        _ids = new DeduplicationEntry[Math.Max(4, ids.Count)];
-        _latest = new Dictionary<string, int>(ids.Count, StringComparer.Ordinal);
-        foreach (var id in ids)
-        {
-            Append(id);
-        }
-    }
-
-    public int Count { get; private set; }
-
-    public long Bytes => _entryBytes + ((long)_ids.Length * ArraySlotBytes) + ((long)_latest.Capacity * DictionarySlotBytes);
-
-    public DeduplicationEntry this[int at] => _ids[at];
-
-    public void Append(DeduplicationEntry id)
-    {
-        if (Count == _ids.Length)
-        {
-            // The old array is left unchanged, because another thread may be reading a slice of it.
-            Array.Resize(ref _ids, 2 * Count);
-        }
-
-        if (!_latest.TryAdd(id.EventId, Count))
-        {
-            (_earlier ??= [])[Count] = _latest[id.EventId];
-            _latest[id.EventId] = Count;
-        }
-
-        _ids[Count++] = id;
-        _entryBytes += EntryBytes + (sizeof(char) * id.EventId.Length);
-    }
-
-    /// <summary>
-    /// Finds the newest entry for an id from index <paramref name="first"/> up to, but excluding, <paramref name="end"/>.
-    /// </summary>
-    public DeduplicationEntry? Find(string eventId, int first, int end)
-    {
-        var isFound = _latest.TryGetValue(eventId, out var at);
-        while (isFound && at >= end)
-        {
-            isFound = _earlier is not null && _earlier.TryGetValue(at, out at);
-        }
-
-        return isFound && at >= first ? _ids[at] : null;
-    }
-
-    public IReadOnlyList<DeduplicationEntry> Slice(int first, int count) =>
-        new ArraySegment<DeduplicationEntry>(_ids, first, count);
-}

@@ -35,15 +35,20 @@ public static class RetentionRules
 
     /// <summary>
     /// Removes data older than <paramref name="endedBefore"/> from the state: a cancelled subscription's events and deduplication
-    /// window, and response excerpts, which can echo the payload.
+    /// window, other windows' expired ids, and response excerpts, which can echo the payload.
     /// </summary>
-    public static SubscriptionState Expire(SubscriptionState state, DateTimeOffset endedBefore)
+    public static SubscriptionState Expire(SubscriptionState state, DateTimeOffset endedBefore, DateTimeOffset now)
     {
         if (state.IsCancelled
             && (state.CancelledAt ?? DateTimeOffset.MinValue) <= endedBefore
             && (state.Held.Count > 0 || state.Deduplication.Count > 0))
         {
             state = state with { Held = EventQueue.None, Deduplication = DeduplicationWindow.None };
+        }
+
+        if (state.Deduplication.Trim(endedBefore, now) is var window && !ReferenceEquals(window, state.Deduplication))
+        {
+            state = state with { Deduplication = window };
         }
 
         if (state.Held.WithoutExcerpts(HasExpired) is var held && !ReferenceEquals(held, state.Held))

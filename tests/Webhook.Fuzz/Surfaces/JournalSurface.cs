@@ -50,6 +50,6 @@ internal sealed class JournalSurface : Surface
         }
 
         WireSurface.ReadsAgain(JournalRecords.Table, new SubscriptionSnapshot(state, discarded));
-        WireSurface.ReadsAgain(JournalRecords.Table, new SubscriptionSnapshot(RetentionRules.Expire(state, Now), []));
+        WireSurface.ReadsAgain(JournalRecords.Table, new SubscriptionSnapshot(RetentionRules.Expire(state, Now, Now), []));
     }
 }

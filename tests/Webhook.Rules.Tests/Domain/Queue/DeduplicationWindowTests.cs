@@ -1,5 +1,6 @@
 using CsCheck;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -138,6 +139,103 @@ public class DeduplicationWindowTests
                 && Enumerable.Range(0, 2_500).All(i => v.Ids.Find($"e{i}")?.PayloadRecord == (latest.TryGetValue($"e{i}", out var at) ? at : null));
         });
     }, iter: 60);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void A_window_behaves_like_a_plain_list_with_every_kind_of_id(int seed)
+    {
+        var random = new Random(seed);
+        var window = DeduplicationWindow.None;
+        var list = new List<DeduplicationEntry>();
+        var now = TestSubscription.Epoch;
+        for (var step = 1; step <= 6_000; step++)
+        {
+            now = now.AddSeconds(random.Next(1_000) == 0 ? random.Next(900) : 0.2);
+            var entry = new DeduplicationEntry(RandomId(random), new PayloadHash((ulong)step, ulong.MaxValue), now, step);
+            Assert.Equal(list.FindLast(known => known.EventId == entry.EventId), window.Find(entry.EventId));
+
+            list.Add(entry);
+            RemoveOldest(maxCount: 2, acceptedBefore: now - TenMinutes);
+            Assert.Equal(list.Count > window.Count, window.WouldGrow(1, now));
+            window = window.Add(entry);
+
+            if (step % 700 == 0)
+            {
+                RemoveOldest(int.MaxValue, now.AddMinutes(-12));
+                window = window.Trim(now.AddMinutes(-12), now);
+                Assert.Equal(list, window.ByAge);
+            }
+
+            if (step % 900 == 0)
+            {
+                window = DeduplicationWindow.Restore(window.ByAge);
+            }
+        }
+
+        void RemoveOldest(int maxCount, DateTimeOffset acceptedBefore) =>
+            list.RemoveRange(0, list.SkipLast(1_000).Take(maxCount).Count(entry => entry.AcceptedAt < acceptedBefore));
+    }
+
+    [Theory]
+    [InlineData(61, 60, 1_000)]
+    [InlineData(59, 60, 1_050)]
+    [InlineData(9, 1, 1_050)]
+    public void The_sweep_drops_ids_beyond_the_last_1000_that_are_older_than_the_retention_and_than_ten_minutes(
+        int ageMinutes, int retentionMinutes, int expected)
+    {
+        var subscription = TestSubscription.Active();
+        subscription.Endpoint = _ => End.Ok;
+        subscription.AcceptAll([.. Enumerable.Range(0, 1_050).Select(i => $"e{i}")]);
+        subscription.Minutes(ageMinutes);
+
+        subscription.Do(new DeleteExpired(TestSubscription.Id, subscription.Now.AddMinutes(-retentionMinutes)));
+        subscription.Restart();
+
+        Assert.Equal(expected, subscription.Durable.Deduplication.Count);
+        Assert.IsType<Duplicate>(subscription.Accept("e50"));
+    }
+
+    [Fact]
+    public void Trimming_frees_the_memory_of_an_import()
+    {
+        var imported = Remember(DeduplicationWindow.None, 0, 10_000, TestSubscription.Epoch);
+        var later = TestSubscription.Epoch.AddDays(4);
+        Assert.InRange(imported.Trim(later, later).Bytes, 1, imported.Bytes / 8);
+    }
+
+    [Theory]
+    [InlineData(8, 53_000)]
+    [InlineData(36, 63_000)]
+    [InlineData(128, 188_000)]
+    public void A_window_of_1000_ids_is_compact_and_reports_the_size_that_it_allocates(int idLength, int maxBytes)
+    {
+        var entries = Enumerable.Range(0, 1_000)
+            .Select(i => $"{i:x8}-0000-4000-8000-000000000000".PadRight(128, 'x')[..idLength])
+            .Select(id => new DeduplicationEntry(id, default, TestSubscription.Epoch, 1))
+            .ToArray();
+        DeduplicationWindow.Restore(entries);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var window = DeduplicationWindow.Restore(entries);
+        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+
+        Assert.InRange(window.Bytes, allocated * 0.9, Math.Min(allocated * 1.1, maxBytes));
+    }
+
+    /// <summary>Ids recur, and many of them differ only in ways that a parser of UUIDs ignores.</summary>
+    private static string RandomId(Random random)
+    {
+        var number = random.Next(500);
+        var uuid = $"{number:x8}-abcd-4000-8000-00000000cdef";
+        string[] forms =
+        [
+            uuid, uuid.ToUpperInvariant(), $"0x{uuid[2..]}", $"-{uuid[1..]}", uuid.Replace("-", "", StringComparison.Ordinal),
+            uuid.PadRight(128, '_'), uuid.PadRight(200, 'ü'), $"attempt:{number}", $"{number}",
+        ];
+        return forms[random.Next(forms.Length)];
+    }
 
     private static DeduplicationWindow Remember(DeduplicationWindow ids, int from, int count, DateTimeOffset at)
     {

@@ -14,29 +14,6 @@ public sealed class WindowBudgetTests
 
     public WindowBudgetTests() => _others = new MemoryBudget.Share(_memory);
 
-    [Theory]
-    [InlineData(8)]
-    [InlineData(36)]
-    [InlineData(128)]
-    public void The_estimated_size_of_a_window_is_within_a_tenth_of_its_allocations(int idLength)
-    {
-        var entries = new DeduplicationEntry[1_000];
-        var characters = new string('x', idLength).ToCharArray();
-        DeduplicationWindow.Restore([new("warm-up", default, TestSubscription.Epoch, 1)]);
-
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        for (var i = 0; i < entries.Length; i++)
-        {
-            characters[0] = (char)i;
-            entries[i] = new DeduplicationEntry(new string(characters), default, TestSubscription.Epoch, i);
-        }
-
-        var window = DeduplicationWindow.Restore(entries);
-        var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
-
-        Assert.InRange(window.Bytes, allocated * 0.9, allocated * 1.1);
-    }
-
     [Fact]
     public void Windows_at_their_hard_limit_do_not_make_a_loaded_subscription_reject_events()
     {

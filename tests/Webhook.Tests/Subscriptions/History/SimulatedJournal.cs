@@ -92,7 +92,7 @@ internal sealed class SimulatedJournal : IDisposable
     }
 
     /// <summary>Discards what a cancelled subscription holds, once its retention has ended.</summary>
-    public void Expire() => State = RetentionRules.Expire(State, Now - Policy.Retention);
+    public void Expire() => State = RetentionRules.Expire(State, Now - Policy.Retention, Now);
 
     public Task DeleteDiscardedAsync() => PruneAsync(writtenBefore: null);
 

@@ -128,7 +128,7 @@ tests:
         alertname: WebhookNodeCannotSend
         exp_alerts:
           - exp_labels: { severity: critical, instance: b }
-            exp_annotations: { summary: 'b is accepting events but cannot deliver them because of a local fault. Its log names the cause.', runbook: docs/monitoring.md#webhooknodecannotsend }
+            exp_annotations: { summary: 'b cannot deliver events because of a local fault. Its log names the cause.', runbook: docs/monitoring.md#webhooknodecannotsend }
 
   - interval: 30s
     input_series:
@@ -155,6 +155,8 @@ tests:
   - interval: 30s
     input_series:
       - { series: 'webhook_memory_used{instance="a"}', values: '0.4x4 0.6x40' }
+      - { series: 'webhook_memory_deduplication_used{instance="a"}', values: '1x4 1.5x40' }
+      - { series: 'webhook_memory_deduplication_used{instance="b"}', values: '1x4 1.3x2 1.1x40' }
       - { series: 'webhook_cluster_unreachable{instance="a"}', values: '0x2 1x10' }
       - { series: 'up{job="webhook",instance="b"}', values: '1x2 0x10' }
       - { series: 'webhook_summary_lag_seconds{instance="a"}', values: '0+30x40' }
@@ -176,6 +178,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, instance: a }
             exp_annotations: { summary: 'Queued events are using 60% of the memory budget on a: subscriptions with a large backlog get Overloaded.', runbook: docs/monitoring.md#webhookmemoryfull }
+      - eval_time: 7m
+        alertname: WebhookDeduplicationMemoryFull
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations: { summary: 'Deduplication windows are using 150% of their memory budget on a: retries are late, and from 150% events get Overloaded.', runbook: docs/monitoring.md#webhookdeduplicationmemoryfull }
       - { eval_time: 2m, alertname: WebhookSummaryLagging, exp_alerts: [] }
       - eval_time: 10m
         alertname: WebhookSummaryLagging

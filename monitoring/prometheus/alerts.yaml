@@ -92,12 +92,21 @@ groups:
           summary: "Queued events are using {{ $value | humanizePercentage }} of the memory budget on {{ $labels.instance }}: subscriptions with a large backlog get Overloaded."
           runbook: docs/monitoring.md#webhookmemoryfull
 
+      - alert: WebhookDeduplicationMemoryFull
+        # Usage fluctuates around the limit. A restart can reach the limit briefly, which must not alert.
+        expr: max by (instance) (max_over_time(webhook_memory_deduplication_used[2m])) >= 1.25
+        for: 4m
+        labels: { severity: critical }
+        annotations:
+          summary: "Deduplication windows are using {{ $value | humanizePercentage }} of their memory budget on {{ $labels.instance }}: retries are late, and from 150% events get Overloaded."
+          runbook: docs/monitoring.md#webhookdeduplicationmemoryfull
+
       - alert: WebhookNodeCannotSend
         expr: min by (instance) (webhook_health{check="delivery"}) == 0
         for: 1m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} is accepting events but cannot deliver them because of a local fault. Its log names the cause."
+          summary: "{{ $labels.instance }} cannot deliver events because of a local fault. Its log names the cause."
           runbook: docs/monitoring.md#webhooknodecannotsend
 
       - alert: WebhookNodeCannotWork

@@ -41,7 +41,7 @@ internal sealed class PostQueue(IWebhookPoster poster, DeliveryLimiter limiter, 
         Task.FromResult(
             Volatile.Read(ref _delayedPosts) == 0
                 ? HealthCheckResult.Healthy()
-                : HealthCheckResult.Degraded($"Events are being accepted but not delivered. {_fault}"));
+                : HealthCheckResult.Degraded($"Events are not being delivered. {_fault}"));
 
     /// <summary>Aborts all in-flight POSTs, leaving their outcomes unknown.</summary>
     public void Dispose()

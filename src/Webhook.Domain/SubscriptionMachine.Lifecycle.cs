@@ -171,7 +171,7 @@ public sealed partial class SubscriptionMachine
     }
 
     /// <summary>What to keep during an eviction that ends at <paramref name="dueAt"/>.</summary>
-    public EvictedState CreateEvictedState(DateTimeOffset dueAt) => new(_memory.Bytes, dueAt, InFlight.Throttle);
+    public EvictedState CreateEvictedState(DateTimeOffset dueAt) => new(dueAt, InFlight.Throttle);
 
     /// <summary>The shard is moving to another node: lets the POSTs in flight finish, records them, and then stops.</summary>
     public void HandOff(DateTimeOffset now)

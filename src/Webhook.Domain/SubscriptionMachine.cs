@@ -100,7 +100,7 @@ public sealed partial class SubscriptionMachine
             case SubscriptionCommand command when InFlight.IsStopping:
                 _effects.Reply(replyTo, TemporaryRejection(command));
                 break;
-            case SubscriptionCommand command when LacksMemoryFor(command):
+            case SubscriptionCommand command when LacksBacklogMemoryFor(command):
                 _effects.Reply(replyTo, TemporaryRejection(command));
                 if (command is AcceptEvent
                     && AcceptanceRules.ResumeAfterRejection(Ahead, "memory is scarce", now) is [var resumed])
@@ -108,6 +108,9 @@ public sealed partial class SubscriptionMachine
                     _writes.Append(resumed, now);
                 }
 
+                break;
+            case AcceptEvent accept when LacksWindowMemoryFor(accept, now):
+                _effects.Reply(replyTo, TemporaryRejection(accept));
                 break;
             case AcceptEvent accept:
                 var isBuffered = _writes.Accept(accept, replyTo, now);
@@ -492,17 +495,26 @@ public sealed partial class SubscriptionMachine
         SubscriptionViews.View(_policy, Durable, _id, _node, InFlight.Attempts.Length, now);
 
     /// <summary>
-    /// Whether the node lacks memory for a command's event. A duplicate or filtered event needs none, and a full queue must get
-    /// <c>OutboxFull</c>, because senders retry <c>Overloaded</c> indefinitely.
+    /// Whether the node lacks memory to queue a command's event. A duplicate or filtered event is not queued, and a full queue
+    /// must get <c>OutboxFull</c>, because senders retry <c>Overloaded</c> indefinitely.
     /// </summary>
-    private bool LacksMemoryFor(SubscriptionCommand command) =>
+    private bool LacksBacklogMemoryFor(SubscriptionCommand command) =>
         command is AcceptEvent or ReplayDeliveredEvent
-        && !_memory.AdmitsEvents
+        && !_memory.MayGrowBacklog(command, _memory.Bytes)
         && Ahead.IsActive
-        && !(command is AcceptEvent e
-            && (AcceptanceRules.IsKnown(Ahead, e.EventId)
-                || AcceptanceRules.IsFull(_policy, Ahead.Held, e.Payload.Length)
-                || AcceptanceRules.ApplyFilter(_policy, Ahead, e) == FilterOutcome.LeftOut));
+        && !(command is AcceptEvent e && (AcceptanceRules.IsKnown(Ahead, e.EventId) || IsQueueFullFor(e) || IsFiltered(e)));
+
+    /// <summary>Whether the node lacks memory for the event's id. A filtered event's id enters the window too.</summary>
+    private bool LacksWindowMemoryFor(AcceptEvent accept, DateTimeOffset now) =>
+        !_memory.MayGrowWindow(accept)
+        && Ahead.IsActive
+        && Ahead.Deduplication.WouldGrow(_writes.BufferedCount + 1, now)
+        && !AcceptanceRules.IsKnown(Ahead, accept.EventId)
+        && (!IsQueueFullFor(accept) || IsFiltered(accept));
+
+    private bool IsQueueFullFor(AcceptEvent accept) => AcceptanceRules.IsFull(_policy, Ahead.Held, accept.Payload.Length);
+
+    private bool IsFiltered(AcceptEvent accept) => AcceptanceRules.ApplyFilter(_policy, Ahead, accept) == FilterOutcome.LeftOut;
 
     /// <summary>Sends the oldest durable notification to the operators' subscription, one at a time.</summary>
     private void SendNextNotification()

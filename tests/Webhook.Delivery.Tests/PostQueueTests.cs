@@ -68,7 +68,8 @@ public sealed class PostQueueTests
         for (var tries = 1; tries <= 2; tries++)
         {
             await Eventually.TrueAsync(() => PausesOf(clock) == tries, "it is held back");
-            Assert.Equal((tries, "Events are being accepted but not delivered. It lacks something."), (poster.Made, await FaultOfAsync(queue)));
+            Assert.Equal(tries, poster.Made);
+            Assert.Matches("not being delivered.*It lacks something", await FaultOfAsync(queue));
             // Each backoff delay is longer than the previous delay.
             clock.Advance(TimeSpan.FromSeconds(tries) - TimeSpan.FromMilliseconds(1));
             Assert.Equal((tries, false), (poster.Made, post.Completion.IsCompleted));

@@ -8,19 +8,12 @@ namespace Webhook.Cluster.Actors;
 /// <summary>
 /// A persistent actor that delays its recovery until the <see cref="MemoryBudget"/> admits it, and that can be evicted: it drops
 /// its state until the next retry is due. The shard does not notice an eviction, and no request is lost. An evicted actor keeps
-/// only its <see cref="EvictedState"/>.
+/// only its <see cref="EvictedState"/> and the size of its backlog.
 /// </summary>
-public abstract class MemoryBoundActor : UntypedPersistentActor
+public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersistentActor
 {
-    /// <summary>Most recoveries are admitted sooner than this, and so cost no lookup in the subscription list.</summary>
-    private static readonly TimeSpan LookupDelay = TimeSpan.FromSeconds(1);
-
-    /// <summary>The list can lag behind the journal, so a restart that has waited this long is assumed to be due.</summary>
-    private static readonly TimeSpan MaxRestartDelay = TimeSpan.FromMinutes(1);
-
     private static long _lastInstance;
 
-    private readonly MemoryBudget _budget;
     private readonly long _instance = Interlocked.Increment(ref _lastInstance);
 
     /// <summary>Starts the delayed recovery; null once it has started.</summary>
@@ -29,14 +22,10 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     /// <summary>Uses the scheduler directly, because <see cref="AroundReceive"/> drops timer messages while evicted.</summary>
     private ICancelable? _timer;
 
-    /// <summary>The expected size of the backlog; 0 if unknown.</summary>
-    private long _backlogBytes;
+    /// <summary>The size of the backlog; null unless the previous instance has reported it.</summary>
+    private long? _backlogBytes;
 
-    private bool _hasStashedEvent;
-
-    protected MemoryBoundActor(MemoryBudget budget) => (_budget, Memory) = (budget, new MemoryBudget.Share(budget));
-
-    protected MemoryBudget.Share Memory { get; }
+    protected MemoryBudget.Share Memory => memory;
 
     /// <summary>What the previous instance has left; null if the actor was not evicted.</summary>
     protected EvictedState? Evicted { get; private set; }
@@ -53,15 +42,21 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     public sealed override void AroundPostRestart(Exception reason, object message)
     {
         _startRecovery = () => base.AroundPostRestart(reason, message);
-        if (reason is Eviction eviction)
+        switch (reason)
         {
-            Evicted = eviction.State;
-            _backlogBytes = eviction.State.BacklogBytes;
-            Schedule(new WakeUp(_instance), eviction.Duration);
-        }
-        else
-        {
-            RequestFirstRecovery();
+            case Eviction eviction:
+                Evicted = eviction.State;
+                _backlogBytes = eviction.BacklogBytes;
+                _timer = Context.System.Scheduler.ScheduleTellOnceCancelable(
+                    eviction.Duration, Self, new WakeUp(_instance), Self);
+                break;
+            case Postponement postponement:
+                _backlogBytes = postponement.BacklogBytes;
+                RequestRecoveryForRetry();
+                break;
+            default:
+                RequestFirstRecovery();
+                break;
         }
     }
 
@@ -69,7 +64,7 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     {
         if (_startRecovery is null)
         {
-            // A timer or a lookup can end after the recovery has started.
+            // The timer can fire after the recovery has started.
             return message is Signal || base.AroundReceive(receive, message);
         }
 
@@ -78,13 +73,12 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
             case Signal signal when signal.Instance == _instance:
                 OnSignal(signal);
                 break;
-            case AcceptEvent accept when !CanStashEvent():
+            case AcceptEvent accept when !memory.MayGrowBacklog(accept, _backlogBytes ?? 0) || !memory.MayGrowWindow(accept):
                 RejectTemporarily(accept, Sender);
                 break;
             case ISubscriptionMessage request:
                 Stash.Stash();
-                _hasStashedEvent |= request is AcceptEvent;
-                RequestRecovery(ReasonFor(request));
+                RequestRecovery(IsJob(request) ? RecoveryPriority.Background : RecoveryPriority.Urgent);
                 break;
             case HandOff or StopPassivated:
                 Context.Stop(Self);
@@ -103,37 +97,36 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
 
     protected abstract void RejectTemporarily(ISubscriptionMessage request, IActorRef sender);
 
-    /// <summary>Looks the subscription up in the subscription list, without recovering it.</summary>
-    protected abstract Task<ListedWork> FindListedWorkAsync();
-
     /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
-    protected void EvictFor(TimeSpan duration, EvictedState state)
+    protected void EvictFor(TimeSpan duration, EvictedState state) => Restart(new Eviction(memory.Bytes, duration, state));
+
+    /// <summary>
+    /// Drops a state that has just been recovered, if its backlog turns out to be too large. The actor then waits for room like
+    /// any other large backlog. Otherwise, taking over full queues would push a node to its hard limit.
+    /// </summary>
+    protected bool TryPostpone(EventQueue held)
     {
-        SetReceiveTimeout(null);
-        // Restarts the actor as a supervisor would, but without logging an error. Stopping would lose the mailbox.
-        var self = (IInternalActorRef)Self;
-        self.Suspend();
-        self.Restart(new Eviction(duration, state));
+        var bytes = MemoryBudget.Share.SizeOf(held);
+        if (_backlogBytes is not null || !memory.MustWaitForRoom(bytes))
+        {
+            return false;
+        }
+
+        Restart(new Postponement(bytes));
+        return true;
     }
 
-    private static RecoveryReason ReasonFor(ISubscriptionMessage request) => request switch
-    {
-        AcceptEvent => RecoveryReason.Event,
-        DeleteExpired or GetSettings { IsJob: true } or GetSubscription { IsJob: true } => RecoveryReason.Job,
-        _ => RecoveryReason.Request,
-    };
+    private static bool IsJob(ISubscriptionMessage request) =>
+        request is DeleteExpired or GetSettings { IsJob: true } or GetSubscription { IsJob: true };
 
-    /// <summary>At the windows' hard limit, only one event waits. Senders' retries would otherwise fill the stash.</summary>
-    private bool CanStashEvent() =>
-        _budget.Admits(Evicted?.BacklogBytes ?? 0) && !(_hasStashedEvent && _budget.AreWindowsUsedUp);
-
-    private void RequestFirstRecovery()
+    /// <summary>Restarts the actor as a supervisor would, but logs no error. Stopping would lose the mailbox.</summary>
+    /// <param name="reason">The only way to pass data to the next instance. Never thrown.</param>
+    private void Restart(Exception reason)
     {
-        RequestRecovery(HasStateToRepair ? RecoveryReason.Event : RecoveryReason.Restart);
-        if (_startRecovery is not null)
-        {
-            Schedule(new LookUpWork(_instance), LookupDelay);
-        }
+        SetReceiveTimeout(null);
+        var self = (IInternalActorRef)Self;
+        self.Suspend();
+        self.Restart(reason);
     }
 
     private void OnSignal(Signal signal)
@@ -144,54 +137,35 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
                 StartRecovery();
                 break;
             case WakeUp:
-                Evicted = Evicted is null ? null : Evicted with { IsDue = true };
-                RequestRecovery(RecoveryReason.Retry);
-                break;
-            case LookUpWork:
-                Schedule(new WakeUp(_instance), MaxRestartDelay);
-                FindListedWorkAsync().PipeTo(
-                    Self,
-                    success: work => new WorkFound(_instance, work),
-                    failure: _ => new WorkFound(_instance, ListedWork.Unknown));
-                break;
-            case WorkFound found:
-                OnWorkFound(found.Work);
+                Evicted = Evicted! with { IsDue = true };
+                RequestRecoveryForRetry();
                 break;
         }
     }
 
-    private void OnWorkFound(ListedWork work)
+    private void RequestFirstRecovery() =>
+        RequestRecovery(HasStateToRepair ? RecoveryPriority.Urgent : RecoveryPriority.Background);
+
+    private void RequestRecovery(RecoveryPriority priority)
     {
-        _backlogBytes = work.BacklogBytes;
-        var dueIn = work.DueAt is { } dueAt ? dueAt - Context.System.Scheduler.Now : MaxRestartDelay;
-        if (dueIn <= TimeSpan.Zero)
-        {
-            RequestRecovery(RecoveryReason.Retry);
-            return;
-        }
-
-        if (dueIn < MaxRestartDelay)
-        {
-            Schedule(new WakeUp(_instance), dueIn);
-        }
-
-        // A large backlog moves to another queue.
-        RequestRecovery(RecoveryReason.Restart);
-    }
-
-    private void Schedule(Signal signal, TimeSpan delay)
-    {
-        _timer?.Cancel();
-        _timer = Context.System.Scheduler.ScheduleTellOnceCancelable(delay, Self, signal, Self);
-    }
-
-    private void RequestRecovery(RecoveryReason reason)
-    {
-        var self = Self;
-        if (Memory.TryReserve(() => self.Tell(new RecoveryAdmitted(_instance), self), reason, _backlogBytes))
+        if (memory.TryReserve(CreateAdmissionCallback(), priority, _backlogBytes ?? DeliveryPolicy.MaxBytes))
         {
             StartRecovery();
         }
+    }
+
+    private void RequestRecoveryForRetry()
+    {
+        if (memory.TryReserveForRetry(CreateAdmissionCallback(), _backlogBytes!.Value))
+        {
+            StartRecovery();
+        }
+    }
+
+    private Action CreateAdmissionCallback()
+    {
+        var self = Self;
+        return () => self.Tell(new RecoveryAdmitted(_instance), self);
     }
 
     private void StartRecovery()
@@ -204,9 +178,15 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
         Stash.UnstashAll();
     }
 
-    /// <summary>The reason for the restart, which is the only way to pass data to the next instance. Never thrown.</summary>
-    private sealed class Eviction(TimeSpan duration, EvictedState state) : Exception
+    private sealed class Postponement(long backlogBytes) : Exception
     {
+        public long BacklogBytes => backlogBytes;
+    }
+
+    private sealed class Eviction(long backlogBytes, TimeSpan duration, EvictedState state) : Exception
+    {
+        public long BacklogBytes => backlogBytes;
+
         public TimeSpan Duration => duration;
 
         public EvictedState State => state;
@@ -221,8 +201,4 @@ public abstract class MemoryBoundActor : UntypedPersistentActor
     private sealed record RecoveryAdmitted(long Instance) : Signal(Instance);
 
     private sealed record WakeUp(long Instance) : Signal(Instance);
-
-    private sealed record LookUpWork(long Instance) : Signal(Instance);
-
-    private sealed record WorkFound(long Instance, ListedWork Work) : Signal(Instance);
 }

@@ -134,8 +134,12 @@ public sealed partial class SubscriptionActor
         {
             _lifecycle = Lifecycle.Repairing;
             StartRepair(kept.Snapshot, kept.Lineage);
+            return;
         }
-        else
+
+        // A subscription that sends nothing can be evicted immediately, and a suspended one must first see its new data.
+        var maySend = _machine.Durable is { IsActive: true, IsPaused: false, IsSuspended: false };
+        if (!maySend || !TryPostpone(_machine.Durable.Held))
         {
             StartRunning();
         }

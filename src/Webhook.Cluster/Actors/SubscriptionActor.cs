@@ -47,7 +47,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     private Lifecycle _lifecycle = Lifecycle.Recovering;
 
     public SubscriptionActor(string id, SubscriptionServices services)
-        : base(services.Memory)
+        : base(new MemoryBudget.Share(services.Memory, isExempt: id == Ids.Operations))
     {
         _id = id;
         _services = services;
@@ -361,8 +361,6 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         FailPoint.Reach(FailPoint.BeforePassivationStop);
     }
-
-    protected override Task<ListedWork> FindListedWorkAsync() => _services.ListedWork.FindAsync(_id);
 
     public void SetEvictable(bool isEvictable)
     {

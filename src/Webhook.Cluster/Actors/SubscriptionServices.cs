@@ -26,7 +26,6 @@ namespace Webhook.Cluster.Actors;
 /// <param name="List">Writes rows of the subscription list.</param>
 /// <param name="Memory">The memory budget for queued events and deduplication windows.</param>
 /// <param name="LostRecords">Repairs the journal after a failover.</param>
-/// <param name="ListedWork">Reads the subscription list for an actor that is waiting for memory.</param>
 public sealed record SubscriptionServices(
     DeliveryPolicy Policy,
     TimeSpan PassivateAfter,
@@ -43,8 +42,7 @@ public sealed record SubscriptionServices(
     IJournalPruner Pruner,
     ISubscriptionListWriter List,
     MemoryBudget Memory,
-    ILostRecords LostRecords,
-    IListedWorkLookup ListedWork);
+    ILostRecords LostRecords);
 
 public interface IOperatorNotifier
 {
@@ -60,20 +58,6 @@ public interface IJournalPruner
 public interface ISubscriptionListWriter
 {
     void Update(SubscriptionListRow row);
-}
-
-public interface IListedWorkLookup
-{
-    /// <exception cref="System.Data.Common.DbException">The database is unavailable.</exception>
-    Task<ListedWork> FindAsync(string subscriptionId);
-}
-
-/// <summary>A subscription's work according to the subscription list, which can lag behind the journal.</summary>
-/// <param name="DueAt">When the next attempt is due; null if none is listed.</param>
-/// <param name="BacklogBytes">The payload bytes of the queued and parked events.</param>
-public sealed record ListedWork(DateTimeOffset? DueAt, long BacklogBytes)
-{
-    public static readonly ListedWork Unknown = new(null, 0);
 }
 
 public interface ILostRecords

@@ -88,7 +88,6 @@ internal static class ActorSetup
             services.GetRequiredService<JournalPruner>(),
             services.GetRequiredService<SubscriptionListWriter>(),
             services.GetRequiredService<MemoryBudget>(),
-            services.GetRequiredService<LostRecords>(),
-            services.GetRequiredService<ListedWorkLookup>());
+            services.GetRequiredService<LostRecords>());
     }
 }

@@ -88,6 +88,13 @@ public static class HealthSetup
                 "Queued events have used up the memory budget; all new events are rejected, and senders are asked to retry.");
         }
 
+        if (memory.AreWindowsUsedUp)
+        {
+            return HealthCheckResult.Degraded(
+                "Deduplication windows have reached their memory limit; events that would load or enlarge a window are "
+                    + "rejected, and senders are asked to retry. Look for hanging requests, or add memory or a node.");
+        }
+
         if (memory.IsScarce)
         {
             return HealthCheckResult.Degraded(

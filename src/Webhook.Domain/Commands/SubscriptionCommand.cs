@@ -24,6 +24,9 @@ public sealed record AcceptEvent(string SubscriptionId, string EventId, ReadOnly
 
     /// <summary>For an operator notification, when the reported change happened. Null for lesson events.</summary>
     public DateTimeOffset? HappenedAt { get; init; }
+
+    /// <summary>Whether a node is resending the event from its memory, because the database has lost it.</summary>
+    public bool IsResend { get; init; }
 }
 
 /// <summary>Creates a subscription or changes its settings.</summary>

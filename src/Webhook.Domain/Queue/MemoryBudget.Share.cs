@@ -1,3 +1,5 @@
+using Webhook.Domain.Commands;
+
 namespace Webhook.Domain;
 
 public sealed partial class MemoryBudget
@@ -5,7 +7,8 @@ public sealed partial class MemoryBudget
     /// <summary>One subscription's part of a <see cref="MemoryBudget"/>.</summary>
     /// <param name="budget">The node's budget.</param>
     /// <param name="isRetained">Whether the state belongs to an actor that has stopped.</param>
-    public sealed class Share(MemoryBudget budget, bool isRetained = false)
+    /// <param name="isExempt">Whether the subscription loads and accepts events however full the node is.</param>
+    public sealed class Share(MemoryBudget budget, bool isRetained = false, bool isExempt = false)
     {
         internal static readonly Comparer<Share> BySize =
             Comparer<Share>.Create(static (a, b) => (a.Bytes, a._id).CompareTo((b.Bytes, b._id)));
@@ -21,15 +24,12 @@ public sealed partial class MemoryBudget
 
         private readonly long _id = Interlocked.Increment(ref budget._lastShareId);
 
-        /// <summary>This share's node in a recovery queue; null if it is not waiting.</summary>
+        /// <summary>The queue of the recovery that is waiting or running; null if there is none.</summary>
+        private RecoveryQueue? _queue;
+
+        /// <summary>This share's node in that queue; null if it is not waiting.</summary>
         private LinkedListNode<Share>? _queueNode;
         private Action? _onAdmitted;
-
-        /// <summary>The most urgent reason for the recovery so far.</summary>
-        private RecoveryReason _reason = RecoveryReason.Restart;
-
-        /// <summary>Whether a request or a job is waiting for the recovery, which a large backlog then does not delay.</summary>
-        private bool _isAwaited;
         private bool _isRecovering;
 
         /// <summary>The memory that the recovery reserves once it is admitted.</summary>
@@ -55,46 +55,54 @@ public sealed partial class MemoryBudget
         /// <summary>Whether an eviction would free nothing.</summary>
         public bool IsEmpty => Bytes == 0 && _windowBytes == 0;
 
-        /// <summary>Whether the subscription may accept another event.</summary>
-        public bool AdmitsEvents => budget.Admits(Bytes) && budget.AdmitsWindow(_windowBytes);
-
         /// <summary>Whether the reason for an eviction request still holds.</summary>
-        public bool ShouldBeEvicted => budget.IsLarge(Bytes) || (_isLeaving && budget.WindowsUsed > WindowEvictionThreshold);
+        public bool ShouldBeEvicted => budget.IsLarge(Bytes) || (_isLeaving && budget.WindowsUsed > 1);
 
-        /// <summary>Orders the recoveries of different queues by their arrival.</summary>
-        internal long Ticket { get; private set; }
+        /// <summary>The memory that these events use.</summary>
+        public static long SizeOf(EventQueue held) =>
+            held.Bytes + ((long)held.Count * EventOverheadBytes)
+            + ((long)(held.Deferred.Count + held.Parked.Count) * ReasonBytes);
 
-        /// <summary>
-        /// Reserves memory for a recovery, or queues the recovery until memory is available. A repeated call can move a queued
-        /// recovery to another queue.
-        /// </summary>
-        /// <param name="onAdmitted">Called once when a queued recovery may start.</param>
-        /// <param name="reason">Decides how much memory must be free, and which recovery goes first.</param>
-        /// <param name="backlogBytes">The expected size of the subscription's backlog; 0 if unknown.</param>
-        /// <returns>Whether the recovery may start immediately.</returns>
-        public bool TryReserve(Action onAdmitted, RecoveryReason reason = RecoveryReason.Event, long backlogBytes = 0)
+        /// <summary>Whether a backlog of this size may take the command's event.</summary>
+        public bool MayGrowBacklog(SubscriptionCommand command, long backlogBytes) =>
+            !(budget.IsUsedUp || budget.IsLarge(backlogBytes)) || FreesMemory(command);
+
+        /// <summary>Whether the window may be loaded or grow for this event.</summary>
+        public bool MayGrowWindow(AcceptEvent accept) => !budget.AreWindowsUsedUp || FreesMemory(accept);
+
+        /// <summary>Whether a backlog of this size must wait for room before it is delivered.</summary>
+        public bool MustWaitForRoom(long backlogBytes)
         {
             lock (budget._lock)
             {
-                if (_isRecovering)
-                {
-                    return false;
-                }
+                return !isExempt && budget.IsLarge(backlogBytes) && !budget.HasRoomForOne(budget._largeBacklogs);
+            }
+        }
 
-                _reason = reason < _reason ? reason : _reason;
-                _isAwaited |= reason is RecoveryReason.Request or RecoveryReason.Job;
-                _recoveryBytes = RecoveryBytes + backlogBytes;
-                var need = new RecoveryNeed(_reason, !_isAwaited && budget.IsLargeOnceScarce(backlogBytes));
-                // This overtakes no recovery: a queued one is admitted as soon as there is room for it.
-                if (budget.HasRoomFor(need))
-                {
-                    BeginRecovery();
-                    return true;
-                }
+        /// <summary>
+        /// Reserves memory for a recovery, or queues the recovery until memory is available. A repeated call can raise the
+        /// priority of a queued recovery.
+        /// </summary>
+        /// <param name="onAdmitted">Called once when a queued recovery may start.</param>
+        /// <param name="priority">Decides how much memory must be free, and which recovery goes first.</param>
+        /// <param name="backlogBytes">The expected size of the subscription's backlog.</param>
+        /// <returns>Whether the recovery may start immediately.</returns>
+        public bool TryReserve(Action onAdmitted, RecoveryPriority priority = RecoveryPriority.Urgent, long backlogBytes = 0)
+        {
+            lock (budget._lock)
+            {
+                var isUrgent = priority == RecoveryPriority.Urgent || _queue == budget._urgent;
+                return TryReserveIn(isUrgent ? budget._urgent : budget._background, onAdmitted, backlogBytes);
+            }
+        }
 
-                _onAdmitted = onAdmitted;
-                JoinQueue(need);
-                return false;
+        /// <summary>Like <see cref="TryReserve"/> in the background, but a large backlog needs more room.</summary>
+        public bool TryReserveForRetry(Action onAdmitted, long backlogBytes)
+        {
+            lock (budget._lock)
+            {
+                var queue = budget.IsLargeOnceScarce(backlogBytes) ? budget._largeBacklogs : budget._background;
+                return TryReserveIn(_queue ?? queue, onAdmitted, backlogBytes);
             }
         }
 
@@ -127,8 +135,7 @@ public sealed partial class MemoryBudget
         /// <param name="windowBytes">The size of the subscription's deduplication window.</param>
         public void Hold(EventQueue held, int arriving, long windowBytes = 0)
         {
-            var reasons = (long)(held.Deferred.Count + held.Parked.Count) * ReasonBytes;
-            var bytes = held.Bytes + ((long)held.Count * EventOverheadBytes) + reasons + arriving;
+            var bytes = SizeOf(held) + arriving;
             if (bytes != Bytes || windowBytes != _windowBytes || _isRecovering)
             {
                 Charge(bytes, windowBytes);
@@ -155,13 +162,20 @@ public sealed partial class MemoryBudget
             evict();
         }
 
+        /// <summary>A state stays in memory until its notifications or resent events are accepted.</summary>
+        private bool FreesMemory(SubscriptionCommand command)
+        {
+            lock (budget._lock)
+            {
+                return isExempt || (command is AcceptEvent { IsResend: true } && budget.HasRoomForOne(budget._urgent));
+            }
+        }
+
         private void Charge(long bytes, long windowBytes)
         {
             lock (budget._lock)
             {
-                LeaveQueue();
-                budget._reserved -= _isRecovering ? _recoveryBytes : 0;
-                _isRecovering = false;
+                EndRecovery();
 
                 // The totals are read without the lock, so each changes in one step.
                 budget._held += bytes - Bytes;
@@ -171,10 +185,6 @@ public sealed partial class MemoryBudget
                     budget._retained += bytes - Bytes;
                     budget._retainedWindows += windowBytes - _windowBytes;
                 }
-                else
-                {
-                    budget._largeWindows += IfLarge(windowBytes) - IfLarge(_windowBytes);
-                }
 
                 Unregister();
                 Bytes = bytes;
@@ -183,8 +193,6 @@ public sealed partial class MemoryBudget
                 budget.AdmitWaiting();
                 budget.RequestEvictions();
             }
-
-            static long IfLarge(long window) => window > LargeWindowBytes ? window : 0;
         }
 
         /// <summary>Takes the share out of the eviction's bookkeeping, which depends on its sizes and sort keys.</summary>
@@ -217,41 +225,56 @@ public sealed partial class MemoryBudget
             }
         }
 
+        private bool TryReserveIn(RecoveryQueue queue, Action onAdmitted, long backlogBytes)
+        {
+            if (_isRecovering || _queue == queue)
+            {
+                return false;
+            }
+
+            LeaveQueue();
+            _queue = queue;
+            _recoveryBytes = RecoveryBytes + backlogBytes;
+            // This overtakes no recovery: a queued one is admitted as soon as there is room for it.
+            if (isExempt || budget.HasRoom(queue))
+            {
+                BeginRecovery();
+                return true;
+            }
+
+            _onAdmitted = onAdmitted;
+            _queueNode = queue.Waiting.AddLast(this);
+            return false;
+        }
+
         private void BeginRecovery()
         {
             LeaveQueue();
-            _onAdmitted = null;
             _isRecovering = true;
+            _queue!.Running++;
             budget._reserved += _recoveryBytes;
+            budget._reservedWindows += RecoveryWindowBytes;
         }
 
-        private void JoinQueue(RecoveryNeed need)
+        private void EndRecovery()
         {
-            if (!budget._queues.TryGetValue(need, out var queue))
-            {
-                queue = new LinkedList<Share>();
-                budget._queues.Add(need, queue);
-            }
-
-            if (_queueNode?.List == queue)
-            {
-                return;
-            }
-
             LeaveQueue();
-            _queueNode = queue.AddLast(this);
-            Ticket = ++budget._lastTicket;
-            budget._waiting++;
+            if (_isRecovering)
+            {
+                _isRecovering = false;
+                _queue!.Running--;
+                budget._reserved -= _recoveryBytes;
+                budget._reservedWindows -= RecoveryWindowBytes;
+            }
+
+            _queue = null;
         }
 
         private void LeaveQueue()
         {
-            if (_queueNode is { } node)
-            {
-                node.List!.Remove(node);
-                _queueNode = null;
-                budget._waiting--;
-            }
+            _queueNode?.List!.Remove(_queueNode);
+            _queueNode = null;
+            _onAdmitted = null;
         }
     }
 }

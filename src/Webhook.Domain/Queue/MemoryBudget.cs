@@ -6,11 +6,11 @@ namespace Webhook.Domain;
 /// </summary>
 /// <remarks>
 /// Once half of the events' budget is used, subscriptions with a large backlog reject new events, and are evicted while they have
-/// nothing due. When the windows' budget is nearly full, any subscription with nothing due may be evicted. Recoveries wait for
+/// nothing due. When windows exceed their budget, any subscription with nothing due may be evicted. Recoveries wait for
 /// room in both budgets.
 /// </remarks>
 /// <param name="limit">The hard limit for queued events, in bytes.</param>
-/// <param name="windowBudget">The budget for deduplication windows, in bytes. Only work that is due may exceed it.</param>
+/// <param name="windowBudget">The budget for deduplication windows, in bytes. Their hard limit is 150 % of it.</param>
 public sealed partial class MemoryBudget(long limit, long windowBudget = long.MaxValue)
 {
     /// <summary>
@@ -26,26 +26,26 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private const int FreeBudgetDivisor = 128;
 
     /// <summary>
-    /// The memory reserved for each recovery, since a subscription's size is unknown until it has recovered. A backlog that is
-    /// known is reserved in addition, because its snapshot and its state are both in memory during the recovery.
+    /// What a recovery reserves for the snapshot and the records that it reads. It reserves its backlog in addition, because
+    /// both are in memory together.
     /// </summary>
     private const long RecoveryBytes = DeliveryPolicy.MaxBytes;
 
-    /// <summary>Eviction starts before the windows' budget is full, so that a job can recover while others leave.</summary>
-    private const double WindowEvictionThreshold = 0.9;
+    /// <summary>What a recovery reserves for its window: the size of the longest window of UUIDs.</summary>
+    private const long RecoveryWindowBytes = 3 * 1024 * 1024;
 
     /// <summary>Retries to slow endpoints stay in memory for long, so they must leave the rest to events and requests.</summary>
-    private const double WindowRetryLimit = 1.25;
+    private const double WindowBackgroundLimit = 1.25;
 
     private const double WindowHardLimit = 1.5;
 
-    /// <summary>Only a subscription that gets several events a second has a larger window.</summary>
-    private const long LargeWindowBytes = 1024 * 1024;
-
     private readonly Lock _lock = new();
 
-    /// <summary>The recoveries that are waiting for memory. Those in one queue need the same room, oldest first.</summary>
-    private readonly Dictionary<RecoveryNeed, LinkedList<Share>> _queues = [];
+    private readonly RecoveryQueue _urgent = new(limit, WindowHardLimit);
+    private readonly RecoveryQueue _background = new(limit, WindowBackgroundLimit);
+
+    /// <summary>Retries of large backlogs leave a quarter of the events' budget, or they would reach the hard limit.</summary>
+    private readonly RecoveryQueue _largeBacklogs = new(limit - (limit / 4), WindowBackgroundLimit);
 
     /// <summary>Subscriptions that have events in memory but no attempt due.</summary>
     private readonly SortedSet<Share> _evictableBySize = new(Share.BySize);
@@ -65,15 +65,9 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>The part of <see cref="_windows"/> whose eviction has been requested.</summary>
     private long _leavingWindows;
 
-    /// <summary>The part of <see cref="_windows"/> that running actors have in large windows.</summary>
-    private long _largeWindows;
-
-    /// <summary>The memory reserved for the recoveries in progress.</summary>
     private long _reserved;
-
-    private int _waiting;
+    private long _reservedWindows;
     private long _lastShareId;
-    private long _lastTicket;
 
     /// <summary>The fraction of the events' budget in use; 1 is the hard limit.</summary>
     public double Used => (double)Volatile.Read(ref _held) / limit;
@@ -87,24 +81,14 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     /// <summary>The fraction of the windows' budget in use. Work that is due can take it above 1.</summary>
     public double WindowsUsed => ShareOfWindowBudget(Volatile.Read(ref _windows));
 
-    /// <summary>Whether windows use so much memory that even due retries wait for room.</summary>
-    public bool AreWindowsDelayingWork => WindowsUsed >= WindowRetryLimit;
+    /// <summary>Whether windows use so much memory that retries, jobs and restarts wait for room.</summary>
+    public bool AreWindowsDelayingWork => WindowsUsed >= WindowBackgroundLimit;
 
-    /// <summary>Whether windows have reached their hard limit, at which every recovery waits.</summary>
+    /// <summary>Whether windows have reached their hard limit, at which no window is loaded or may grow.</summary>
     public bool AreWindowsUsedUp => WindowsUsed >= WindowHardLimit;
 
     /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
     public static MemoryBudget ForProcess(long bytes) => new(bytes / ProcessMemoryDivisor, bytes / ProcessMemoryDivisor);
-
-    /// <summary>Whether a subscription that holds <paramref name="backlogBytes"/> may accept another event.</summary>
-    public bool Admits(long backlogBytes) => !IsUsedUp && !IsLarge(backlogBytes);
-
-    /// <summary>
-    /// Whether a window may grow. Busy subscriptions are never idle long enough to be evicted, so their windows could otherwise
-    /// keep all other subscriptions out. Only large windows count, so that slow endpoints cause no rejections.
-    /// </summary>
-    private bool AdmitsWindow(long windowBytes) =>
-        windowBytes <= LargeWindowBytes || ShareOfWindowBudget(Volatile.Read(ref _largeWindows)) < WindowRetryLimit;
 
     private bool IsLarge(long backlogBytes) => IsScarce && IsLargeOnceScarce(backlogBytes);
 
@@ -113,46 +97,25 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private double ShareOfWindowBudget(long bytes) => (double)bytes / windowBudget;
 
-    /// <summary>
-    /// Large backlogs may not use the last quarter of the events' budget, or recovering them for retries would push the node to
-    /// its hard limit. Retained memory never blocks all recoveries, because only a recovery releases it.
-    /// </summary>
-    private bool HasRoomFor(RecoveryNeed need)
-    {
-        var held = _reserved == 0 ? _held - _retained : _held + _reserved;
-        var windows = _reserved == 0 ? _windows - _retainedWindows : _windows;
-        var heldLimit = need.HasLargeBacklog ? limit - (limit / 4) : limit;
-        var windowLimit = need.Reason switch
-        {
-            RecoveryReason.Request or RecoveryReason.Event => WindowHardLimit,
-            RecoveryReason.Retry => WindowRetryLimit,
-            _ => 1,
-        };
-        return held < heldLimit && ShareOfWindowBudget(windows) < windowLimit;
-    }
+    private bool IsBelowLimits(RecoveryQueue queue, long held, long windows) =>
+        held < queue.HeldLimit && ShareOfWindowBudget(windows) < queue.WindowLimit;
+
+    /// <summary>Ignores retained states, because only a recovery or a resend releases them.</summary>
+    private bool HasRoomForOne(RecoveryQueue queue) => IsBelowLimits(queue, _held - _retained, _windows - _retainedWindows);
+
+    /// <summary>A queue's first recovery ignores the other queues' reservations, so that no queue starves another.</summary>
+    private bool HasRoom(RecoveryQueue queue) =>
+        queue.Running == 0 ? HasRoomForOne(queue) : IsBelowLimits(queue, _held + _reserved, _windows + _reservedWindows);
 
     private void AdmitWaiting()
     {
-        while (_waiting > 0 && FindNextRecovery() is { } next)
+        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _background, _largeBacklogs])
         {
-            next.Admit();
-        }
-    }
-
-    private Share? FindNextRecovery()
-    {
-        Share? next = null;
-        var best = (Rank: int.MaxValue, Ticket: 0L);
-        foreach (var (need, queue) in _queues)
-        {
-            if (queue.First is { Value: var first } && HasRoomFor(need) && (need.Rank, first.Ticket).CompareTo(best) < 0)
+            while (queue.Waiting.First is { } next && HasRoom(queue))
             {
-                next = first;
-                best = (need.Rank, first.Ticket);
+                next.Value.Admit();
             }
         }
-
-        return next;
     }
 
     /// <summary>
@@ -166,40 +129,32 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
             largest.RequestEviction();
         }
 
-        while (ShareOfWindowBudget(_windows - _leavingWindows) > WindowEvictionThreshold
-            && _evictableByLastWrite.Min is { } oldest)
+        while (_windows - _leavingWindows > windowBudget && _evictableByLastWrite.Min is { } oldest)
         {
             oldest.RequestEviction();
         }
     }
 
-    private readonly record struct RecoveryNeed(RecoveryReason Reason, bool HasLargeBacklog)
+    /// <summary>Recoveries that stop at the same limits.</summary>
+    /// <param name="heldLimit">For queued events, in bytes.</param>
+    /// <param name="windowLimit">For windows, as a fraction of their budget.</param>
+    private sealed class RecoveryQueue(long heldLimit, double windowLimit)
     {
-        /// <summary>Lower ranks recover first. Events, retries and jobs share a rank, so that none starves the others.</summary>
-        public int Rank => Reason switch
-        {
-            RecoveryReason.Request => 0,
-            RecoveryReason.Restart => 3,
-            _ => HasLargeBacklog ? 2 : 1,
-        };
+        public long HeldLimit => heldLimit;
+
+        public double WindowLimit => windowLimit;
+
+        public LinkedList<Share> Waiting { get; } = [];
+
+        public int Running { get; set; }
     }
 }
 
-/// <summary>Why a subscription is loaded into memory, most urgent first.</summary>
-public enum RecoveryReason
+public enum RecoveryPriority
 {
-    /// <summary>A command or query whose caller is waiting.</summary>
-    Request,
+    /// <summary>For an event, a request, or a repair after a database failover.</summary>
+    Urgent,
 
-    /// <summary>A new event, or a state in memory that the database may have lost.</summary>
-    Event,
-
-    /// <summary>An attempt is due.</summary>
-    Retry,
-
-    /// <summary>A job that visits many subscriptions, such as an export or the retention sweep.</summary>
-    Job,
-
-    /// <summary>Sharding has started the actor, and no work is known to be due.</summary>
-    Restart,
+    /// <summary>For a retry, a restart by sharding, or a job that visits many subscriptions, such as an export.</summary>
+    Background,
 }

@@ -36,6 +36,8 @@ internal sealed class PendingWrites(
 
     public bool HasBufferedEvents => _bufferedEvents is not null;
 
+    public int BufferedCount => _bufferedEvents?.Commands.Count ?? 0;
+
     /// <summary>The payload bytes of the buffered events.</summary>
     public int BufferedBytes => _bufferedEvents?.Bytes ?? 0;
 

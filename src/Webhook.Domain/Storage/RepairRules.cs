@@ -75,6 +75,7 @@ internal static class RepairRules
         {
             TraceParent = lost.TraceParent,
             HappenedAt = state.Notifications.OperatorsSince is null ? null : lost.AcceptedAt,
+            IsResend = true,
         };
 }
 

@@ -58,8 +58,7 @@ public abstract class ActorSpec : TestKit
             Pruner: Surroundings,
             List: Surroundings,
             memory,
-            LostRecords: Surroundings,
-            ListedWork: Surroundings);
+            LostRecords: Surroundings);
     }
 
     /// <summary>What the next actor gets, and shares with those before it. A test replaces what it is about.</summary>
@@ -84,9 +83,9 @@ public abstract class ActorSpec : TestKit
 
     protected IReadOnlyList<SubscriptionListRow> Rows => [.. Surroundings.Rows];
 
-    protected IActorRef StartActor()
+    protected IActorRef StartActor(string id = Id)
     {
-        var actor = Parent.ChildActorOf(SubscriptionActor.Props(Id, Services));
+        var actor = Parent.ChildActorOf(SubscriptionActor.Props(id, Services));
         Watch(actor);
         return actor;
     }

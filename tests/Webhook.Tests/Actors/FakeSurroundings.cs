@@ -11,16 +11,13 @@ namespace Webhook.Tests.Actors;
 
 /// <summary>The node's services that an actor calls. Each succeeds immediately unless a test replaces it.</summary>
 internal sealed class FakeSurroundings(IActorRef region)
-    : IRequiredActor<SubscriptionActor>, IOperatorNotifier, IJournalPruner, ISubscriptionListWriter, ILostRecords,
-        IListedWorkLookup
+    : IRequiredActor<SubscriptionActor>, IOperatorNotifier, IJournalPruner, ISubscriptionListWriter, ILostRecords
 {
     public Func<AcceptEvent, Task<Receipt>> OnNotify { get; set; } = notification => Task.FromResult(TestSubscription.NoOperators(notification));
 
     public Func<PayloadDeletion, Task> OnPrune { get; set; } = _ => Task.CompletedTask;
 
     public Func<SubscriptionSnapshot, Task<RepairDecision>> OnRepair { get; set; } = known => Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
-
-    public Func<Task<ListedWork>> OnFindWork { get; set; } = () => Task.FromResult(ListedWork.Unknown);
 
     public ConcurrentQueue<SubscriptionListRow> Rows { get; } = new();
 
@@ -31,8 +28,6 @@ internal sealed class FakeSurroundings(IActorRef region)
     public Task<Receipt> NotifyAsync(AcceptEvent notification) => OnNotify(notification);
 
     public Task RunAsync(PayloadDeletion deletion) => OnPrune(deletion);
-
-    public Task<ListedWork> FindAsync(string subscriptionId) => OnFindWork();
 
     public void Update(SubscriptionListRow row) => Rows.Enqueue(row);
 

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Actors;
@@ -92,6 +93,57 @@ public sealed class MemoryTests : ActorSpec
         Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_large_backlog_that_is_taken_over_waits_for_room_unless_a_request_needs_it(bool isRequested)
+    {
+        var actor = StartSubscription();
+        Accept(actor, 1);
+        Posts.Next();
+        _others.Hold(EventQueue.None, Limit * 3 / 4);
+
+        actor = Restart(actor);
+        actor.Tell(Event(2), TestActor);
+        Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
+        Assert.Equal((0.75, 0), (Services.Memory.Used, Posts.Unseen));
+
+        if (isRequested)
+        {
+            View(actor);
+        }
+        else
+        {
+            _others.Hold(EventQueue.None, Limit / 2);
+        }
+
+        Assert.Equal("event-1", Posts.Next().Request.WebhookId);
+    }
+
+    [Theory]
+    [InlineData(Limit, 0)]
+    [InlineData(0, 2 * Limit)]
+    public void A_full_node_still_loads_the_operators_subscription_and_accepts_its_notifications(int heldBytes, int windowBytes)
+    {
+        Services = Services with { Memory = new MemoryBudget(Limit, Limit) };
+        new MemoryBudget.Share(Services.Memory).Hold(EventQueue.None, heldBytes, windowBytes);
+        var actor = StartActor(Ids.Operations);
+        var settings = SettingsChange.None with { CallbackUrl = "http://endpoint.test/operations" };
+        actor.Tell(new PutSubscription(Ids.Operations, settings, false), TestActor);
+        ExpectMsg<SubscriptionStored>();
+        Notify(1);
+
+        Posts.Next().Answer(500);
+        AwaitAsleep(used: (double)heldBytes / Limit);
+        Notify(2);
+
+        void Notify(int number)
+        {
+            actor.Tell(Event(number) with { SubscriptionId = Ids.Operations, HappenedAt = Time.Now }, TestActor);
+            ExpectMsg<Accepted>();
+        }
+    }
+
     private void AwaitAsleep(double used = 0.5) => AwaitAssert(() =>
     {
         Time.Advance(TimeSpan.FromMilliseconds(100));
@@ -105,9 +157,9 @@ public sealed class MemoryTests : ActorSpec
         var actor = StartActor();
         actor.Tell(Event(1), TestActor);
         Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
-        actor.Tell(new Webhook.Domain.Commands.GetSubscription(Id), TestActor);
+        actor.Tell(new GetSubscription(Id), TestActor);
         ExpectNoMsg(TimeSpan.Zero);
         _others.Release();
-        ExpectMsg<Webhook.Domain.Commands.CommandRejected>();
+        ExpectMsg<CommandRejected>();
     }
 }

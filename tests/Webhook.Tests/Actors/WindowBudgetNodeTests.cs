@@ -4,7 +4,6 @@ using LinqToDB;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.Metrics.Testing;
 using Webhook.Cluster.Actors;
-using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Cluster.Telemetry;
 using Webhook.Domain;
 using Webhook.Persistence;
@@ -17,7 +16,7 @@ namespace Webhook.Tests.Actors;
 public sealed class WindowBudgetNodeTests : IDisposable
 {
     /// <summary>Room for about ten windows that have one id each.</summary>
-    private const int Budget = 3_000;
+    private const int Budget = 2_000;
 
     private static readonly string[] Ids = [.. Enumerable.Range(1, 40).Select(i => $"customer-{i}")];
 
@@ -86,11 +85,13 @@ public sealed class WindowBudgetNodeTests : IDisposable
         await endpoint.CountAsync(1);
     }
 
-    [Fact]
-    public async Task The_node_is_degraded_while_windows_delay_retries()
+    [Theory]
+    [InlineData(1.25, "late")]
+    [InlineData(1.5, "are rejected")]
+    public async Task The_node_is_ready_but_degraded_while_windows_delay_or_reject_work(double share, string effect)
     {
         await using var node = await StartAsync();
-        new MemoryBudget.Share(_memory).Hold(EventQueue.None, 0, Budget * 3 / 2);
+        new MemoryBudget.Share(_memory).Hold(EventQueue.None, 0, (long)(Budget * share));
 
         using var ready = await node.Http.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
         // A scrape would also see the gauges of other tests' nodes in this process.
@@ -99,29 +100,30 @@ public sealed class WindowBudgetNodeTests : IDisposable
         used.RecordObservableInstruments();
 
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
-        Assert.Matches("(?s)Degraded.*Deduplication windows", await ready.Content.ReadAsStringAsync());
-        Assert.Equal(1.5, used.LastMeasurement?.Value);
+        Assert.Matches($"(?s)Degraded.*memory.*{effect}", await ready.Content.ReadAsStringAsync());
+        Assert.Equal(share, used.LastMeasurement?.Value);
     }
 
     [Fact]
-    public async Task The_list_tells_a_restarted_actor_when_it_has_work()
+    [SystemTest]
+    public async Task Suspended_subscriptions_notify_the_operators_and_leave_a_full_node()
     {
-        var database = _folder.OpenDatabase();
-        await DatabaseSchema.CreateAsync(database, []);
-        var table = new SubscriptionListTable(database);
-        var dueAt = new DateTimeOffset(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
-        await table.UpsertAsync(
-        [
-            new SubscriptionListRow("delivering", "example.com", "Idle", 1, 0, null, 1, 1),
-            new SubscriptionListRow("waiting", "example.com", "Waiting", 1, 0, dueAt, 1, 1),
-            new SubscriptionListRow("paused", "example.com", "Paused", 1, 0, null, 1, 1),
-            new SubscriptionListRow("idle", "example.com", "Idle", 0, 0, null, 1, 1),
-        ]);
-        string[] ids = ["delivering", "waiting", "paused", "idle", "unlisted"];
+        await using var endpoint = await ScriptedEndpoint.StartAsync();
+        await using var operators = await ScriptedEndpoint.StartAsync();
+        await using var node = await StartAsync("--Webhook:Delivery:Retries=0");
+        await node.CreateAsync("_operations", operators.Url);
+        await node.CreateAsync("failing", endpoint.Url);
+        var others = new MemoryBudget.Share(_memory);
+        endpoint.Answer = _ =>
+        {
+            others.Hold(EventQueue.None, 0, 2 * Budget);
+            return 504;
+        };
 
-        var found = await Task.WhenAll(ids.Select(new ListedWorkLookup(table).FindAsync));
+        await node.SendAsync("failing", "event-1");
 
-        Assert.Equal([DateTimeOffset.MinValue, dueAt, null, null, null], found.Select(work => work.DueAt));
+        await operators.CountAsync(1);
+        await Eventually.TrueAsync(() => _memory.WindowsUsed == 2, "both subscriptions have left memory");
     }
 
     private static async Task SendToAllAsync(ApiNode node, ScriptedEndpoint endpoint)
@@ -140,5 +142,5 @@ public sealed class WindowBudgetNodeTests : IDisposable
     }
 
     private Task AwaitWithinBudgetAsync() =>
-        Eventually.TrueAsync(() => _memory.WindowsUsed is > 0 and < 1, "the windows fit into their budget");
+        Eventually.TrueAsync(() => _memory.WindowsUsed is > 0 and <= 1, "the windows fit into their budget");
 }

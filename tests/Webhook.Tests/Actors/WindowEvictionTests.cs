@@ -47,6 +47,7 @@ public sealed class WindowEvictionTests : ActorSpec
         actor.Tell(StopPassivated.Instance);
         ExpectTerminated(actor);
         Assert.Empty(Services.Stopped.States);
+        Fill(0);
         StartActor().Tell(Event(1), TestActor);
         ExpectMsg<Duplicate>();
     }
@@ -139,7 +140,7 @@ public sealed class WindowEvictionTests : ActorSpec
         actor.Tell(new GetSubscription(Id) { IsJob = true }, jobs);
         actor.Tell(new GetSettings(Id) { IsJob = true }, jobs);
         actor.Tell(new DeleteExpired(Id, Time.Now - Retention), jobs);
-        AwaitLookup();
+        AwaitMailbox(actor);
         Assert.False(IsLoaded);
 
         Accept(actor, 2);
@@ -150,29 +151,26 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     [Fact]
-    public void A_restart_does_not_wait_for_room_if_the_list_shows_due_work()
-    {
-        var actor = StartSubscription();
-        Accept(actor, 1);
-        Posts.Next().Unreached();
-        var dueAt = Time.Now + Interval;
-        AwaitPhase(actor, Phase.Waiting);
-        Time.Advance(Interval - TimeSpan.FromSeconds(30));
-        RestartWithFullBudget(actor);
-
-        AwaitLookup(new ListedWork(dueAt, 0));
-        Assert.False(IsLoaded);
-
-        Assert.InRange(AwaitPost(TimeSpan.FromSeconds(2)).StartedAt, dueAt, dueAt + TimeSpan.FromSeconds(29));
-    }
-
-    [Fact]
-    public void A_restart_whose_work_is_missing_from_the_list_is_only_delayed()
+    public void A_restart_above_the_budget_keeps_its_retry_time()
     {
         var actor = StartWaiting();
-        Surroundings.OnFindWork = () => Task.FromException<ListedWork>(new TimeoutException());
-        RestartWithFullBudget(actor);
-        Assert.Equal("event-1", AwaitPost(TimeSpan.FromSeconds(30)).Request.WebhookId);
+        var dueAt = Time.Now + Interval;
+        actor = RestartWithFullBudget(actor);
+        var isChecked = false;
+        Surroundings.OnRepair = known =>
+        {
+            isChecked = true;
+            return Task.FromResult(new RepairDecision(Repair.None, known.State.Sequence));
+        };
+
+        Fill(1.2);
+        AwaitCondition(() => isChecked);
+        AwaitEvicted(actor);
+
+        Time.AdvanceTo(dueAt - TimeSpan.FromSeconds(1));
+        Assert.Equal(0, Posts.Unseen);
+        Time.AdvanceTo(dueAt);
+        Assert.Equal(dueAt, Posts.Next().StartedAt);
     }
 
     [Fact]
@@ -190,19 +188,17 @@ public sealed class WindowEvictionTests : ActorSpec
     }
 
     [Fact]
-    public void At_the_hard_limit_one_event_waits_and_further_events_get_Overloaded()
+    public void At_the_hard_limit_an_unloaded_subscription_rejects_events_immediately()
     {
         var actor = StartWaiting();
         Fill(1.5);
         AwaitEvicted(actor);
 
         actor.Tell(Event(2), TestActor);
-        actor.Tell(Event(3), TestActor);
-        var rejected = ExpectMsg<Rejected>();
-        Assert.Equal(("event-3", RejectReason.Overloaded), (rejected.EventId, rejected.Reason));
+        Assert.Equal(RejectReason.Overloaded, ExpectMsg<Rejected>().Reason);
 
         Fill(1.4);
-        Assert.Equal("event-2", ExpectMsg<Accepted>().EventId);
+        Accept(actor, 2);
     }
 
     private void Fill(double share)
@@ -234,7 +230,7 @@ public sealed class WindowEvictionTests : ActorSpec
         Sys.Stop(actor);
         ExpectTerminated(actor);
         Services.Stopped.Remove(Services.Stopped.FindState(Id)!);
-        Fill(1.1);
+        Fill(1.25);
         return StartActor();
     }
 
@@ -242,35 +238,6 @@ public sealed class WindowEvictionTests : ActorSpec
     private void AwaitEvicted(IActorRef actor)
     {
         AwaitCondition(() => !IsLoaded);
-        actor.Tell(new Identify(null), TestActor);
-        ExpectMsg<ActorIdentity>();
-    }
-
-    /// <summary>Waits until the actor reads the list, which it does only while its recovery is queued.</summary>
-    private void AwaitLookup(ListedWork? work = null)
-    {
-        var lookedUp = new TaskCompletionSource();
-        Surroundings.OnFindWork = () =>
-        {
-            lookedUp.TrySetResult();
-            return Task.FromResult(work ?? ListedWork.Unknown);
-        };
-        AwaitAssert(() =>
-        {
-            Time.Advance(TimeSpan.FromMilliseconds(500));
-            Assert.True(lookedUp.Task.IsCompleted);
-        });
-    }
-
-    private FakePostQueue.Post AwaitPost(TimeSpan step)
-    {
-        AwaitAssert(
-            () =>
-            {
-                Time.Advance(step);
-                Assert.Equal(1, Posts.Unseen);
-            },
-            TimeSpan.FromSeconds(30));
-        return Posts.Next();
+        AwaitMailbox(actor);
     }
 }

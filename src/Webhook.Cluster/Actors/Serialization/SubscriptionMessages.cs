@@ -15,9 +15,15 @@ public static class SubscriptionMessages
         RecordFormat.Of<AcceptEvent, AcceptHeader>(
             "ca1",
             SubscriptionMessagesJson.Default.AcceptHeader,
-            c => (new AcceptHeader(c.SubscriptionId, c.EventId, c.TraceParent, c.HappenedAt), c.Payload),
-            (h, payload) =>
-                new AcceptEvent(h.SubscriptionId, h.EventId, payload) { TraceParent = h.TraceParent, HappenedAt = h.HappenedAt }),
+            c => (
+                new AcceptHeader(c.SubscriptionId, c.EventId, c.TraceParent, c.HappenedAt, IsResend: c.IsResend ? true : null),
+                c.Payload),
+            (h, payload) => new AcceptEvent(h.SubscriptionId, h.EventId, payload)
+            {
+                TraceParent = h.TraceParent,
+                HappenedAt = h.HappenedAt,
+                IsResend = h.IsResend == true,
+            }),
         Put("cp2"),
         Creation("cn1"),
         Put("cp3").OnlyIf<PutSubscription>(HasSettingsAddedIn040),

@@ -6,7 +6,7 @@ namespace Webhook.Cluster.Actors.Serialization;
 
 internal sealed record AcceptHeader(
     string SubscriptionId, string EventId, string? TraceParent = null, DateTimeOffset? HappenedAt = null, long? ReadAt = null,
-    DateTimeOffset? AcceptedAt = null, long? Number = null);
+    DateTimeOffset? AcceptedAt = null, long? Number = null, bool? IsResend = null);
 
 internal sealed record FoundHeader(
     EventView? Held,

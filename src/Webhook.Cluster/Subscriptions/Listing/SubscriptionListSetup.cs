@@ -8,7 +8,6 @@ internal static class SubscriptionListSetup
         .AddSingleton<SubscriptionListSearch>()
         .AddSingleton<SubscriptionListCounter>()
         .AddSingleton<SharedTotals>()
-        .AddSingleton<ListedWorkLookup>()
         .AddSingleton(s => new SubscriptionListWriter(
             s.GetRequiredService<SubscriptionListTable>().UpsertAsync, s.GetRequiredService<TimeProvider>(),
             s.GetRequiredService<ILogger<SubscriptionListWriter>>()))

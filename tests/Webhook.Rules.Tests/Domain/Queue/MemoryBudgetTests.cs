@@ -127,7 +127,7 @@ public sealed class MemoryBudgetTests
         var (busy, large, unknown) = (new MemoryBudget.Share(memory), new MemoryBudget.Share(memory), new MemoryBudget.Share(memory));
         busy.Hold(EventQueue.None, 80 * Mebibyte);
         var isAdmitted = false;
-        Assert.False(large.TryReserve(() => isAdmitted = true, backlogBytes: 10 * Mebibyte));
+        Assert.False(large.TryReserveForRetry(() => isAdmitted = true, backlogBytes: 10 * Mebibyte));
         Assert.True(unknown.TryReserve(() => { }));
         unknown.Release();
         Assert.False(isAdmitted);
@@ -178,23 +178,24 @@ public sealed class MemoryBudgetTests
         var memory = new MemoryBudget(20 * Mebibyte);
         var entered = new List<string>();
         var shares = new[] { "a", "b", "c", "d", "e" }.ToDictionary(name => name, _ => new MemoryBudget.Share(memory));
-        bool Enter(string name, RecoveryReason reason = RecoveryReason.Event) =>
-            shares[name].TryReserve(() => entered.Add(name), reason);
+        bool Enter(string name, RecoveryPriority priority = RecoveryPriority.Background) =>
+            shares[name].TryReserve(() => entered.Add(name), priority);
 
         Assert.True(Enter("a"));
-        Assert.True(Enter("b"));
+        Assert.True(Enter("b", RecoveryPriority.Urgent));
         Assert.False(Enter("c"));
         Assert.False(Enter("d"));
         Assert.False(Enter("e"));
-        Assert.False(Enter("d", RecoveryReason.Request));
-        shares["a"].Hold(EventQueue.None, 10 * Mebibyte);
-        Assert.Empty(entered);
+        Assert.False(Enter("d", RecoveryPriority.Urgent));
         shares["b"].Hold(EventQueue.None, 0);
         Assert.Equal(["d"], entered);
+        shares["a"].Hold(EventQueue.None, 10 * Mebibyte);
+        Assert.Equal(["d", "c"], entered);
 
-        shares["c"].Release();
         shares["d"].Release();
-        Assert.Equal(["d", "e"], entered);
+        Assert.Equal(["d", "c"], entered);
+        shares["c"].Release();
+        Assert.Equal(["d", "c", "e"], entered);
         shares["e"].Release();
         shares["a"].Release();
         Assert.Equal(0, memory.Used);
@@ -207,10 +208,26 @@ public sealed class MemoryBudgetTests
         {
             var memory = new MemoryBudget(96 * Mebibyte);
             return Enumerable.Range(0, 10).Count(_ =>
-                new MemoryBudget.Share(memory).TryReserve(() => { }, RecoveryReason.Retry, backlogBytes));
+                new MemoryBudget.Share(memory).TryReserveForRetry(() => { }, backlogBytes));
         }
 
         Assert.Equal((6, 3), (CountAdmitted(0), CountAdmitted(10 * Mebibyte)));
+    }
+
+    [Theory]
+    [InlineData(Limit, 0)]
+    [InlineData(0, 2 * Limit)]
+    public void A_retained_state_does_not_block_the_resend_of_its_own_events(int heldBytes, int windowBytes)
+    {
+        var former = Active();
+        former.Accept("lost");
+        var resend = RepairRules.CreateResend(TestSubscription.Id, former.Durable, former.Durable.Held.Find("lost")!);
+        var memory = new MemoryBudget(Limit, Limit);
+        var current = TestSubscription.Active(memory: memory);
+        new MemoryBudget.Share(memory, isRetained: true).Hold(EventQueue.None, heldBytes, windowBytes);
+
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(current.Accept("new")).Reason);
+        Assert.IsType<Accepted>(current.Do(resend));
     }
 
     private static string Payload { get; } = new('x', 60_000);

@@ -1,4 +1,5 @@
 using Webhook.Domain;
+using Webhook.Domain.Commands;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Domain;
@@ -7,7 +8,7 @@ namespace Webhook.Tests.Domain;
 public sealed class WindowBudgetTests
 {
     private const int Mebibyte = 1024 * 1024;
-    private const int Budget = 10 * Mebibyte;
+    private const int Budget = 100 * Mebibyte;
 
     private readonly MemoryBudget _memory = new(1024L * Mebibyte, Budget);
     private readonly MemoryBudget.Share _others;
@@ -15,23 +16,53 @@ public sealed class WindowBudgetTests
     public WindowBudgetTests() => _others = new MemoryBudget.Share(_memory);
 
     [Fact]
-    public void Windows_at_their_hard_limit_do_not_make_a_loaded_subscription_reject_events()
+    public void At_the_hard_limit_a_loaded_subscription_accepts_only_events_that_do_not_enlarge_its_window()
     {
         var subscription = Idle();
-        Fill(2);
-        Assert.Equal((0, false), (_memory.Used, _memory.IsScarce));
+        subscription.Minutes(11);
+        subscription.AcceptAll([.. Enumerable.Range(1, 999).Select(i => $"e{i}")]);
+        Fill(1.5);
+
+        Assert.False(_memory.IsScarce);
+        Assert.IsType<Accepted>(subscription.Accept("replaces-a"));
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(subscription.Accept("b")).Reason);
+        Assert.IsType<Duplicate>(subscription.Accept("e1"));
+
+        Fill(1.49);
         Assert.IsType<Accepted>(subscription.Accept("b"));
     }
 
     [Fact]
-    public void An_idle_subscription_is_evicted_only_once_the_budget_is_nearly_full()
+    public void At_the_hard_limit_a_filtered_event_does_not_enlarge_a_window()
+    {
+        var policy = TestSubscription.Standard with { EvaluateFilter = (_, _) => FilterOutcome.LeftOut };
+        var subscription = TestSubscription.Active(policy: policy, memory: _memory);
+        subscription.Do(new PutSubscription(TestSubscription.Id, SettingsChange.None with { Filter = "`false`" }, false));
+        subscription.Accept("a");
+        Fill(1.5);
+
+        Assert.Equal(RejectReason.Overloaded, Assert.IsType<Rejected>(subscription.Accept("b")).Reason);
+        Assert.Equal(1, subscription.Durable.Filtered);
+    }
+
+    [Fact]
+    public void At_the_hard_limit_a_full_queue_still_gets_OutboxFull()
+    {
+        var subscription = TestSubscription.Active(policy: TestSubscription.Standard with { EventLimit = 1 }, memory: _memory);
+        subscription.Accept("a");
+        Fill(1.5);
+        Assert.Equal(RejectReason.OutboxFull, Assert.IsType<Rejected>(subscription.Accept("b")).Reason);
+    }
+
+    [Fact]
+    public void An_idle_subscription_is_evicted_only_once_the_budget_is_exceeded()
     {
         var idle = Idle();
-        Fill(0.85);
+        Fill(0.99);
         idle.Confirm();
         Assert.False(idle.Eviction.IsEvicted);
 
-        Fill(0.95);
+        Fill(1);
         idle.Confirm();
         Assert.Equal((true, null), idle.Eviction);
     }
@@ -94,7 +125,7 @@ public sealed class WindowBudgetTests
         var used = (long)(_memory.WindowsUsed * Budget);
         for (var evicted = 1; evicted <= order.Length; evicted++)
         {
-            _others.Hold(EventQueue.None, 0, (Budget * 9L / 10) - used + (evicted * window) - (window / 2));
+            _others.Hold(EventQueue.None, 0, Budget - used + (evicted * window) - (window / 2));
             Array.ForEach(order, subscription => subscription.Confirm());
             Assert.Equal(order.Select((_, i) => i < evicted), order.Select(subscription => subscription.Eviction.IsEvicted));
         }
@@ -111,7 +142,7 @@ public sealed class WindowBudgetTests
             share.SetEvictable(() => requested.Add(share));
         }
 
-        Fill(0.65);
+        Fill(0.975);
         Assert.Equal([shares[0]], requested);
         shares[0].SetEvictable(null);
         Assert.Equal([shares[0], shares[1]], requested);
@@ -120,16 +151,13 @@ public sealed class WindowBudgetTests
     }
 
     [Theory]
-    [InlineData(RecoveryReason.Restart, 1)]
-    [InlineData(RecoveryReason.Job, 1)]
-    [InlineData(RecoveryReason.Retry, 1.25)]
-    [InlineData(RecoveryReason.Event, 1.5)]
-    [InlineData(RecoveryReason.Request, 1.5)]
-    public void A_recovery_waits_at_the_limit_for_its_reason(RecoveryReason reason, double limit)
+    [InlineData(RecoveryPriority.Background, 1.25)]
+    [InlineData(RecoveryPriority.Urgent, 1.5)]
+    public void A_recovery_waits_at_the_limit_for_its_priority(RecoveryPriority priority, double limit)
     {
         Fill(limit);
         var isAdmitted = false;
-        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => isAdmitted = true, reason));
+        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => isAdmitted = true, priority));
         Fill(limit - 0.01);
         Assert.True(isAdmitted);
     }
@@ -137,27 +165,35 @@ public sealed class WindowBudgetTests
     [Fact]
     public void An_event_does_not_wait_behind_a_job_or_its_own_restart()
     {
-        Fill(1);
+        Fill(1.25);
         var restarted = new MemoryBudget.Share(_memory);
-        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => { }, RecoveryReason.Job));
-        Assert.False(restarted.TryReserve(() => { }, RecoveryReason.Restart));
-        Assert.True(restarted.TryReserve(() => { }, RecoveryReason.Event));
+        Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => { }, RecoveryPriority.Background));
+        Assert.False(restarted.TryReserve(() => { }, RecoveryPriority.Background));
+        Assert.True(restarted.TryReserve(() => { }, RecoveryPriority.Urgent));
     }
 
     [Fact]
-    public void Requests_recover_first_and_restarts_last_and_the_others_in_their_order_of_arrival()
+    public void A_later_job_or_retry_does_not_lower_the_priority_of_a_waiting_recovery()
     {
         Fill(1.5);
-        var admitted = new List<RecoveryReason>();
-        RecoveryReason[] arrivals =
-            [RecoveryReason.Restart, RecoveryReason.Retry, RecoveryReason.Job, RecoveryReason.Event, RecoveryReason.Request];
-        foreach (var reason in arrivals)
-        {
-            Assert.False(new MemoryBudget.Share(_memory).TryReserve(() => admitted.Add(reason), reason));
-        }
+        var share = new MemoryBudget.Share(_memory);
+        var isAdmitted = false;
+        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Urgent);
+        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Background);
+        share.TryReserveForRetry(() => isAdmitted = true, backlogBytes: 0);
+        Fill(1.4);
+        Assert.True(isAdmitted);
+    }
 
-        Fill(0);
-        Assert.Equal([RecoveryReason.Request, .. arrivals[1..4], RecoveryReason.Restart], admitted);
+    [Theory]
+    [InlineData(RecoveryPriority.Urgent, 10, RecoveryPriority.Background)]
+    [InlineData(RecoveryPriority.Background, 2, RecoveryPriority.Urgent)]
+    public void Recoveries_reserve_room_for_their_windows_but_never_starve_the_other_priority(
+        RecoveryPriority many, int admitted, RecoveryPriority other)
+    {
+        Fill(1.21);
+        Assert.Equal(admitted, Enumerable.Range(0, 100).Count(_ => new MemoryBudget.Share(_memory).TryReserve(() => { }, many)));
+        Assert.True(new MemoryBudget.Share(_memory).TryReserve(() => { }, other));
     }
 
     [Fact]
@@ -170,18 +206,12 @@ public sealed class WindowBudgetTests
     }
 
     [Fact]
-    public void A_large_window_stops_growing_only_when_large_windows_alone_would_keep_retries_out()
+    public void Below_the_hard_limit_a_large_window_may_grow_however_large_the_others_are()
     {
         var busy = new MemoryBudget.Share(_memory);
-        busy.Hold(EventQueue.None, 0, 2 * Mebibyte);
-        var small = Enumerable.Range(0, 15).Select(_ => new MemoryBudget.Share(_memory)).ToList();
-        small.ForEach(share => share.Hold(EventQueue.None, 0, Mebibyte));
-        Assert.True(busy.AdmitsEvents);
-
-        Fill(1.1);
-        Assert.Equal((false, true), (busy.AdmitsEvents, small[0].AdmitsEvents));
-        _others.Release();
-        Assert.True(busy.AdmitsEvents);
+        busy.Hold(EventQueue.None, 0, 3 * Mebibyte);
+        Fill(1.46);
+        Assert.True(busy.MayGrowWindow(new AcceptEvent(TestSubscription.Id, "a", default)));
     }
 
     private TestSubscription Idle(int writtenAfterMinutes = 0)

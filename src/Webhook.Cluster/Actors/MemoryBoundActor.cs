@@ -78,7 +78,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 break;
             case ISubscriptionMessage request:
                 Stash.Stash();
-                RequestRecovery(IsJob(request) ? RecoveryPriority.Background : RecoveryPriority.Urgent);
+                RequestRecovery(IsJob(request) ? RecoveryPriority.Job : RecoveryPriority.Urgent);
                 break;
             case HandOff or StopPassivated:
                 Context.Stop(Self);

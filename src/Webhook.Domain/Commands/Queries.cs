@@ -12,7 +12,7 @@ public sealed record GetSubscription(string SubscriptionId)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RefreshList { get; init; }
 
-    /// <summary>Whether the query is part of a job, and so has <see cref="RecoveryPriority.Background"/> priority.</summary>
+    /// <summary>Whether the query is part of a <see cref="RecoveryPriority.Job"/>, and so may wait for memory.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsJob { get; init; }
 }

@@ -91,8 +91,13 @@ public sealed partial class MemoryBudget
         {
             lock (budget._lock)
             {
-                var isUrgent = priority == RecoveryPriority.Urgent || _queue == budget._urgent;
-                return TryReserveIn(isUrgent ? budget._urgent : budget._background, onAdmitted, backlogBytes);
+                var queue = priority switch
+                {
+                    RecoveryPriority.Urgent => budget._urgent,
+                    RecoveryPriority.Job when _queue != budget._urgent => budget._jobs,
+                    _ => _queue ?? budget._background,
+                };
+                return TryReserveIn(queue, onAdmitted, backlogBytes);
             }
         }
 

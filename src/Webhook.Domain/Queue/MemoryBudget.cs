@@ -42,6 +42,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private readonly Lock _lock = new();
 
     private readonly RecoveryQueue _urgent = new(limit, WindowHardLimit);
+    private readonly RecoveryQueue _jobs = new(limit, WindowBackgroundLimit);
     private readonly RecoveryQueue _background = new(limit, WindowBackgroundLimit);
 
     /// <summary>Retries of large backlogs leave a quarter of the events' budget, or they would reach the hard limit.</summary>
@@ -109,7 +110,7 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
 
     private void AdmitWaiting()
     {
-        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _background, _largeBacklogs])
+        foreach (var queue in (ReadOnlySpan<RecoveryQueue>)[_urgent, _jobs, _background, _largeBacklogs])
         {
             while (queue.Waiting.First is { } next && HasRoom(queue))
             {
@@ -155,6 +156,9 @@ public enum RecoveryPriority
     /// <summary>For an event, a request, or a repair after a database failover.</summary>
     Urgent,
 
-    /// <summary>For a retry, a restart by sharding, or a job that visits many subscriptions, such as an export.</summary>
+    /// <summary>For an export or a sweep, which would time out behind thousands of restarts or retries.</summary>
+    Job,
+
+    /// <summary>For a retry, or a restart by sharding.</summary>
     Background,
 }

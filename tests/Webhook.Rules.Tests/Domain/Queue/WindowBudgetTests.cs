@@ -152,6 +152,7 @@ public sealed class WindowBudgetTests
 
     [Theory]
     [InlineData(RecoveryPriority.Background, 1.25)]
+    [InlineData(RecoveryPriority.Job, 1.25)]
     [InlineData(RecoveryPriority.Urgent, 1.5)]
     public void A_recovery_waits_at_the_limit_for_its_priority(RecoveryPriority priority, double limit)
     {
@@ -179,7 +180,7 @@ public sealed class WindowBudgetTests
         var share = new MemoryBudget.Share(_memory);
         var isAdmitted = false;
         share.TryReserve(() => isAdmitted = true, RecoveryPriority.Urgent);
-        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Background);
+        share.TryReserve(() => isAdmitted = true, RecoveryPriority.Job);
         share.TryReserveForRetry(() => isAdmitted = true, backlogBytes: 0);
         Fill(1.4);
         Assert.True(isAdmitted);
@@ -188,7 +189,8 @@ public sealed class WindowBudgetTests
     [Theory]
     [InlineData(RecoveryPriority.Urgent, 10, RecoveryPriority.Background)]
     [InlineData(RecoveryPriority.Background, 2, RecoveryPriority.Urgent)]
-    public void Recoveries_reserve_room_for_their_windows_but_never_starve_the_other_priority(
+    [InlineData(RecoveryPriority.Background, 2, RecoveryPriority.Job)]
+    public void Recoveries_reserve_room_for_their_windows_but_never_starve_another_priority(
         RecoveryPriority many, int admitted, RecoveryPriority other)
     {
         Fill(1.21);

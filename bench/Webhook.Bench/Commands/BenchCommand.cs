@@ -45,6 +45,8 @@ internal static class BenchCommand
         var transports = Option("--transport", "names", "steady: Remoting, Http or HttpSingle", BenchSettings.DefaultTransports);
         var seconds = Option("--seconds", "seconds", "steady: duration per rate and transport", BenchSettings.DefaultSeconds)
             .Within(1);
+        var minutes = Option<int?>("--minutes", "count", "many, its variants, distant: one load of this length").Within(1, 120);
+        var heap = Option<int?>("--heap", "MiB", "The nodes' heap limit; 1536 in a 2 GiB container").Within(256);
         var faults = Option<string[]>("--fault", "names", "failover: the faults to measure; all by default");
         faults.AcceptOnlyFromAmong([.. Failover.FaultNames]);
         var waiting = Option<long?>("--waiting", "count", "failover: add subscriptions that are waiting for a retry").Within(1);
@@ -55,8 +57,8 @@ internal static class BenchCommand
         var output = Option<string?>("--output", "file", "Save every round's figures as JSON");
         var root = new RootCommand("Measures the throughput, latency and cost of a cluster on this machine.")
         {
-            scenario, database, nodes, rounds, events, subscriptions, grown, inFlight, rates, transports, seconds, faults,
-            waiting, settings, program, output,
+            scenario, database, nodes, rounds, events, subscriptions, grown, inFlight, rates, transports, seconds, minutes,
+            heap, faults, waiting, settings, program, output,
         };
         root.Validators.Add(result =>
         {
@@ -65,6 +67,12 @@ internal static class BenchCommand
             if (FindGrownError(names, result.GetResult(grown) is not null, count) is { } error)
             {
                 result.AddError(error);
+            }
+
+            if (result.GetResult(minutes) is not null
+                && AllScenarios.List.FirstOrDefault(s => names.Contains(s.Name) && s is not ThroughputScenario) is { } other)
+            {
+                result.AddError($"--minutes: {other.Name} has no sustained load. Use a scenario such as many or distant.");
             }
         });
         var help = root.Options.OfType<HelpOption>().Single();
@@ -85,11 +93,19 @@ internal static class BenchCommand
                 Rates = parsed.GetRequiredValue(rates),
                 Transports = parsed.GetRequiredValue(transports),
                 Seconds = parsed.GetValue(seconds),
+                Minutes = parsed.GetValue(minutes),
+                Heap = parsed.GetValue(heap),
                 Faults = parsed.GetValue(faults) ?? [],
                 Waiting = parsed.GetValue(waiting),
                 Program = parsed.GetValue(program)?.FullName,
             };
             var scenarios = names.ConvertAll(name => AllScenarios.List.Single(s => s.Name == name));
+            if (chosen.Minutes is not null)
+            {
+                var sustained = new Sustained((ThroughputScenario)scenarios[0], TimeSpan.FromMinutes(1));
+                return BenchRun.RunAsync(sustained, chosen with { Rounds = 1 }, cancellation);
+            }
+
             return BenchRun.RunAsync(scenarios, chosen, cancellation);
         });
         return root;

@@ -44,6 +44,12 @@ internal sealed record BenchSettings(
     /// <summary>How long the <c>steady</c> scenario measures each rate with each transport.</summary>
     public double Seconds { get; init; } = DefaultSeconds;
 
+    /// <summary>The nodes' heap limit in MiB; null for none.</summary>
+    public int? Heap { get; init; }
+
+    /// <summary>How long a sustained load lasts; null for ordinary rounds.</summary>
+    public int? Minutes { get; init; }
+
     /// <summary>The faults of the <c>failover</c> scenario; empty for all.</summary>
     public IReadOnlyList<string> Faults { get; init; } = [];
 

@@ -6,6 +6,10 @@ namespace Webhook.Bench.Measuring;
 /// <summary>What a node says at <c>/metrics</c>, in Prometheus' text format.</summary>
 internal sealed class NodeMetrics(string text)
 {
+    public double Overloaded => Sum("webhook_events_rejected_total", "overloaded");
+
+    public double WindowsUsed => Sum("webhook_memory_deduplication_used");
+
     public static async Task<NodeMetrics> ReadAsync(NodeProcess node, CancellationToken cancellation) =>
         new(await node.Api.GetStringAsync(new Uri("/metrics", UriKind.Relative), cancellation));
 

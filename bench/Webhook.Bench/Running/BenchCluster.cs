@@ -15,7 +15,7 @@ namespace Webhook.Bench.Running;
 internal sealed class BenchCluster : IAsyncDisposable
 {
     /// <summary>Numbers for the events of a whole run; the files are sparse.</summary>
-    private const long EventsAtMost = 50_000_000;
+    private const long EventsAtMost = 500_000_000;
     private const int CallsAtOnce = 32;
 
     private static readonly TimeSpan ReadyAtMost = TimeSpan.FromMinutes(5);
@@ -252,11 +252,17 @@ internal sealed class BenchCluster : IAsyncDisposable
             database = await StartDatabaseAsync(settings, scenario, cancellation);
         }
 
+        var environment = _environment.Concat(scenario.NodeEnvironment).ToDictionary();
+        if (settings.Heap is { } mebibytes)
+        {
+            environment["DOTNET_GCHeapHardLimit"] = $"0x{(long)mebibytes << 20:x}";
+        }
+
         var setups = Enumerable.Range(0, scenario.AddsNodes ? 1 : settings.Nodes).Select(_ => new NodeSetup
         {
             Database = database,
             LogLevel = "Warning",
-            Environment = _environment.Concat(scenario.NodeEnvironment).ToDictionary(),
+            Environment = environment,
             Settings = [.. scenario.NodeSettings, .. settings.Settings],
         }).Select(AddLinks).ToList();
         string[] seeds = setups.Count == 1 ? [] : [.. setups.Select(s => s.ContactPoint)];

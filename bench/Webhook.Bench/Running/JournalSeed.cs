@@ -12,7 +12,14 @@ internal static class JournalSeed
     private const string Copy = """
         INSERT INTO journal (persistence_id, sequence_number, created, message, manifest, identifier, writer_uuid, deleted)
         SELECT 'subscription-customer-' || n, sequence_number, created, message, manifest, identifier, writer_uuid, deleted
-        FROM journal, generate_series($1::bigint, $2::bigint) n WHERE persistence_id = 'subscription-customer-0';
+        FROM journal, generate_series($1::bigint, $2::bigint) n WHERE persistence_id = 'subscription-customer-0'
+        AND sequence_number >= ALL (SELECT sequence_number FROM snapshot WHERE persistence_id = 'subscription-customer-0')
+        """;
+
+    private const string CopySnapshot = """
+        INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot, manifest, serializer_id)
+        SELECT 'subscription-customer-' || n, sequence_number, created, snapshot, manifest, serializer_id
+        FROM snapshot, generate_series($1::bigint, $2::bigint) n WHERE persistence_id = 'subscription-customer-0'
         """;
 
     private const string CopySummary = """
@@ -24,21 +31,29 @@ internal static class JournalSeed
     /// <exception cref="InvalidOperationException">The database is not PostgreSQL.</exception>
     public static async Task RegisterAsync(BenchCluster cluster, long count, string path, CancellationToken cancellation)
     {
+        await cluster.SubscribeAsync(0, 1, path, 1, cancellation);
+        await CopyAsync(cluster, 1, count - 1, cancellation);
+    }
+
+    /// <summary>Copies the present state of subscription 0 to a range of new subscriptions.</summary>
+    /// <exception cref="InvalidOperationException">The database is not PostgreSQL.</exception>
+    public static async Task CopyAsync(BenchCluster cluster, long first, long last, CancellationToken cancellation)
+    {
         if (cluster.Postgres is not { } server)
         {
             throw new InvalidOperationException("This scenario needs --database PostgreSql.");
         }
 
-        await cluster.SubscribeAsync(0, 1, path, 1, cancellation);
         await using var connection = new NpgsqlConnection(server.ConnectionString);
         await connection.OpenAsync(cancellation);
         await Eventually.TrueAsync(
-            async () => await ScalarAsync(connection, "SELECT count(*) FROM webhook_subscriptions", cancellation) == 1, () => "the first subscription is listed", TimeSpan.FromSeconds(30), cancellation);
-        foreach (var statement in new[] { Copy, CopySummary })
+            async () => await ScalarAsync(connection, "SELECT count(*) FROM webhook_subscriptions", cancellation) > 0,
+            () => "the first subscription is listed", TimeSpan.FromSeconds(30), cancellation);
+        foreach (var statement in new[] { Copy, CopySnapshot, CopySummary })
         {
             await using var command = new NpgsqlCommand(statement, connection) { CommandTimeout = 600 };
-            command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = 1 });
-            command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = count - 1 });
+            command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = first });
+            command.Parameters.Add(new NpgsqlParameter<long> { TypedValue = last });
             await command.ExecuteNonQueryAsync(cancellation);
         }
 

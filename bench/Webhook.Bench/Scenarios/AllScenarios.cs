@@ -36,6 +36,7 @@ internal static class AllScenarios
         new Scale(),
         new ScaleOut(),
         new Failover(),
+        new TakeOver(),
         new Retention(),
         new Lookup("lookup", "Finding a learner among 300,000 results", summarizedWeeks: 0),
         new Lookup("lookup-summarized", "Like lookup, with 9 million summarized results too", summarizedWeeks: 13),

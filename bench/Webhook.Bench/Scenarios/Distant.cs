@@ -6,7 +6,7 @@ using Webhook.Bench.Running;
 namespace Webhook.Bench.Scenarios;
 
 /// <summary>Pairs of equal loads by HTTPS, to endpoints that answer at once and after 100 ms: the second rate as a part of the first.</summary>
-internal sealed class Distant : Scenario
+internal sealed class Distant : ThroughputScenario
 {
     private const long Customers = 3_000;
     private const long Events = 60_000;
@@ -18,6 +18,15 @@ internal sealed class Distant : Scenario
     public override string Description => "Throughput to 3,000 HTTPS endpoints that respond in 100 ms";
 
     public override IReadOnlyList<string> NodeSettings => [LocalhostByIPv6];
+
+    public override Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
+        SubscribeAsync(cluster, settings, EndpointPaths.Distant, cancellation);
+
+    public override SendOrder NextLoad(BenchCluster cluster, BenchSettings settings)
+    {
+        var events = settings.Events ?? Events;
+        return new(cluster.TakeEvents(events), events, settings.Subscriptions ?? Customers, settings.InFlight ?? InFlight);
+    }
 
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
@@ -39,11 +48,15 @@ internal sealed class Distant : Scenario
         };
     }
 
-    private static async Task<double> RateAsync(BenchCluster cluster, BenchSettings settings, string path, CancellationToken cancellation)
+    private static Task SubscribeAsync(
+        BenchCluster cluster, BenchSettings settings, string path, CancellationToken cancellation) =>
+        cluster.SubscribeToAsync(0, settings.Subscriptions ?? Customers, cluster.SecureUrlOf(path), 1, cancellation);
+
+    private async Task<double> RateAsync(
+        BenchCluster cluster, BenchSettings settings, string path, CancellationToken cancellation)
     {
-        var (customers, events) = (settings.Subscriptions ?? Customers, settings.Events ?? Events);
-        await cluster.SubscribeToAsync(0, customers, cluster.SecureUrlOf(path), 1, cancellation);
-        var order = new SendOrder(cluster.TakeEvents(events), events, customers, settings.InFlight ?? InFlight);
-        return events / (await Load.RunAsync(cluster, order, cancellation)).Seconds;
+        await SubscribeAsync(cluster, settings, path, cancellation);
+        var order = NextLoad(cluster, settings);
+        return order.Count / (await Load.RunAsync(cluster, order, cancellation)).Seconds;
     }
 }

@@ -12,7 +12,9 @@ namespace Webhook.Bench.Scenarios;
 /// <param name="maxInFlight">POSTs in flight of each.</param>
 /// <param name="inFlight">How many events may wait for their receipt.</param>
 /// <param name="databaseLate">How late the database's answers are to arrive.</param>
-internal sealed class Throughput(string name, string description, long subscriptions, int maxInFlight, int inFlight, TimeSpan databaseLate = default) : Scenario
+internal sealed class Throughput(
+    string name, string description, long subscriptions, int maxInFlight, int inFlight, TimeSpan databaseLate = default)
+    : ThroughputScenario
 {
     private const long Events = 100_000;
     private const int WarmUpLoads = 5;
@@ -27,9 +29,14 @@ internal sealed class Throughput(string name, string description, long subscript
 
     public override TimeSpan DatabaseLate => databaseLate;
 
+    public override Task SubscribeAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation) =>
+        cluster.SubscribeAsync(0, settings.Subscriptions ?? subscriptions, EndpointPaths.Well, maxInFlight, cancellation);
+
+    public override SendOrder NextLoad(BenchCluster cluster, BenchSettings settings) => Order(cluster, settings, Transport);
+
     public override async Task PrepareAsync(BenchCluster cluster, BenchSettings settings, CancellationToken cancellation)
     {
-        await cluster.SubscribeAsync(0, settings.Subscriptions ?? subscriptions, EndpointPaths.Well, maxInFlight, cancellation);
+        await SubscribeAsync(cluster, settings, cancellation);
         await Load.PlainAsync(cluster, cancellation);
         // While methods are still compiled, and compiled again by what they turned out to do, a node runs at half its speed, and after two
         // loads a fifth of its CPU time still goes there. Each node gets as many events as one alone does.

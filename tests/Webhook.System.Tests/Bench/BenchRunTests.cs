@@ -46,6 +46,25 @@ public sealed class BenchRunTests
     }
 
     [Fact]
+    public async Task A_sustained_run_reports_each_minute_and_the_mean_of_the_last_four()
+    {
+        using var folder = new TempFolder();
+        var output = Path.Combine(folder.Path, "figures.json");
+        var settings = new BenchSettings(
+            "distant", DatabaseKind.Sqlite, Nodes: 1, Rounds: 1, Events: 20, Subscriptions: 10, InFlight: 10, output, [],
+            ReferenceSeconds: 0.1);
+        var scenario = new Sustained(new Distant(), minuteLength: TimeSpan.FromSeconds(1));
+
+        Assert.Equal(0, await BenchRun.RunAsync(scenario, settings with { Minutes = 5, Heap = 512 }, CancellationToken.None));
+
+        using var result = JsonDocument.Parse(await File.ReadAllTextAsync(output));
+        Assert.Equal(Enumerable.Range(2, 4).Average(minute => Rate($"minute {minute}")), Rate("minutes 2 to 5"));
+
+        double Rate(string period) =>
+            result.RootElement.GetProperty("Rounds")[0].GetProperty($"{period}: deliveries/s").GetDouble();
+    }
+
+    [Fact]
     public void Help_lists_every_scenario_within_100_columns()
     {
         using var output = new StringWriter();
@@ -59,6 +78,8 @@ public sealed class BenchRunTests
     [InlineData("--rate", "0")]
     [InlineData("--rate", "50,500")]
     [InlineData("--seconds", "0")]
+    [InlineData("--minutes", "15")]
+    [InlineData("--heap", "2")]
     [InlineData("--transport", "smtp")]
     public void An_invalid_value_is_reported_with_its_option(string option, string value) => Assert.Contains(
         BenchCommand.Create().Parse(["steady", option, value]).Errors,

@@ -22,10 +22,10 @@ public sealed class MeasuringTests
     }
 
     [Theory]
-    [InlineData("e0", 0L)]
-    [InlineData("e123", 123L)]
-    [InlineData("e", null)]
-    [InlineData("e-1", null)]
+    [InlineData("be9c4000-0000-4000-8000-000000000000", 0L)]
+    [InlineData("be9c4000-0000-4000-8000-000000000123", 123L)]
+    [InlineData("be9c4000-0000-4000-8000-", null)]
+    [InlineData("be9c4000-0000-4000-8000--1", null)]
     [InlineData("test-1", null)]
     public void Numbers_are_read_back_from_event_ids_and_from_nothing_else(string id, long? expected) => Assert.Equal(expected, EventIds.Number(id));
 

@@ -30,11 +30,7 @@ internal static class AcceptanceRules
         {
             return known == PayloadHash.Compute(command.Payload.Span)
                 ? new Decision([], new CommandReply.Direct(new Duplicate(command.SubscriptionId, command.EventId)))
-                : Reject(
-                    command, RejectReason.Conflict,
-                    "The cluster already has an event with this id, but with a different payload. If this is the same event, "
-                        + "keep its id, or the customer will receive it twice; check whether a value such as a timestamp "
-                        + "was rounded. Only a different event needs a new id.");
+                : Reject(command, RejectReason.Conflict, Rejected.ConflictDetail);
         }
 
         if (command.Payload.Length > Limits.PayloadBytes)

@@ -2,14 +2,21 @@ namespace Webhook.Messages;
 
 /// <summary>
 /// An in-memory <see cref="ILessonEventSender"/> for tests. It behaves like a cluster in which every subscription exists: it
-/// validates and deduplicates events, and returns the same receipts.
+/// validates and deduplicates events, and returns the same receipts. It also stores an outbox's checkpoints.
 /// </summary>
-public sealed class FakeLessonEventSender : ILessonEventSender
+public sealed class FakeLessonEventSender : ILessonEventSender, ICheckpointClient
 {
+    private const string Epoch = "fake";
+
+    private static readonly TimeSpan DefaultTimeout = TimeSpan.FromMinutes(1);
+
     private readonly Lock _lock = new();
     private readonly List<LessonCompleted> _sent = [];
     private readonly List<RenderedEvent> _rendered = [];
     private readonly Dictionary<(string SubscriptionId, string EventId), RenderedEvent> _accepted = [];
+    private readonly Dictionary<string, Checkpoint> _checkpoints = [];
+
+    private TaskCompletionSource _nextSend = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>
     /// The events sent as <see cref="LessonCompleted"/>, oldest first, including rejected ones. Events sent as
@@ -39,6 +46,59 @@ public sealed class FakeLessonEventSender : ILessonEventSender
         return SendAsync(null, rendered, cancellation);
     }
 
+    /// <summary>Returns the first matching event of <see cref="Rendered"/>, and waits for it if necessary.</summary>
+    /// <param name="match">Selects the event; null for any event.</param>
+    /// <param name="timeout">How long to wait; null for one minute.</param>
+    /// <param name="cancellation">Stops waiting.</param>
+    /// <exception cref="TimeoutException">No matching event was sent in time.</exception>
+    public async Task<RenderedEvent> WaitForEventAsync(
+        Func<RenderedEvent, bool>? match = null, TimeSpan? timeout = null, CancellationToken cancellation = default)
+    {
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        limit.CancelAfter(timeout ?? DefaultTimeout);
+        while (true)
+        {
+            var nextSend = Volatile.Read(ref _nextSend).Task;
+            var events = Rendered;
+            if (events.FirstOrDefault(e => match is null || match(e)) is { } found)
+            {
+                return found;
+            }
+
+            cancellation.ThrowIfCancellationRequested();
+            if (limit.IsCancellationRequested)
+            {
+                throw new TimeoutException(
+                    $"No matching event was sent within {timeout ?? DefaultTimeout}. Other events sent: {events.Count}.");
+            }
+
+            await nextSend.WaitAsync(limit.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    Task<CheckpointState> ICheckpointClient.ReadCheckpointAsync(string outboxId, CancellationToken cancellation)
+    {
+        lock (_lock)
+        {
+            return Task.FromResult(new CheckpointState(Epoch, _checkpoints.GetValueOrDefault(outboxId)));
+        }
+    }
+
+    Task<bool> ICheckpointClient.WriteCheckpointAsync(string outboxId, Checkpoint checkpoint, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(checkpoint);
+        if (checkpoint.Epoch != Epoch)
+        {
+            return Task.FromResult(false);
+        }
+
+        lock (_lock)
+        {
+            _checkpoints[outboxId] = checkpoint;
+            return Task.FromResult(true);
+        }
+    }
+
     private Task<Receipt> SendAsync(LessonCompleted? lesson, RenderedEvent rendered, CancellationToken cancellation)
     {
         if (cancellation.IsCancellationRequested)
@@ -55,6 +115,7 @@ public sealed class FakeLessonEventSender : ILessonEventSender
                 _sent.Add(lesson);
             }
 
+            Interlocked.Exchange(ref _nextSend, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
             return Task.FromResult(Answer?.Invoke(rendered) ?? rejection ?? DefaultReceipt(canonical!));
         }
     }
@@ -62,13 +123,14 @@ public sealed class FakeLessonEventSender : ILessonEventSender
     private Receipt DefaultReceipt(RenderedEvent canonical)
     {
         var (subscriptionId, eventId, _) = canonical;
-        return _accepted.TryAdd((subscriptionId, eventId), canonical) ? new Accepted(subscriptionId, eventId)
-            : _accepted[(subscriptionId, eventId)].Equals(canonical) ? new Duplicate(subscriptionId, eventId)
-            : new Rejected(
-                subscriptionId, eventId, RejectReason.Conflict, null,
-                "The cluster already has an event with this id, but with a different payload. If this is the same event, "
-                    + "keep its id, or the customer will receive it twice; check whether a value such as a timestamp "
-                    + "was rounded. Only a different event needs a new id.");
+        if (_accepted.TryAdd((subscriptionId, eventId), canonical))
+        {
+            return new Accepted(subscriptionId, eventId);
+        }
+
+        return _accepted[(subscriptionId, eventId)].Equals(canonical)
+            ? new Duplicate(subscriptionId, eventId)
+            : new Rejected(subscriptionId, eventId, RejectReason.Conflict, null, Rejected.ConflictDetail);
     }
 
     private T[] Copy<T>(List<T> list)

@@ -21,7 +21,21 @@ public sealed class CustomFields : IEquatable<CustomFields>
     private readonly List<KeyValuePair<string, string>> _fields = [];
 
     /// <summary>The fields in insertion order, as pairs of name and JSON text.</summary>
-    public IReadOnlyList<KeyValuePair<string, string>> Fields => _fields;
+    /// <remarks>Serializers store this property. The values are text, so their numbers and dates stay as they are.</remarks>
+    /// <exception cref="JsonException">An assigned text is not a single valid JSON value.</exception>
+    [JsonProperty(ObjectCreationHandling = ObjectCreationHandling.Replace)]
+    public IReadOnlyList<KeyValuePair<string, string>> Fields
+    {
+        get => _fields;
+        init
+        {
+            _fields = [];
+            foreach (var (name, json) in value ?? [])
+            {
+                AddJson(name, json);
+            }
+        }
+    }
 
     /// <summary>Adds a string field. Unpaired surrogates are replaced with U+FFFD.</summary>
     /// <returns>This instance, for chaining.</returns>

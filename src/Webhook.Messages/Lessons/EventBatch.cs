@@ -1,4 +1,5 @@
 using System.Runtime.Serialization;
+using Newtonsoft.Json;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
@@ -9,7 +10,9 @@ namespace Webhook.Messages;
 /// </summary>
 /// <remarks>The payloads of a deserialized batch share one buffer. Copy a payload before keeping it.</remarks>
 /// <param name="Events">The events, in the order in which they were sent.</param>
-public sealed record EventBatch(IReadOnlyList<RenderedEvent> Events)
+public sealed record EventBatch(
+    // Akka's default serializer would store the list's type, and cannot create the type of a collection expression.
+    [property: JsonProperty(TypeNameHandling = TypeNameHandling.None)] IReadOnlyList<RenderedEvent> Events)
 {
     /// <summary>The maximum number of events in a batch, so that one batch cannot occupy the gateway for too long.</summary>
     internal const int MaxEvents = 120;

@@ -1,3 +1,6 @@
+using Newtonsoft.Json;
+using Webhook.Messages.Serialization;
+
 namespace Webhook.Messages;
 
 /// <summary>The event that a learner completed a lesson, addressed to one subscription.</summary>
@@ -7,7 +10,7 @@ namespace Webhook.Messages;
 /// </param>
 /// <param name="EventId">
 /// The idempotency key, chosen by the sender: 1–128 characters of <c>A–Z a–z 0–9 _ : -</c>. Resending an event with the same id
-/// is safe. Different events need different ids.
+/// is safe. Different events need different ids, and so does a regraded result, such as <c>attempt-4711-2</c>.
 /// </param>
 /// <param name="User">The learner.</param>
 /// <param name="Lesson">The lesson.</param>
@@ -17,16 +20,29 @@ namespace Webhook.Messages;
 /// </param>
 public sealed record LessonCompleted(string SubscriptionId, string EventId, User User, Lesson Lesson, DateTimeOffset CompletedAt)
 {
+    /// <summary>Takes the scores as text. Json.NET would read them for a converter as doubles, without trailing zeros.</summary>
+    [JsonConstructor]
+    private LessonCompleted(
+        string subscriptionId, string eventId, User user, Lesson lesson, DateTimeOffset completedAt, string? score,
+        string? scorePercent)
+        : this(subscriptionId, eventId, user, lesson, completedAt)
+    {
+        Score = ScoreConverter.Parse(score);
+        ScorePercent = ScoreConverter.Parse(scorePercent);
+    }
+
     /// <summary>
     /// The score as a fraction from 0 to 1, or null. It is not derived from <see cref="ScorePercent"/>. Nodes and outbox
     /// instances older than 0.6.0 reject events that set it.
     /// </summary>
+    [JsonConverter(typeof(ScoreConverter))]
     public decimal? Score { get; init; }
 
     /// <summary>
     /// The score from 0 to 100, or null. Trailing zeros are preserved (<c>100.0</c> stays <c>100.0</c>). A value that is out of
     /// range by a rounding error is clamped.
     /// </summary>
+    [JsonConverter(typeof(ScoreConverter))]
     public decimal? ScorePercent { get; init; }
 
     /// <summary>When the learner started the lesson; null or <c>default</c> if unknown.</summary>

@@ -1,3 +1,6 @@
+using Newtonsoft.Json;
+using Webhook.Messages.Serialization;
+
 namespace Webhook.Messages;
 
 /// <summary>
@@ -7,7 +10,8 @@ namespace Webhook.Messages;
 /// <param name="SubscriptionId">The subscription's id.</param>
 /// <param name="EventId">The event's id.</param>
 /// <param name="Payload">The payload, as UTF-8 JSON.</param>
-public sealed record RenderedEvent(string SubscriptionId, string EventId, ReadOnlyMemory<byte> Payload)
+public sealed record RenderedEvent(
+    string SubscriptionId, string EventId, [property: JsonConverter(typeof(PayloadConverter))] ReadOnlyMemory<byte> Payload)
 {
     /// <summary>
     /// The W3C Trace Context <c>traceparent</c> of the event, or null. It is not part of the payload and does not affect

@@ -41,7 +41,8 @@ public static class EventCheck
     /// Like <see cref="Check(RenderedEvent)"/>, but passes an event whose only faults are unknown fields, because newer nodes may
     /// know them. Its payload is then not canonical.
     /// </summary>
-    internal static (RenderedEvent? Sendable, Rejected? Fault) CheckOutboxRow(RenderedEvent rendered)
+    /// <returns>Either the event that an outbox sends, or its rejection. The other value is null.</returns>
+    public static (RenderedEvent? Sendable, Rejected? Fault) CheckOutboxRow(RenderedEvent rendered)
     {
         var (canonical, fault) = Check(rendered);
         if (fault?.Problem == FieldProblem.Unknown && LessonPayload.CompactWithUnknownFields(rendered.Payload) is { } json)

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
 
@@ -8,11 +9,21 @@ namespace Webhook.Messages;
 /// </summary>
 /// <param name="SubscriptionId">The subscription id, exactly as it was sent.</param>
 /// <param name="EventId">The event id, exactly as it was sent.</param>
-public abstract record Receipt(string SubscriptionId, string EventId);
+[JsonDerivedType(typeof(Accepted), nameof(Accepted))]
+[JsonDerivedType(typeof(Duplicate), nameof(Duplicate))]
+[JsonDerivedType(typeof(Rejected), nameof(Rejected))]
+[Newtonsoft.Json.JsonConverter(typeof(ReceiptConverter))]
+public abstract record Receipt(string SubscriptionId, string EventId)
+{
+    /// <summary>Tells <see cref="ReceiptConverter"/> which type to create.</summary>
+    [Newtonsoft.Json.JsonProperty]
+    internal string Kind => GetType().Name;
+}
 
 /// <summary>The event is stored durably and will be delivered at least once, even after a crash.</summary>
 /// <param name="SubscriptionId">The subscription that owns the event.</param>
 /// <param name="EventId">The event's id.</param>
+[Newtonsoft.Json.JsonConverter(typeof(ReceiptConverter.Off))]
 public sealed record Accepted(string SubscriptionId, string EventId) : Receipt(SubscriptionId, EventId);
 
 /// <summary>
@@ -20,6 +31,7 @@ public sealed record Accepted(string SubscriptionId, string EventId) : Receipt(S
 /// </summary>
 /// <param name="SubscriptionId">The subscription that owns the event.</param>
 /// <param name="EventId">The event's id.</param>
+[Newtonsoft.Json.JsonConverter(typeof(ReceiptConverter.Off))]
 public sealed record Duplicate(string SubscriptionId, string EventId) : Receipt(SubscriptionId, EventId);
 
 /// <summary>The cluster rejected the event and did not store it.</summary>
@@ -34,9 +46,15 @@ public sealed record Duplicate(string SubscriptionId, string EventId) : Receipt(
 /// <see cref="RejectReason.Invalid"/>.
 /// </param>
 /// <param name="Detail">A human-readable description of the problem and its fix. The wording may change.</param>
+[Newtonsoft.Json.JsonConverter(typeof(ReceiptConverter.Off))]
 public sealed record Rejected(string SubscriptionId, string EventId, RejectReason Reason, string? Field, string Detail)
     : Receipt(SubscriptionId, EventId)
 {
+    internal const string ConflictDetail =
+        "The cluster already has an event with this id, but with a different payload. If the result is unchanged, keep its id, "
+        + "or the customer will receive it twice; check whether a value such as a timestamp was rounded. If the result was "
+        + "regraded, send it with a revision in its id, such as attempt-4711-2. A different event needs a new id too.";
+
     /// <summary>
     /// For <see cref="RejectReason.OutboxFull"/>, how long to wait before retrying while the queue drains. Null if the queue is
     /// not draining, because the endpoint is failing or the subscription is paused.

@@ -1,10 +1,13 @@
+using Newtonsoft.Json;
 using Webhook.Messages.Serialization;
 
 namespace Webhook.Messages;
 
 /// <summary>Several receipts for batched events in a single message, in no particular order.</summary>
 /// <param name="Receipts">The receipts that were issued since the previous batch.</param>
-public sealed record ReceiptBatch(IReadOnlyList<Receipt> Receipts)
+public sealed record ReceiptBatch(
+    // Akka's default serializer would store the list's type, and cannot create the type of a collection expression.
+    [property: JsonProperty(TypeNameHandling = TypeNameHandling.None)] IReadOnlyList<Receipt> Receipts)
 {
     internal static ReceiptLists Split(ReceiptBatch batch) => new(
         [.. batch.Receipts.OfType<Accepted>().Select(ToBatched)],

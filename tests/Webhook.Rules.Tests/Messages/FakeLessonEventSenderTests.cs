@@ -29,4 +29,33 @@ public sealed class FakeLessonEventSenderTests
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => _sender.SendAsync(Lesson, new CancellationToken(canceled: true)));
         Assert.Equal(2, _sender.Sent.Count);
     }
+
+    [Fact]
+    public async Task Waiting_returns_the_first_matching_event_whether_it_is_sent_before_or_afterwards()
+    {
+        var second = _sender.WaitForEventAsync(e => e.EventId == "event-2");
+        await _sender.SendAsync(Lesson);
+        await _sender.SendAsync(Lesson with { EventId = "event-2" });
+
+        Assert.Equal("event-2", (await second).EventId);
+        Assert.Equal("event-1", (await _sender.WaitForEventAsync()).EventId);
+    }
+
+    [Fact]
+    public async Task Waiting_ends_with_a_timeout_or_a_cancellation()
+    {
+        await Assert.ThrowsAsync<TimeoutException>(() => _sender.WaitForEventAsync(timeout: TimeSpan.FromMilliseconds(1)));
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(
+            () => _sender.WaitForEventAsync(cancellation: new CancellationToken(canceled: true)));
+    }
+
+    [Fact]
+    public async Task A_conflict_says_how_to_send_a_regraded_result()
+    {
+        await _sender.SendAsync(Lesson);
+        var regraded = Lesson with { ScorePercent = 90 };
+
+        Assert.Contains("revision", Assert.IsType<Rejected>(await _sender.SendAsync(regraded)).Detail, StringComparison.Ordinal);
+        Assert.IsType<Accepted>(await _sender.SendAsync(regraded with { EventId = "event-1-2" }));
+    }
 }

@@ -317,10 +317,26 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
     public async Task Sender_without_checkpoints_is_logged_once_unless_the_option_is_off(bool autoResend, int warnings)
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        await using var service = await ServiceInstance.StartAsync(database.Connect, new FakeLessonEventSender(), Keep, autoResend);
+        await using var service = await ServiceInstance.StartAsync(database.Connect, new Wrapper(_cluster), Keep, autoResend);
         await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
         await database.UntilHandedOverAsync();
         Assert.Equal(warnings, Warnings(service).Count(line => line.Contains(nameof(ICheckpointClient), StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public async Task The_fake_sender_stores_checkpoints_and_causes_no_warning()
+    {
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        var times = DispatchTimes.Default with { CheckpointTimeout = TimeSpan.FromMinutes(1) };
+        var service = await ServiceInstance.StartAsync(database.Connect, new FakeLessonEventSender(), Keep, true, times);
+        await using (service)
+        {
+            await database.CommitAsync(service.Outbox, Lessons.Sample("customer-1", "event-1"));
+            await database.UntilHandedOverAsync();
+        }
+
+        Assert.Empty(Warnings(service));
+        Assert.NotNull((await service.Table.Checkpoints.ReadAsync(default)).LastWritten);
     }
 
     [Fact]
@@ -389,5 +405,14 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
         public long Total => _counts.Sum();
 
         public void Dispose() => _listener.Dispose();
+    }
+
+    private sealed class Wrapper(ILessonEventSender inner) : ILessonEventSender
+    {
+        public Task<Receipt> SendAsync(LessonCompleted lesson, CancellationToken cancellation = default) =>
+            inner.SendAsync(lesson, cancellation);
+
+        public Task<Receipt> SendAsync(RenderedEvent rendered, CancellationToken cancellation = default) =>
+            inner.SendAsync(rendered, cancellation);
     }
 }

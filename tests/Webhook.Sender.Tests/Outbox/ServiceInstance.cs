@@ -25,11 +25,12 @@ internal sealed class ServiceInstance : IAsyncDisposable
 
     public FakeLogger<LessonOutbox> Log { get; } = new();
 
-    /// <summary>Starts an instance. By default, it resends automatically if <paramref name="cluster"/> has checkpoints.</summary>
+    /// <summary>Starts an instance. By default, it resends automatically if the sender has checkpoints and is no fake.</summary>
     public static async Task<ServiceInstance> StartAsync(
         Func<DbConnection> connect, ILessonEventSender cluster, TimeSpan keepAccepted = default, bool? autoResend = null, DispatchTimes? times = null)
     {
-        var instance = new ServiceInstance(connect, cluster, keepAccepted, autoResend ?? cluster is ICheckpointClient, times ?? DispatchTimes.Default);
+        autoResend ??= cluster is ICheckpointClient and not FakeLessonEventSender;
+        var instance = new ServiceInstance(connect, cluster, keepAccepted, autoResend.Value, times ?? DispatchTimes.Default);
         await instance._dispatcher.StartAsync(CancellationToken.None);
         return instance;
     }

@@ -41,6 +41,9 @@ internal sealed class DispatchSession(
     /// <summary>Keeps <see cref="PauseAsync"/>, which another task calls, out of a step.</summary>
     private readonly SemaphoreSlim _turn = new(1);
 
+    /// <summary>Makes the subscriptions with full queues share one connection, because their backoffs end together.</summary>
+    private readonly SemaphoreSlim _rereading = new(1);
+
     private volatile bool _isPaused;
     private long _rewoundAt;
     private int _inFlight;
@@ -109,7 +112,11 @@ internal sealed class DispatchSession(
         await ((Task)RecordReceiptsAsync(limit.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    public void Dispose() => _turn.Dispose();
+    public void Dispose()
+    {
+        _turn.Dispose();
+        _rereading.Dispose();
+    }
 
     private async Task<bool> StepCoreAsync()
     {
@@ -281,7 +288,7 @@ internal sealed class DispatchSession(
                     queue.Unsent.Clear();
                     await Task.Delay(fullQueueBackoff, stop).ConfigureAwait(false);
                     // Read only this row, which may have been erased. Ending the queue would make a poll scan the backlog.
-                    (await table.ReadRowsAsync([next.Id], stop).ConfigureAwait(false)).ForEach(queue.Unsent.Enqueue);
+                    (await RereadAsync(next.Id, stop).ConfigureAwait(false)).ForEach(queue.Unsent.Enqueue);
                     continue;
                 }
 
@@ -296,6 +303,19 @@ internal sealed class DispatchSession(
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
             // The event stays in the table and will be read again.
+        }
+    }
+
+    private async Task<List<StoredEvent>> RereadAsync(long id, CancellationToken stop)
+    {
+        await _rereading.WaitAsync(stop).ConfigureAwait(false);
+        try
+        {
+            return await table.ReadRowsAsync([id], stop).ConfigureAwait(false);
+        }
+        finally
+        {
+            _rereading.Release();
         }
     }
 

@@ -164,7 +164,8 @@ public sealed class LessonOutbox
 
     /// <summary>
     /// Queues the events that were rejected as <see cref="RejectReason.Invalid"/> again, with their ids and payloads. Use it once
-    /// the nodes accept them, as after an upgrade that adds a field. An event that is still invalid is rejected again.
+    /// the nodes accept them, as after an upgrade that adds a field. It skips events that are still invalid, and events whose
+    /// correction was accepted within <see cref="LessonOutboxOptions.KeepAccepted"/>, and logs their number.
     /// </summary>
     /// <remarks>
     /// Rejected events are kept for 30 days. If a subscription id has passed to another customer since, that customer gets the
@@ -289,9 +290,12 @@ public sealed class LessonOutbox
         var total = 0;
         foreach (var table in _tables)
         {
-            var queued = await table.Invalid.RetryAsync(subscriptions, cancellation).ConfigureAwait(false);
+            var rows = await table.Invalid.ListAsync(subscriptions, cancellation).ConfigureAwait(false);
+            var queued = await table.Invalid.RetryAsync(rows, cancellation).ConfigureAwait(false);
             SignalAdded();
-            OutboxLog.Retrying(_logger, queued, table.DatabaseName);
+            var stillInvalid = rows.Count(row => row.State == InvalidRowState.StillInvalid);
+            var corrected = rows.Count(row => row.State == InvalidRowState.Corrected);
+            OutboxLog.Retrying(_logger, queued, table.DatabaseName, stillInvalid, corrected);
             total += queued;
         }
 

@@ -128,8 +128,11 @@ internal static partial class OutboxLog
     [LoggerMessage(LogLevel.Warning, "The outbox in {Database} may not see all its events. {Error}")]
     public static partial void RowsHidden(ILogger logger, string? database, string error);
 
-    [LoggerMessage(LogLevel.Information, "Queued {Count} rejected events again in {Database}")]
-    public static partial void Retrying(ILogger logger, int count, string? database);
+    [LoggerMessage(
+        LogLevel.Information,
+        "Queued {Count} rejected events again in {Database}; skipped {StillInvalid} that are still invalid, and {Corrected} "
+            + "that were already corrected")]
+    public static partial void Retrying(ILogger logger, int count, string? database, int stillInvalid, int corrected);
 
     [LoggerMessage(LogLevel.Information, "Erased {Count} events of a learner in {Database}")]
     public static partial void Erased(ILogger logger, int count, string? database);

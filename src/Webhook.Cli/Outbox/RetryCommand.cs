@@ -31,36 +31,68 @@ internal static class RetryCommand
     {
         OutboxCommands.CheckSubscriptions(named);
         var table = OutboxConnection.From(parsed).CreateTable(TimeSpan.Zero, new StandardErrorLogger("Warning"));
-        var counts = await table.Invalid.CountAsync(named is [] ? null : named.ToHashSet(StringComparer.Ordinal), default);
-        var queued = 0;
-        if (counts.Count > 0)
+        var rows = await table.Invalid.ListAsync(named is [] ? null : named.ToHashSet(StringComparer.Ordinal), default);
+        var byState = rows.ToLookup(row => row.State);
+        if (byState.Contains(InvalidRowState.Retryable))
         {
-            Confirm(parsed, counts);
-            // A subscription whose first event was rejected during the prompt was not confirmed.
-            queued = await new LessonOutbox([table], logger: null).RetryAsync(counts.Select(count => count.Subscription));
+            Confirm(parsed, CountBySubscription(byState[InvalidRowState.Retryable]));
         }
 
+        var queued = await table.Invalid.RetryAsync(rows, default);
+        var stillInvalid = byState[InvalidRowState.StillInvalid].Count();
+        var corrected = byState[InvalidRowState.Corrected].Count();
         if (ApiConnection.PrintsJson(parsed))
         {
-            var list = counts.Select(count => new JsonObject { ["id"] = count.Subscription, ["rejected"] = count.Count });
-            var result = new JsonObject { ["queued"] = queued, ["subscriptions"] = new JsonArray([.. list]) };
+            var list = CountBySubscription(rows)
+                .Select(count => new JsonObject { ["id"] = count.Subscription, ["rejected"] = count.Count });
+            var result = new JsonObject
+            {
+                ["queued"] = queued,
+                ["subscriptions"] = new JsonArray([.. list]),
+                ["skipped"] = new JsonObject { ["still_invalid"] = stillInvalid, ["corrected"] = corrected },
+            };
             Console.WriteLine(result.ToJsonString());
         }
-        else if (counts.Count == 0)
+        else if (rows.Count == 0)
         {
             var scope = named is [] ? "" : $" for {string.Join(", ", named)}";
             Console.WriteLine($"The outbox has no events{scope} that were rejected as Invalid.");
         }
         else
         {
-            Console.WriteLine($"Queued {ConsoleOutput.Events(queued, "again", "again")}. A running relay or service sends them.");
+            Print(queued, stillInvalid, corrected);
         }
     }
 
-    /// <summary>Writes to standard error, like the prompt, so that the list stays visible if the output is redirected.</summary>
-    private static void Confirm(ParseResult parsed, List<(string Subscription, long Count)> counts)
+    private static void Print(int queued, int stillInvalid, int corrected)
     {
-        Console.Error.WriteLine("Events that were rejected as Invalid:");
+        Console.WriteLine(queued == 0
+            ? "No events were queued."
+            : $"Queued {ConsoleOutput.Events(queued, "again", "again")}. A running relay or service sends them.");
+        if (stillInvalid > 0)
+        {
+            Console.WriteLine(
+                $"Skipped {ConsoleOutput.Events(stillInvalid, "that is", "that are")} still invalid. "
+                + "The column lesson_outbox.reason says what to correct.");
+        }
+
+        if (corrected > 0)
+        {
+            Console.WriteLine($"Skipped {ConsoleOutput.Events(corrected, "that was", "that were")} already corrected.");
+        }
+    }
+
+    private static List<(string Subscription, int Count)> CountBySubscription(IEnumerable<InvalidRow> rows) =>
+    [
+        .. rows.CountBy(row => row.Subscription)
+            .OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal)
+            .Select(count => (count.Key, count.Value)),
+    ];
+
+    /// <summary>Writes to standard error, like the prompt, so that the list stays visible if the output is redirected.</summary>
+    private static void Confirm(ParseResult parsed, List<(string Subscription, int Count)> counts)
+    {
+        Console.Error.WriteLine("Rejected events to retry:");
         var width = counts.Max(count => OutboxTable.ToSafeId(count.Subscription).Length);
         foreach (var (subscription, count) in counts)
         {

@@ -11,7 +11,7 @@ public sealed class RetryTests(ServiceDatabases databases) : IClassFixture<Servi
 
     [Theory]
     [MemberData(nameof(Kinds))]
-    public async Task Only_invalid_events_are_sent_again_unchanged_and_those_that_stay_invalid_are_rejected_again(string kind)
+    public async Task Only_invalid_events_are_sent_again_unchanged_and_those_that_stay_invalid_are_skipped(string kind)
     {
         var database = await databases.NewAsync(kind);
         var outbox = new LessonOutbox(database.Connect);
@@ -31,10 +31,34 @@ public sealed class RetryTests(ServiceDatabases databases) : IClassFixture<Servi
         await SendAsync(database, upgraded);
         Assert.Equal(fixable[..2].Select(LessonPayload.ToRendered), upgraded.Rendered);
 
-        Assert.Equal(2, await outbox.RetryAsync());
+        Assert.Equal(1, await outbox.RetryAsync());
         await SendAsync(database, upgraded);
         Assert.Equal(LessonPayload.ToRendered(fixable[2]), upgraded.Rendered[2]);
         Assert.Equal(["Invalid", "Conflict"], (await database.ReasonsAsync()).Select(reason => reason.Split(' ', ':')[0]));
+    }
+
+    [Theory]
+    [MemberData(nameof(Kinds))]
+    public async Task A_row_is_skipped_only_if_a_later_row_of_the_same_event_was_accepted(string kind)
+    {
+        var database = await databases.NewAsync(kind, TimeSpan.FromDays(2));
+        var outbox = new LessonOutbox(database.Connect);
+        string[] ids = ["corrected", "resent", "earlier", "unaccepted", "other-customer", "other-case"];
+        await database.CommitAsync(outbox, ids.Select(id => Lessons.Sample("a", id)));
+        await database.ExecuteAsync("UPDATE lesson_outbox SET reason = 'Invalid: ', expires_at = '2100-01-01 00:00:00'");
+        string[] kept =
+        [
+            "5000, 'a', 'corrected', TRUE", "2, 'a', 'resent', TRUE", "-1, 'a', 'earlier', TRUE", "7, 'a', 'unaccepted', FALSE",
+            "8, 'b', 'other-customer', TRUE", "9, 'a', 'OTHER-CASE', TRUE",
+            .. Enumerable.Range(10, OutboxDatabase.BatchSize).Select(id => $"{id}, 'a', 'unrelated', TRUE"),
+        ];
+        await database.ExecuteAsync(
+            "INSERT INTO lesson_outbox_kept (id, subscription_id, event_id, accepted, payload, received_at) VALUES "
+            + string.Join(", ", kept.Select(row => $"({row}, '', '2026-01-01 00:00:00')")));
+
+        Assert.Equal(5, await outbox.RetryAsync());
+
+        Assert.Equal(["corrected"], await database.ReadAsync("SELECT event_id FROM lesson_outbox WHERE reason IS NOT NULL"));
     }
 
     [Theory]

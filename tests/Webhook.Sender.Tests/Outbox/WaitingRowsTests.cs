@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Data.Common;
 using System.Globalization;
 using Microsoft.Extensions.Logging.Abstractions;
 using Npgsql;
@@ -33,6 +35,36 @@ public sealed class WaitingRowsTests(ServiceDatabases databases) : IClassFixture
 
         await database.UntilHandedOverAsync();
         Assert.Equal("next", _cluster.Rendered[^1].EventId);
+    }
+
+    [Fact]
+    public async Task An_outbox_uses_at_most_five_connections_however_many_subscriptions_wait()
+    {
+        const int Subscriptions = 30;
+        var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
+        var inUse = 0;
+        var counts = new ConcurrentBag<int>();
+        var table = new OutboxTable(database.Connect, Keep, OpenAsync);
+        var outbox = new LessonOutbox([table], logger: null);
+        await database.CommitAsync(outbox, Enumerable.Range(0, Subscriptions).Select(i => Lessons.Sample($"full-{i}", "event")));
+        _cluster.Answer = e => Sent(e.SubscriptionId).Count == 1 ? Full(e) : null;
+        using var dispatcher = new OutboxDispatcher(
+            table, outbox, _cluster, autoResend: true, Fast, NullLogger<LessonOutbox>.Instance);
+
+        await dispatcher.StartAsync(default);
+        await database.UntilHandedOverAsync();
+        await dispatcher.StopAsync(default);
+
+        Assert.InRange(counts.Max(), 1, 5);
+
+        async Task OpenAsync(DbConnection connection, CancellationToken cancellation)
+        {
+            counts.Add(Interlocked.Increment(ref inUse));
+            connection.Disposed += (_, _) => Interlocked.Decrement(ref inUse);
+            // Imitates a server's latency. SQLite is synchronous, so its reads would hardly overlap.
+            await Task.Delay(10, cancellation);
+            await connection.OpenAsync(cancellation);
+        }
     }
 
     [Theory]

@@ -6,6 +6,9 @@ namespace Webhook.Tests.Cli;
 
 public sealed class OutboxCommandTests : IDisposable
 {
+    private const string NewerPayload =
+        """{"user":{"id":"1","name":""},"lesson":{"id":"1","title":"T"},"completed_at":"2026-01-01T00:00:00Z","zone":1}""";
+
     private readonly TempFolder _folder = new();
 
     public void Dispose() => _folder.Dispose();
@@ -67,10 +70,12 @@ public sealed class OutboxCommandTests : IDisposable
               ('a', '1', '{}', 'Invalid (zone): ', '2100-01-01'), ('b', '1', '{}', 'Invalid: ', '2100-01-01'),
               ('b', '2', '{}', 'Invalid: ', '2100-01-01'), ('c', '1', '{}', 'Conflict: ', '2100-01-01')
             """;
-        await database.WriteAsync(sql => sql.CreateTable + Rows, [], default);
+        await database.WriteAsync(sql => sql.CreateTable + Rows.Replace("{}", NewerPayload), [], default);
 
         var named = await RunAsync("retry --subscription a --yes --output json");
-        Assert.Equal("""{"queued":1,"subscriptions":[{"id":"a","rejected":1}]}""", named.Output.TrimEnd());
+        Assert.Equal(
+            """{"queued":1,"subscriptions":[{"id":"a","rejected":1}],"skipped":{"still_invalid":0,"corrected":0}}""",
+            named.Output.TrimEnd());
         var (code, output, error) = await RunAsync("retry --yes");
 
         Assert.Equal(0, code);
@@ -78,6 +83,25 @@ public sealed class OutboxCommandTests : IDisposable
         Assert.Matches(@"(?s)\n +b +2\s.*another customer", error);
         Assert.Equal([4L], await database.ReadIdsAsync(_ => "SELECT id FROM lesson_outbox WHERE reason IS NOT NULL", default));
         Assert.Contains("no events", (await RunAsync("retry")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Retry_counts_the_events_that_it_skips()
+    {
+        await File.WriteAllBytesAsync(_folder.File, []);
+        var database = new OutboxDatabase(OutboxConnection.Parse($"sqlite:{_folder.File}").Create);
+        const string Rows = $"""
+            INSERT INTO lesson_outbox (subscription_id, event_id, payload, reason, expires_at) VALUES
+              ('a', '1', '{NewerPayload}', 'Invalid: ', '2100-01-01'),
+              ('a', '2', '', 'Invalid: ', '2100-01-01'), ('a', '3', '[]', 'Invalid: ', '2100-01-01');
+            INSERT INTO lesson_outbox_kept VALUES (4, 'a', '1', '', NULL, TRUE, '2026-01-01')
+            """;
+        await database.WriteAsync(sql => sql.CreateTable + sql.CreateKeptTable + Rows, [], default);
+
+        var (code, output, error) = await RunAsync("retry");
+
+        Assert.Equal((0, ""), (code, error));
+        Assert.Matches("(?s)No events.*2 events .*invalid.*1 event .*corrected", output);
     }
 
     [Theory]

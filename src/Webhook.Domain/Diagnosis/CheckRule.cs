@@ -11,6 +11,10 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
     public const string BanWarning =
         "The forged requests can trigger a ban in a firewall or in fail2ban, which would also block real events.";
 
+    private const string BodyFirewallAdvice =
+        "A firewall that inspects the body, such as ModSecurity, AWS WAF or Cloudflare, may have blocked this event. Check its "
+        + "log, and exempt this URL from the rule. If the request did reach your code:";
+
     public static readonly CheckRule MinimalEvent = new(
         "minimal_event", "Accepts an event with only the required fields",
         "Many real events have no score, start time or custom fields, and the email address can be empty. Treat these fields as "
@@ -83,6 +87,8 @@ internal sealed record CheckRule(string Name, string Description, string Fix)
         {
             { Outcome: Outcome.Delivered } => Result(true, result, result.Warning),
             { Outcome: Outcome.TransformationFailed } => Result(false, result, result.Error),
+            { Status: 403 or 406 } when acceptsOthers && (this == LargeEvent || this == EscapedText) =>
+                Result(false, result, $"{ProblemOf(result)} {BodyFirewallAdvice} {Fix}"),
             _ when acceptsOthers => Result(false, result, $"{ProblemOf(result)} {Fix}"),
             { Status: null } => Result(false, result, result.Error),
             _ => Result(false, result, $"{ProblemOf(result)} No test event was accepted. Send a test to see the full response."),

@@ -36,7 +36,7 @@ internal static class EventReasons
         rejected.Detail + rejected switch
         {
             { Resolved: true } => " An operator marked the rejection as resolved.",
-            { Reason: RejectReason.Conflict } => " A different event needs its own id.",
+            { Reason: RejectReason.Conflict } => " A regraded result or a different event needs its own id.",
             { AcceptedLater: true } => " An event with this id was accepted later.",
             { Retryable: true } => "",
             _ => " The sender must send the event again.",

@@ -154,6 +154,12 @@ public static partial class ResponseRules
         (a => a.Contains("Fatal error", "Parse error", "Traceback (most recent call last)", "function not found: doPost"),
             "The response contains an application error. A 2xx status counts as delivered, so events would be lost. Return 500 "
             + "on errors."),
+        (a => a.Contains("n8n is starting up"),
+            "n8n is starting, and did not run the workflow. A 2xx status counts as delivered, so events would be lost. Let a "
+            + "proxy return 503 until n8n's /healthz/readiness returns 200."),
+        (a => a.Contains("Workflow was started"),
+            "n8n responded before the workflow finished, so an event is lost if the workflow fails. Set the Webhook node's "
+            + "Respond option to “When Last Node Finishes”."),
         // Teams connectors return 200 with the error in the body.
         (a => a.Contains("Webhook message delivery failed", "Teams endpoint returned HTTP error"),
             "Microsoft Teams reports that the message was not posted. A 2xx status counts as delivered, so events would be lost. "
@@ -163,7 +169,7 @@ public static partial class ResponseRules
             + "on errors."),
         (a => a.IsPage,
             "The response is a web page, so your handler may not have run: home and sign-in pages return 200 to any request. "
-            + "Check that the test arrived."),
+            + "Check that the test arrived. A maintenance page must return 503."),
     ];
 
     /// <summary>Matches JSON that reports a failure, such as <c>"success": false</c>.</summary>

@@ -226,6 +226,18 @@ public sealed class CheckSequenceTests
         Assert.Null(result.Warning);
     }
 
+    [Theory]
+    [InlineData(403, true)]
+    [InlineData(406, true)]
+    [InlineData(422, false)]
+    public async Task A_forbidden_large_event_points_to_firewalls_that_inspect_the_body(int status, bool namesFirewall)
+    {
+        var result = await RunAsync(Bare, request => Response(request.Payload.Length > 16_000 ? status : 200));
+
+        var failed = Assert.Single(result.Checks, check => !check.Passed);
+        Assert.Equal(namesFirewall, failed.Advice!.Contains("ModSecurity", StringComparison.Ordinal));
+    }
+
     /// <summary>A receiver that has every safeguard for <paramref name="settings"/> except those named in <paramref name="flaws"/>.</summary>
     private static Func<CheckRequest, PostResult?> Receiver(SubscriptionSettings settings, string flaws)
     {

@@ -487,7 +487,8 @@ public sealed partial class SubscriptionMachine
     private object ToMessage(CommandReply reply, DateTimeOffset now) => reply switch
     {
         CommandReply.Direct direct => direct.Message,
-        CommandReply.View { Stored: { } created } put => new SubscriptionStored(created, View(now)) { Discarded = put.Discarded },
+        CommandReply.View { Stored: { } created } put =>
+            new SubscriptionStored(created, View(now) with { Warning = put.Warning }) { Discarded = put.Discarded },
         _ => View(now),
     };
 

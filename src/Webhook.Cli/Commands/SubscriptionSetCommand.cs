@@ -56,19 +56,26 @@ internal static class SubscriptionSetCommand
         {
             Description = "Fail without changes if the subscription already exists",
         };
+        var pause = new Option<bool>("--pause")
+        {
+            Description = "Pause in the same step, so that nothing is delivered until you resume",
+        };
         var certificates = new CertificateArguments();
-        var command = new Command("set", "Create or update a subscription; omitted settings are unchanged") { id };
+        var command = new Command("set", "Create or update a subscription; omitted settings are kept unless it is cancelled")
+        {
+            id,
+        };
         Option[] options =
         [
             callback, authorization, maxInFlight, secret, headers, .. texts.Values, tokenUrl, clientId, clientSecret, scope,
-            audience, discard, isNew, .. certificates.Options,
+            audience, discard, isNew, pause, .. certificates.Options,
         ];
         Array.ForEach(options, command.Add);
 
         command.SetAction(parsed =>
         {
             // Checked here because a command validator's error would hide errors in the id and the options.
-            if (!command.Options.Except([discard, isNew]).Any(option => parsed.GetResult(option) is { Implicit: false }))
+            if (!command.Options.Except([discard, isNew, pause]).Any(option => parsed.GetResult(option) is { Implicit: false }))
             {
                 Console.Error.WriteLine($"Nothing to set; specify at least one setting. {CommandLine.UrlHint}");
                 return Task.FromResult(1);
@@ -101,6 +108,7 @@ internal static class SubscriptionSetCommand
                 ["client_certificate"] = pem.Certificate,
                 ["client_key"] = pem.Key,
                 ["trusted_ca"] = pem.TrustedCa,
+                ["pause"] = parsed.GetValue(pause) ? true : null,
                 ["oauth"] = oauth switch
                 {
                     { token_url: null, client_id: null, client_secret: null, scope: null, audience: null } => null,

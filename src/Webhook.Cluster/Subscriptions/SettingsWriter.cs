@@ -60,7 +60,8 @@ public sealed class SettingsWriter(
             { Authorization.Value: not null } => null,
             _ => current?.OAuth?.TokenUrl,
         };
-        var (warning, kind) = GetWarning(change, change.CallbackUrl.Or(current?.CallbackUrl), tokenUrl);
+        var dropped = DroppedSettings.WarningFor(reply.Value, change);
+        var (warning, kind) = GetWarning(change, change.CallbackUrl.Or(current?.CallbackUrl), tokenUrl, dropped);
         return new SettingsDryRun(warning, imported.Value.Undecryptable) { ErrorKind = kind };
     }
 
@@ -82,7 +83,7 @@ public sealed class SettingsWriter(
             return reply;
         }
 
-        var (warning, kind) = GetWarning(change, stored.View.CallbackUrl, stored.View.OAuth?.TokenUrl);
+        var (warning, kind) = GetWarning(change, stored.View.CallbackUrl, stored.View.OAuth?.TokenUrl, stored.View.Warning);
         return stored with { View = stored.View with { Warning = warning, ErrorKind = kind } };
     }
 
@@ -155,11 +156,13 @@ public sealed class SettingsWriter(
         ?? SettingsTable.CheckMembers(change, version => versions.FindOlderThan(version) is not null);
 
     /// <summary>Takes the URLs that apply after the change, because a blocked URL is reported even if it is unchanged.</summary>
-    private (string? Warning, ErrorKind Kind) GetWarning(SettingsChange change, string? callbackUrl, string? tokenUrl)
+    private (string? Warning, ErrorKind Kind) GetWarning(
+        SettingsChange change, string? callbackUrl, string? tokenUrl, string? droppedSettings)
     {
         var kind = ErrorKind.Other;
         string?[] warnings =
         [
+            droppedSettings,
             callbackUrl is null ? null : guard.CheckUrl(new Uri(callbackUrl), out kind),
             !string.IsNullOrEmpty(tokenUrl) && guard.CheckUrl(new Uri(tokenUrl), out _) is { } reason
                 ? $"The OAuth token URL cannot be used. {reason}"

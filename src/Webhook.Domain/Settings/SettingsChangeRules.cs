@@ -94,7 +94,11 @@ internal static class SettingsChangeRules
                     ForOperators = command.SubscriptionId == Ids.Operations ? true : null,
                 };
         var discarded = created is SubscriptionCreated ? DiscardedEvents.DescribeAll(state.Held) : null;
-        return new Decision([created], new CommandReply.View(Stored: true, discarded));
+        var cancelled = state.Settings is null
+            ? null
+            : SubscriptionViews.View(policy, state, command.SubscriptionId, node: "", attempts: 0, now);
+        var warning = DroppedSettings.WarningFor(cancelled, command.Change);
+        return new Decision([created], new CommandReply.View(Stored: true, discarded, warning));
     }
 
     private static SubscriptionSettings Merge(SubscriptionSettings old, SettingsChange change, DateTimeOffset now)

@@ -118,6 +118,25 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     }
 
     [Fact]
+    public async Task Reactivating_names_the_dropped_settings_and_starts_paused()
+    {
+        const string Path = "/v1/subscriptions/protected-1";
+        var api = Cluster.Nodes[0].Api;
+        using var created = await api.PutAsJsonAsync(
+            Path, new { callback_url = Endpoint.UrlOf("well"), transformation = "{learner: user.id}" });
+        using var cancelled = await api.DeleteAsync(new Uri(Path, UriKind.Relative));
+        await Window.GoAsync("/subscriptions/protected-1");
+
+        await Window.OpenDialogAsync("Reactivate");
+        await Window.SaysAsync("settings: transformation");
+        await Window.AssertAccessibleAsync();
+        await Window.Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Reactivate" }).ClickAsync();
+
+        await Window.SaysAsync("not given again: transformation");
+        await Customers.WaitForPhaseAsync(Window, "protected-1", "Paused");
+    }
+
+    [Fact]
     public async Task Leave_and_down_require_confirmation()
     {
         var begin = DateTimeOffset.UtcNow;

@@ -9,7 +9,10 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Api.Subscriptions;
 
-/// <summary>A subscription's settings. Omitted fields are unchanged; null or a blank string removes a value.</summary>
+/// <summary>
+/// A subscription's settings. Null or a blank string removes a value. Omitted fields are unchanged, unless the request
+/// reactivates a cancelled subscription, which starts with blank settings.
+/// </summary>
 /// <param name="CallbackUrl">An absolute HTTPS URL of at most 2,048 characters, without user info or a fragment.</param>
 /// <param name="Authorization">The <c>Authorization</c> header value, sent byte for byte. At most 4,096 characters.</param>
 /// <param name="MaxInFlight">The maximum number of concurrent requests, from 1 (in order) to 32.</param>

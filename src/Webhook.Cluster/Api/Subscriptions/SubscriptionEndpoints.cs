@@ -18,6 +18,9 @@ internal static class SubscriptionEndpoints
     {
         routes.MapPut("/{id}", PutAsync)
             .WithName("PutSubscription").Requires(Operation.ChangeSettings).WithSummary("Create or update a subscription")
+            .WithDescription(
+                "An update keeps the settings that you omit. Reactivating a cancelled subscription drops them, and `warning` "
+                    + "names them. Set `pause` to hold back its queued events until the settings are complete.")
             .Accepts<PutBody>("application/json").Produces<SubscriptionView>()
             .Produces<SubscriptionView>(StatusCodes.Status201Created).ProducesProblem(StatusCodes.Status409Conflict)
             .ProducesProblem(StatusCodes.Status412PreconditionFailed).ProducesProblem(StatusCodes.Status422UnprocessableEntity);
@@ -30,7 +33,7 @@ internal static class SubscriptionEndpoints
             .WithSummary("Cancel a subscription")
             .WithDescription(
                 "Stops accepting and delivering events. Queued and parked events are kept for `Persistence:Retention` (3 days "
-                    + "by default); a `PUT` within that time restores them.")
+                    + "by default); a `PUT` within that time restores the events, but not the settings.")
             .Produces<SubscriptionView>().ProducesProblem(StatusCodes.Status404NotFound);
         routes.MapGet("", ListAsync)
             .WithName("ListSubscriptions").Requires(Operation.ViewStatus).WithSummary("List subscriptions")

@@ -197,7 +197,7 @@ public sealed record DeliveryStatus(
                 $"{resend} The cluster cannot tell when {DisplayText.Format(rejected.Untracked, "untracked event")} "
                     + $"{(rejected.Untracked == 1 ? "is" : "are")} resent, so the rejections stay {byOperator}",
             { Reason: RejectReason.Conflict } =>
-                $"{resend} A different event needs a new id, so conflicts stay {byOperator}",
+                $"{resend} A regraded result or a different event needs a new id, so conflicts stay {byOperator}",
             _ => $"{resend} This warning ends once they are accepted.",
         };
     }

@@ -8,8 +8,8 @@ using Webhook.Outbox;
 
 var builder = WebApplication.CreateBuilder(args);
 var database = builder.Configuration.GetConnectionString("Lessons");
-builder.Services.AddDbContext<LessonsContext>(options => options.UseNpgsql(database));
-builder.Services.AddLessonEventSender(builder.Configuration.GetSection("Webhooks").Get<LessonEventSenderOptions>()!);
+builder.Services.AddDbContext<LessonsContext>(options => options.UseNpgsql(database, npgsql => npgsql.EnableRetryOnFailure()));
+builder.Services.AddLessonEventSender(builder.Configuration.GetRequiredSection("Webhooks").Get<LessonEventSenderOptions>()!);
 builder.Services.AddLessonOutbox(() => new NpgsqlConnection(database), options => options.KeepAccepted = TimeSpan.FromDays(2));
 
 var app = builder.Build();
@@ -44,21 +44,54 @@ if (app.Configuration["erase-learner"] is { } learnerId)
     return;
 }
 
-app.MapPost("/attempts", async (Attempt attempt, LessonsContext lessons, LessonOutbox outbox) =>
+// Starting an attempt sends no event. At worst, a retry leaves a second attempt that is never completed.
+app.MapPost("/attempts", async (Attempt attempt, LessonsContext lessons) =>
 {
-    await using var transaction = await lessons.Database.BeginTransactionAsync();
     lessons.Add(attempt);
     await lessons.SaveChangesAsync();
-    await outbox.AddAsync(attempt.ToEvent(), transaction.GetDbTransaction());
-    await transaction.CommitAsync();
     return attempt.Id;
+});
+
+app.MapPost("/attempts/{id}/complete", async (int id, Grade grade, LessonsContext lessons, LessonOutbox outbox) =>
+{
+    // Fix the id and the time outside the delegate, so that a retry builds the same event. Whole seconds survive any database.
+    var completedAt = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+    return await lessons.Database.CreateExecutionStrategy().ExecuteAsync(async () =>
+    {
+        // After a rollback, EF Core still believes that its changes were saved.
+        lessons.ChangeTracker.Clear();
+        await using var transaction = await lessons.Database.BeginTransactionAsync();
+        var attempt = await lessons.LoadForUpdateAsync(id);
+        if (attempt is null)
+        {
+            return Results.NotFound();
+        }
+
+        // A commit can succeed although its reply is lost. The event is then in the outbox already.
+        if (attempt.CompletedAt is not null)
+        {
+            return attempt.ScorePercent == grade.ScorePercent ? Results.NoContent() : Results.Conflict();
+        }
+
+        attempt.Complete(grade.ScorePercent, completedAt);
+        await lessons.SaveChangesAsync();
+        await outbox.AddAsync(attempt.ToEvent(), transaction.GetDbTransaction());
+        await transaction.CommitAsync();
+        return Results.NoContent();
+    });
 });
 
 app.Run();
 
+record Grade(decimal? ScorePercent);
+
 class LessonsContext(DbContextOptions<LessonsContext> options) : DbContext(options)
 {
     public DbSet<Attempt> Attempts => Set<Attempt>();
+
+    // The lock keeps two requests from completing the same attempt.
+    public Task<Attempt?> LoadForUpdateAsync(int id) =>
+        Attempts.FromSql($"""SELECT * FROM "Attempts" WHERE "Id" = {id} FOR UPDATE""").SingleOrDefaultAsync();
 }
 
 class Attempt
@@ -70,13 +103,21 @@ class Attempt
     public required string LessonId { get; set; }
     public required string LessonTitle { get; set; }
     public string? EmployeeNumber { get; set; }
-    public decimal? ScorePercent { get; set; }
+    public decimal? ScorePercent { get; private set; }
+    public DateTimeOffset? CompletedAt { get; private set; }
 
-    // Whole seconds survive any database, so an event that is rebuilt from this row has the same payload.
-    public DateTimeOffset CompletedAt { get; set; } = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds());
+    public void Complete(decimal? scorePercent, DateTimeOffset completedAt)
+    {
+        ScorePercent = scorePercent;
+        CompletedAt = completedAt;
+    }
 
     public LessonCompleted ToEvent() => new(
-        Customer, $"attempt-{Id}", new User(LearnerId, LearnerName, "") { ExtUid = EmployeeNumber }, new Lesson(LessonId, LessonTitle), CompletedAt)
+        SubscriptionId: Customer,
+        EventId: $"attempt-{Id}",
+        new User(LearnerId, LearnerName, Email: "") { ExtUid = EmployeeNumber },
+        new Lesson(LessonId, LessonTitle),
+        CompletedAt!.Value)
     {
         ScorePercent = ScorePercent,
     };

@@ -14,7 +14,7 @@ app.MapPost("/", async (HttpRequest request) =>
         return Results.StatusCode(401);
     }
 
-    // Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
+    // Store the id, the sequence number and the event here, with await. Skip requests with a webhook-test header.
     // If you already have the id, don't process the event again, but do store the sequence number.
     var (id, sequence) = (request.Headers["webhook-id"], request.Headers["webhook-sequence"]);
     using var json = JsonDocument.Parse(body);

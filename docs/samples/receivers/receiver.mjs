@@ -13,9 +13,14 @@ createServer(async (request, response) => {
     return response.writeHead(401).end();
   }
 
-  // Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
-  // If you already have the id, don't process the event again, but do store the sequence number.
-  const { "webhook-id": id, "webhook-sequence": sequence } = request.headers;
-  console.log(`#${sequence} ${id}: ${event.user.name} completed ${event.lesson.title}`);
-  response.writeHead(204).end();
+  try {
+    // Store the id, the sequence number and the event here, with await. Skip requests with a webhook-test header.
+    // If you already have the id, don't process the event again, but do store the sequence number.
+    const { "webhook-id": id, "webhook-sequence": sequence } = request.headers;
+    console.log(`#${sequence} ${id}: ${event.user.name} completed ${event.lesson.title}`);
+    response.writeHead(204).end();
+  } catch (error) {
+    console.error(error);
+    response.writeHead(500).end();
+  }
 }).listen(8000, "localhost");

@@ -1,4 +1,10 @@
 <?php
+// PHP's default status is 200, even after a crash. Keep it at 500 until the event is stored.
+http_response_code(500);
+// Log errors instead of printing them, because the status cannot change after any output.
+ini_set('display_errors', '0');
+ini_set('log_errors', '1');
+
 require 'vendor/autoload.php';
 
 $webhook = new StandardWebhooks\Webhook(getenv('WEBHOOK_SECRET'));

@@ -1,4 +1,5 @@
 import os
+import traceback
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from standardwebhooks import Webhook, WebhookVerificationError
 
@@ -13,10 +14,15 @@ class Receiver(BaseHTTPRequestHandler):
         except WebhookVerificationError:
             return self.respond(401)
 
-        # Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
-        # If you already have the id, don't process the event again, but do store the sequence number.
-        event_id, sequence = self.headers["webhook-id"], self.headers["webhook-sequence"]
-        print(f"#{sequence} {event_id}:", event["user"]["name"], "completed", event["lesson"]["title"], flush=True)
+        try:
+            # Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
+            # If you already have the id, don't process the event again, but do store the sequence number.
+            event_id, sequence = self.headers["webhook-id"], self.headers["webhook-sequence"]
+            print(f"#{sequence} {event_id}:", event["user"]["name"], "completed", event["lesson"]["title"], flush=True)
+        except Exception:
+            traceback.print_exc()
+            return self.respond(500)
+
         self.respond(204)
 
     def respond(self, status):

@@ -70,7 +70,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     }
 
     [Fact]
-    public async Task The_outbox_sample_delivers_a_lesson_and_can_rebuild_resend_and_erase_its_event()
+    public async Task The_outbox_sample_delivers_once_despite_broken_connections_and_can_rebuild_resend_and_erase_its_event()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync("service-1", endpoint.Url);
@@ -78,6 +78,18 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
             public static class Running
             {
                 public static WebApplication App;
+                public static int Calls;
+
+                // The first try loses its connection before the commit, and the second after it.
+                public static async Task BreakAsync(System.Data.Common.DbConnection connection)
+                {
+                    if (++Calls is 1 or 3)
+                    {
+                        using var command = connection.CreateCommand();
+                        command.CommandText = "SELECT pg_terminate_backend(pg_backend_pid()), pg_sleep(10)";
+                        await command.ExecuteNonQueryAsync();
+                    }
+                }
 
                 public static Webhook.Messages.LessonCompleted Rebuild()
                 {
@@ -86,7 +98,14 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
                 }
             }
             """;
-        var service = Compiler.Compile(Usings, running, Sample("outbox/Program.cs").Replace("app.Run();", "Running.App = app; app.Run();", StringComparison.Ordinal));
+        const string Commit = "await transaction.CommitAsync();";
+        const string Break = "await Running.BreakAsync(lessons.Database.GetDbConnection());";
+        // The extra open keeps EF Core from closing the connection when it commits.
+        const string KeepOpen = "await lessons.Database.OpenConnectionAsync();";
+        var program = Sample("outbox/Program.cs")
+            .Replace("app.Run();", "Running.App = app; app.Run();", StringComparison.Ordinal)
+            .Replace(Commit, Break + KeepOpen + Commit + Break, StringComparison.Ordinal);
+        var service = Compiler.Compile(Usings, running, program);
         string[] settings =
         [
             "--urls=http://127.0.0.1:0", "--Logging:LogLevel:Default=Warning", $"--contentRoot={Repository.PathOf("docs", "samples", "outbox")}",
@@ -100,7 +119,7 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         await using var app = (WebApplication)field.GetValue(null)!;
         var curl = GetPage("sender.md").CodeIn("sh").Single(block => block.StartsWith("curl ", StringComparison.Ordinal))
             .Replace("http://localhost:5000", app.Urls.Single(), StringComparison.Ordinal).Replace("customer-1", "service-1", StringComparison.Ordinal);
-        Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", curl));
+        Assert.Equal("1", await ToolRun.OfAsync("bash", "-c", $"{curl.TrimEnd()} --fail"));
         await endpoint.CountAsync(1);
         Assert.Equal("attempt-1", endpoint.All[0].WebhookId);
         var payload = JsonNode.Parse(endpoint.All[0].Body)!;
@@ -111,6 +130,10 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         var connectionString = app.Configuration.GetConnectionString("Lessons");
         var database = new ServiceDatabase(() => new NpgsqlConnection(connectionString));
         await database.UntilHandedOverAsync();
+        Assert.Equal(3, field.DeclaringType.GetField("Calls")!.GetValue(null));
+        Assert.Empty(await database.ReasonsAsync());
+        Assert.Equal(["attempt-1"], await database.ReadAsync("SELECT event_id FROM lesson_outbox_kept"));
+        Assert.Single(endpoint.All);
         await app.StopAsync();
         await run;
         string[] resend = [.. settings, "--resend-since", "2000-01-01T00:00:00Z"];
@@ -141,7 +164,9 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
     public void The_snippets_of_the_sending_guide_are_excerpts_of_its_sample()
     {
         var sample = Unindent(
-            Sample("service/LessonService/Program.cs") + Sample("service/LessonService/AttemptStore.cs") + Sample("service/LessonService.Tests/AttemptTests.cs"));
+            Sample("service/LessonService/Program.cs") + Sample("service/LessonService/AttemptStore.cs")
+            + Sample("service/LessonService/Attempt.cs") + Sample("service/LessonService.Tests/AttemptTests.cs")
+            + Sample("service/LessonService.Tests/TestService.cs"));
         var guide = GetPage("sending.md");
         Assert.NotEmpty(guide.CodeIn("csharp"));
         Assert.All(guide.CodeIn("csharp"), snippet => Assert.Contains(Unindent(snippet), sample, StringComparison.Ordinal));

@@ -1,11 +1,7 @@
 using Microsoft.Data.Sqlite;
-using Webhook.Messages;
 using Webhook.Outbox;
 
 namespace LessonService;
-
-/// <summary>A learner's completed attempt at a lesson.</summary>
-public sealed record Attempt(string Customer, string LearnerId, string LearnerName, string LessonId, string LessonTitle);
 
 /// <summary>Saves each attempt together with its event.</summary>
 public sealed class AttemptStore(string database, LessonOutbox outbox)
@@ -21,6 +17,7 @@ public sealed class AttemptStore(string database, LessonOutbox outbox)
               customer text NOT NULL,
               learner_id text NOT NULL,
               lesson_id text NOT NULL,
+              score_percent text,
               completed_at text NOT NULL
             )
             """;
@@ -37,13 +34,7 @@ public sealed class AttemptStore(string database, LessonOutbox outbox)
 
         await using var transaction = await connection.BeginTransactionAsync();
         var id = await InsertAsync(connection, attempt, completedAt);
-        var lesson = new LessonCompleted(
-            SubscriptionId: attempt.Customer,
-            EventId: $"attempt-{id}",
-            new User(attempt.LearnerId, attempt.LearnerName, Email: ""),
-            new Lesson(attempt.LessonId, attempt.LessonTitle),
-            completedAt);
-        await outbox.AddAsync(lesson, transaction);
+        await outbox.AddAsync(attempt.ToEvent(id, completedAt), transaction);
         await transaction.CommitAsync();
         return id;
     }
@@ -53,13 +44,14 @@ public sealed class AttemptStore(string database, LessonOutbox outbox)
         // CreateCommand joins the connection's open transaction.
         await using var command = connection.CreateCommand();
         command.CommandText = """
-            INSERT INTO attempts (customer, learner_id, lesson_id, completed_at)
-            VALUES ($customer, $learner, $lesson, $completed)
+            INSERT INTO attempts (customer, learner_id, lesson_id, score_percent, completed_at)
+            VALUES ($customer, $learner, $lesson, $score, $completed)
             RETURNING id
             """;
         command.Parameters.AddWithValue("$customer", attempt.Customer);
         command.Parameters.AddWithValue("$learner", attempt.LearnerId);
         command.Parameters.AddWithValue("$lesson", attempt.LessonId);
+        command.Parameters.AddWithValue("$score", (object?)attempt.ScorePercent ?? DBNull.Value);
         command.Parameters.AddWithValue("$completed", completedAt);
         return (long)(await command.ExecuteScalarAsync())!;
     }

@@ -6,7 +6,7 @@ using Webhook.Outbox;
 var builder = WebApplication.CreateBuilder(args);
 var database = builder.Configuration.GetConnectionString("Lessons")!;
 
-var webhooks = builder.Configuration.GetSection("Webhooks").Get<LessonEventSenderOptions>()!;
+var webhooks = builder.Configuration.GetRequiredSection("Webhooks").Get<LessonEventSenderOptions>()!;
 builder.Services.AddLessonEventSender(webhooks);
 builder.Services.AddLessonOutbox(
     () => new SqliteConnection(database),

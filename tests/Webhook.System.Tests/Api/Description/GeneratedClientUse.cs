@@ -4,7 +4,7 @@ using System.Linq;
 using System.Net.Http;
 using System.Threading;
 using System.Threading.Tasks;
-using Generated;
+using WebhookApi;
 using Xunit;
 
 /// <summary>Calls every operation using only the generated client.</summary>

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Webhook.Tests.Dashboard.Docs;
 
@@ -27,6 +28,28 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
         Assert.True(check.GetProperty("passed").GetBoolean() && check.GetProperty("warning").GetString() is null, check.ToString());
         Assert.Equal("Delivered", await TestAsync(receiver, OtherSecret));
         Assert.Equal("Failed", await TestAsync(receiver, "whsec_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8="));
+    }
+
+    [Theory]
+    [InlineData("Node.js", "node", "await Promise.reject(new Error('Storage is down'));")]
+    [InlineData("Python", "python3", "raise OSError('Storage is down')")]
+    [InlineData("PHP", "php -n -S localhost:8000", "throw new RuntimeException('Storage is down');")]
+    [InlineData("PHP", "php -n -S localhost:8000", "error_log('Storage is down'); die('Cannot connect');")]
+    [InlineData("C#", "dotnet run", """await Task.FromException(new IOException("Storage is down"));""")]
+    public async Task Each_sample_in_the_portal_returns_500_and_keeps_running_if_its_storage_fails(
+        string language, string runtime, string failure)
+    {
+        await ReferenceLibrary.InstallAsync();
+        var (file, code) = GuideText.Samples(language).Single();
+        var portal = await shared.Node.Http.GetStringAsync(new Uri("/docs", UriKind.Relative));
+        Assert.Contains(code, System.Net.WebUtility.HtmlDecode(portal), StringComparison.Ordinal);
+        await using var receiver = await SampleReceiver.StartAsync(
+            file, Regex.Replace(code, @"\S.*completed.*", failure), $"WEBHOOK_SECRET={OtherSecret} {runtime} {file}");
+
+        Assert.Contains(" 500 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
+        Assert.Contains(" 500 ", await receiver.SendSampleAsync(OtherSecret), StringComparison.Ordinal);
+        await Eventually.TrueAsync(
+            () => receiver.Printed.Contains("Storage is down", StringComparison.Ordinal), "the receiver logs the error");
     }
 
     [Theory]

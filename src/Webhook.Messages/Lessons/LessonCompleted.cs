@@ -22,7 +22,7 @@ public sealed record LessonCompleted(string SubscriptionId, string EventId, User
 {
     /// <summary>Takes the scores as text. Json.NET would read them for a converter as doubles, without trailing zeros.</summary>
     [JsonConstructor]
-    private LessonCompleted(
+    internal LessonCompleted(
         string subscriptionId, string eventId, User user, Lesson lesson, DateTimeOffset completedAt, string? score,
         string? scorePercent)
         : this(subscriptionId, eventId, user, lesson, completedAt)

@@ -91,7 +91,7 @@ public static class HealthSetup
         if (memory.AreWindowsUsedUp)
         {
             return HealthCheckResult.Degraded(
-                "Deduplication windows have reached their memory limit; events that would load or enlarge a window are "
+                "Deduplication windows have used up their memory budget; events that would load or enlarge a window are "
                     + "rejected, and senders are asked to retry. Look for hanging requests, or add memory or a node.");
         }
 

@@ -20,7 +20,8 @@ public sealed class SubscriptionClient(
     : IOperatorNotifier
 {
     internal const string TimeoutDetail =
-        "Request timed out: the subscription is moving to another node, or the database is unavailable. Retry shortly.";
+        "Request timed out: the subscription is moving to another node, its node is low on memory, or the database is "
+        + "unavailable. Retry shortly.";
 
     private static readonly CommandRejected ShuttingDown = new(CommandError.Unavailable, null, NodeShutdown.TryAnotherNode);
 

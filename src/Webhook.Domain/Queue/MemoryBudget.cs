@@ -20,6 +20,15 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     private const int ProcessMemoryDivisor = 4;
 
     /// <summary>
+    /// What the hard limits must leave of a small heap: room for the node itself, for the buffers of a few snapshots and
+    /// replays, and for the garbage collector.
+    /// </summary>
+    private const long WorkingBytes = 224 * 1024 * 1024;
+
+    /// <summary>A heap that cannot spare the working room must still hold a full queue.</summary>
+    private const long MinBudget = 2L * DeliveryPolicy.MaxBytes;
+
+    /// <summary>
     /// A backlog is large if it exceeds 1/128 of the free budget. The threshold shrinks as the budget fills, so even thousands of
     /// slow endpoints leave room for the others.
     /// </summary>
@@ -89,7 +98,12 @@ public sealed partial class MemoryBudget(long limit, long windowBudget = long.Ma
     public bool AreWindowsUsedUp => WindowsUsed >= WindowHardLimit;
 
     /// <summary>The budget of a process that may use <paramref name="bytes"/> in total.</summary>
-    public static MemoryBudget ForProcess(long bytes) => new(bytes / ProcessMemoryDivisor, bytes / ProcessMemoryDivisor);
+    public static MemoryBudget ForProcess(long bytes)
+    {
+        var affordable = (long)((bytes - WorkingBytes) / (1 + WindowHardLimit));
+        var budget = Math.Min(bytes / ProcessMemoryDivisor, Math.Max(affordable, MinBudget));
+        return new MemoryBudget(budget, budget);
+    }
 
     private bool IsLarge(long backlogBytes) => IsScarce && IsLargeOnceScarce(backlogBytes);
 

@@ -230,6 +230,18 @@ public sealed class MemoryBudgetTests
         Assert.IsType<Accepted>(current.Do(resend));
     }
 
+    [Theory]
+    [InlineData(1536, 384)]
+    [InlineData(600, 150)]
+    [InlineData(384, 64)]
+    [InlineData(128, 32)]
+    public void Each_budget_is_a_quarter_of_the_heap_unless_the_node_would_lack_room_to_work(int heap, int budget)
+    {
+        var memory = MemoryBudget.ForProcess(heap * Mebibyte);
+        new MemoryBudget.Share(memory).Hold(EventQueue.None, budget * Mebibyte, budget * Mebibyte);
+        Assert.Equal((1, 1), (memory.Used, memory.WindowsUsed));
+    }
+
     private static string Payload { get; } = new('x', 60_000);
 
     private TestSubscription Active() => TestSubscription.Active(memory: _memory);

@@ -251,6 +251,13 @@ internal sealed partial class ApiConnection(Uri url, string? key) : IDisposable
         }
 
         var problem = ApiProblem.From(json);
+        if (response.StatusCode is HttpStatusCode.Unauthorized && problem.Field == "Authorization")
+        {
+            // The node's own advice is about the header, which a user of the CLI never sets.
+            var advice = $"Set {CommandLine.KeyVariable} to a valid key, or pass --key. {PastedKey.Check(key ?? "")}";
+            problem = problem with { Detail = $"Missing or invalid API key. {advice}".TrimEnd() };
+        }
+
         var lines = Describe(problem);
         throw new ApiException($"{(int)response.StatusCode} {lines[0]}", isTemporary)
         {

@@ -36,7 +36,7 @@ internal static class CommandLine
         Recursive = true,
     };
 
-    private const string KeyVariable = "WEBHOOK_KEY";
+    public const string KeyVariable = "WEBHOOK_KEY";
 
     /// <summary>Whether the arguments start a node: they are empty, or begin with a <c>--Section:Key=value</c> setting.</summary>
     public static bool StartsNode(string[] args) =>

@@ -24,6 +24,8 @@ internal sealed class DevelopmentCertificates : IDisposable
           4. Remove the old CA from that file.
         """;
 
+    public const int DefaultKeyBits = 3072;
+
     private const int AuthorityYears = 10;
     private const int SerialBytes = 16;
     private static readonly Oid[] Usages = [new("1.3.6.1.5.5.7.3.1"), new("1.3.6.1.5.5.7.3.2")];
@@ -53,7 +55,7 @@ internal sealed class DevelopmentCertificates : IDisposable
     /// <summary>Opens the CA in <paramref name="folder"/>, creating it if necessary.</summary>
     /// <exception cref="IOException">The folder is not accessible.</exception>
     /// <exception cref="CryptographicException">The password does not match the existing CA.</exception>
-    public static DevelopmentCertificates Open(string folder, string? password = null, int keyBits = 3072)
+    public static DevelopmentCertificates Open(string folder, string? password = null, int keyBits = DefaultKeyBits)
     {
         DurableFiles.CreateFolder(folder);
         var key = PathOf(folder, Name);

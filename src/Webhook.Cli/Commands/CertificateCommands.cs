@@ -115,7 +115,7 @@ internal static class CertificateCommands
     private static bool IsForSecrets(string name) => name.StartsWith("secrets", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A node's folder looks like this. A new CA would replace the CA that the rest of the cluster trusts.</summary>
-    private static bool HasCertificatesWithoutCa(string folder) =>
+    public static bool HasCertificatesWithoutCa(string folder) =>
         File.Exists(Path.Combine(folder, $"{DevelopmentCertificates.Name}.pem"))
         && !File.Exists(DevelopmentCertificates.PathOf(folder, DevelopmentCertificates.Name))
         && Directory.EnumerateFiles(folder, "*.pfx").Any();

@@ -1,3 +1,4 @@
+using System.Data.Common;
 using Webhook.Cli;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Messages;
@@ -18,6 +19,20 @@ internal static class ConnectionStrings
     /// <summary>Returns the full path of the SQLite file; null for a database server.</summary>
     public static string? FilePath(PersistenceOptions options) =>
         DatabaseEngine.Get(options.Provider).GetFilePath(Resolve(options));
+
+    /// <summary>Returns the values by keyword; empty if the connection string is malformed.</summary>
+    public static Dictionary<string, string> ReadValues(string? connectionString)
+    {
+        try
+        {
+            var values = new DbConnectionStringBuilder { ConnectionString = connectionString };
+            return values.Keys.Cast<string>().ToDictionary(key => key, key => $"{values[key]}", StringComparer.OrdinalIgnoreCase);
+        }
+        catch (ArgumentException)
+        {
+            return [];
+        }
+    }
 
     // compat: 0.3
     /// <summary>

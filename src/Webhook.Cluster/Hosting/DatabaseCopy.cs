@@ -46,7 +46,8 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         if (DatabaseEngine.Get(options.Persistence.Provider).IsEmbedded)
         {
             throw new InvalidSettingsException(
-                "The target must be PostgreSQL or MySQL. Set Webhook:Persistence:Provider and ConnectionString.");
+                "The target must be PostgreSQL or MySQL. Set Webhook:Persistence:Provider and ConnectionString, and run this "
+                    + "command in the folder with those settings, such as /etc/webhook.");
         }
 
         return new DatabaseCopy(options, new CopySource(file));
@@ -74,24 +75,29 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
         return new CopyResult(keys.Exists(key => StoredKeys.IsUnencrypted(KeyReader.TryParse(key.Xml)!)), source.HasMembers);
     }
 
-    private static ValueTask<long> CountAsync(ReadOnlyDatabase database, string rows, CancellationToken cancellation) =>
-        database.QueryAsync($"SELECT COUNT(*) FROM {rows}", [], row => row.GetInt64(0), cancellation).SingleAsync(cancellation);
-
-    /// <summary>The sweeps' rows don't count, because <c>database migrate</c> creates them.</summary>
-    private async Task<bool> IsTargetEmptyAsync(CancellationToken cancellation)
+    /// <summary>Ignores the encryption keys, and the sweeps' rows, which <c>database migrate</c> creates.</summary>
+    public static async Task<bool> IsEmptyAsync(ReadOnlyDatabase database, CancellationToken cancellation)
     {
-        await using var target = Node.OpenReadOnly(options.Persistence);
-        await target.OpenAsync(cancellation);
         foreach (var table in Copied.Except([SweepTable.Definition]).Append(MemberTable.Definition))
         {
-            if (await target.HasTableAsync(table.Name, cancellation)
-                && await CountAsync(target, $"(SELECT 1 FROM {table.Name} LIMIT 1) t", cancellation) > 0)
+            if (await database.HasTableAsync(table.Name, cancellation)
+                && await CountAsync(database, $"(SELECT 1 FROM {table.Name} LIMIT 1) t", cancellation) > 0)
             {
                 return false;
             }
         }
 
         return true;
+    }
+
+    private static ValueTask<long> CountAsync(ReadOnlyDatabase database, string rows, CancellationToken cancellation) =>
+        database.QueryAsync($"SELECT COUNT(*) FROM {rows}", [], row => row.GetInt64(0), cancellation).SingleAsync(cancellation);
+
+    private async Task<bool> IsTargetEmptyAsync(CancellationToken cancellation)
+    {
+        await using var target = Node.OpenReadOnly(options.Persistence);
+        await target.OpenAsync(cancellation);
+        return await IsEmptyAsync(target, cancellation);
     }
 
     private async Task CopyTablesAsync(

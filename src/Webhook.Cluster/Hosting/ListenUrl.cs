@@ -26,9 +26,7 @@ internal static class ListenUrl
         try
         {
             var args = CommandLine.StartsNode(container) ? container : [];
-            using var configuration = SettingsFiles.CreateBuilder(args).Configuration;
-            SettingsFiles.AddWorkingFolder(configuration);
-            SettingsFiles.AddFolder(configuration);
+            using var configuration = SettingsFiles.Load(args);
             return configuration[Setting]?.Trim() is { Length: > 0 } url ? ToLocal(url) : null;
         }
         catch (Exception e) when (StartupError.Describe(e) is { } error)

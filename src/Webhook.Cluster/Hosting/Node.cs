@@ -7,6 +7,7 @@ using Webhook.Cluster.Actors;
 using Webhook.Cluster.Api;
 using Webhook.Cluster.Clustering;
 using Webhook.Cluster.Dashboard;
+using Webhook.Cluster.Hosting.Installation;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Cluster.Security;
 using Webhook.Cluster.Security.Encryption;
@@ -102,6 +103,10 @@ public static partial class Node
     {
         var builder = SettingsFiles.CreateBuilder(args);
         var (options, warnings) = ReadOptions(args, builder.Configuration, argumentsOnly, adjust);
+        if (isOwnProcess)
+        {
+            SettingsInventory.Record(builder.Configuration, options.Http.Url);
+        }
 
         // A standalone node needs no pause guard, because no other node could take over its shards.
         var pauseGuard =

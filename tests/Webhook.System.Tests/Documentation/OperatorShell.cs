@@ -83,6 +83,7 @@ internal sealed class OperatorShell : IDisposable
             .Replace("--dbname=webhook", "--dbname=guide", StringComparison.Ordinal)
             .Replace(".tmp\" webhook", ".tmp\" guide", StringComparison.Ordinal)
             .Replace("--recursive webhook:", "--recursive \"$(id --user)\"", StringComparison.Ordinal)
+            .Replace("cd /etc/webhook", "cd .", StringComparison.Ordinal)
             .Replace("/var/lib/webhook", DataFolder, StringComparison.Ordinal);
         return CommandRunner.RunProgramAsync("bash", Folder, input: "", ["-c", prelude + local], [.. Variables.Select(v => (v.Key, v.Value))]);
     }

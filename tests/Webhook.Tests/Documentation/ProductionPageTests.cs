@@ -4,6 +4,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Microsoft.Extensions.Configuration;
 using Webhook.Cluster.Clustering;
+using Webhook.Cluster.Hosting.Installation;
 using Webhook.Cluster.Hosting.Options;
 using Webhook.Harness.Nodes;
 
@@ -30,12 +31,25 @@ public sealed class ProductionPageTests
     [Fact]
     public void Single_node_keeps_its_database_in_the_state_directory_of_the_unit()
     {
-        var script = Repository.Read("packaging", "install");
-        var template = Regex.Match(script, @"(?ms)^\{$.*?^\}$").Value;
-        var keys = JsonNode.Parse(SampleSettings())!["Webhook"]!["ApiKeys"]!.ToJsonString().Trim('[', ']');
+        var settings = Written(FirstSettings.ForSingleNode());
 
-        AssertValid(template.Replace("$entries", keys, StringComparison.Ordinal));
-        Assert.Contains($"Data Source=/var/lib/{UnitValue("StateDirectory")}/", template, StringComparison.Ordinal);
+        AssertValid(settings);
+        Assert.Contains($"Data Source=/var/lib/{UnitValue("StateDirectory")}/", settings, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void New_cluster_gets_the_sample_settings_without_the_proxy()
+    {
+        var sample = JsonNode.Parse(Repository.Read("docs", "samples", "ops", "appsettings.json"))!;
+        var http = sample["Webhook"]!["Http"]!.AsObject();
+        http.Remove("PublicUrl");
+        http.Remove("TrustedProxies");
+        var persistence = ClusterInput.ToPersistence(CodeBlock("production.md", "text", "Host=db"));
+        var seeds = ClusterInput.ToSeedNodes("node-1", ["node-1", "node-2", "node-3"]);
+
+        var settings = Written(FirstSettings.ForCluster("/etc/webhook", seeds, persistence));
+
+        Assert.Equal(sample.ToJsonString(), JsonNode.Parse(Regex.Replace(settings, "[0-9a-f]{64}", "HASH"))!.ToJsonString());
     }
 
     [Fact]
@@ -66,6 +80,13 @@ public sealed class ProductionPageTests
     private static string CodeBlock(string page, string language, string containing) =>
         Manual.Pages.Single(p => p.Name == Path.Combine("docs", page)).CodeIn(language)
             .Single(block => block.Contains(containing, StringComparison.Ordinal));
+
+    private static string Written(JsonNode section)
+    {
+        using var folder = new TempFolder();
+        FirstSettings.Write(folder.Path, section, TextWriter.Null);
+        return File.ReadAllText(Path.Combine(folder.Path, "appsettings.json"));
+    }
 
     private static string UnitValue(string name) => Assert.Single(Regex.Matches(Unit, $"(?m)^{name}=(.+)$")).Groups[1].Value;
 

@@ -12,7 +12,7 @@ namespace Webhook.Cluster.Hosting.Options;
 /// </summary>
 internal static class SettingsFiles
 {
-    private const string Name = "appsettings.json";
+    public const string Name = "appsettings.json";
 
     /// <summary>
     /// Creates a host builder that does not watch its settings file. Settings are read only once, and a watcher fails on a host
@@ -25,6 +25,16 @@ internal static class SettingsFiles
         // The static asset manifest is named after this assembly. The default is the entry assembly, which differs in tests.
         ApplicationName = typeof(SettingsFiles).Assembly.GetName().Name,
     });
+
+    /// <summary>Reads a node's settings from all sources, without validating them.</summary>
+    public static ConfigurationManager Load(string[] args)
+    {
+        var configuration = CreateBuilder(args).Configuration;
+        AddWorkingFolder(configuration);
+        AddFolder(configuration);
+        FindCertificate(configuration);
+        return configuration;
+    }
 
     /// <summary>Adds the working directory's settings file. Environment variables and arguments override it.</summary>
     /// <exception cref="InvalidDataException">The file is not valid JSON.</exception>

@@ -52,12 +52,12 @@ internal sealed class ReadOnlyKeyRing(SecretsOptions options, string? dataFolder
         }
     }
 
-    /// <summary>Returns the <see cref="StoredKeys.LockOut"/> of a node with these settings.</summary>
-    public async Task<string?> FindLockOutAsync(CancellationToken cancellation)
+    /// <summary>Returns the keys as a node with these settings would see them.</summary>
+    public async Task<StoredKeys> ReadAsync(CancellationToken cancellation)
     {
         var stored = await ReadKeysAsync(cancellation);
         var isMissing = Folder is not null && stored.Count == 0 && await SecretSearch.HasAnyAsync(database, cancellation);
-        return (new KeyReader(options).Read(stored) with { MissingFrom = isMissing ? Folder : null }).LockOut;
+        return new KeyReader(options).Read(stored) with { MissingFrom = isMissing ? Folder : null };
     }
 
     public void Dispose() => _services.ForEach(services => services.Dispose());

@@ -39,7 +39,7 @@ internal sealed class DatabaseVerifier(
 
         var report = new DatabaseReport
         {
-            KeyProblem = await keys.FindLockOutAsync(cancellation),
+            KeyProblem = (await keys.ReadAsync(cancellation)).LockOut,
         };
         try
         {

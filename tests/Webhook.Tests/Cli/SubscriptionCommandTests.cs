@@ -116,8 +116,7 @@ public sealed class SubscriptionCommandTests : IDisposable
     public async Task Errors_name_the_field_and_exit_with_1()
     {
         await using var node = await ApiNode.StartAsync("--Webhook:ApiKeys:0:Name=ops", $"--Webhook:ApiKeys:0:Key={Key}", "--Webhook:ApiKeys:0:Role=operator");
-        await FailsAsync(node, "401", "subscription", "list");
-        await FailsAsync(node, "WEBHOOK_KEY", "subscription", "list");
+        await FailsAsync(node, "401 Authorization: Missing or invalid API key. Set WEBHOOK_KEY", "subscription", "list");
         await FailsAsync(node, "401 Authorization: Missing or invalid API key", "subscription", "list", "--key", "wrong");
         await FailsAsync(node, "404", "subscription", "show", "customer-1", "--key", Key);
         await FailsAsync(node, "422 callback_url: ", "subscription", "set", "customer-1", "--callback-url", "ftp://example.com", "--key", Key);

@@ -65,4 +65,6 @@ public static class NetworkSetup
                 AppVersion = typeof(NetworkSetup).Assembly.GetName().Version!.ToString(3),
             });
     }
+
+    internal static bool Delivers(IEnumerable<string> roles) => !roles.Contains(DeliveryOffRole);
 }

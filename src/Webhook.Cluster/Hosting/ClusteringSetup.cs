@@ -34,7 +34,12 @@ internal static class ClusteringSetup
             .AddSingleton<JoinStatus>()
             .AddSingleton<DatabaseLosses>()
             .AddSingleton<DatabaseEpoch>()
-            .AddSingleton(s => ActivatorUtilities.CreateInstance<ClusterJoinService>(
+            .AddSingleton<MembershipCalls>()
+            .AddSingleton<MemberDowning>()
+            .AddSingleton<HeartbeatLoop>()
+            .AddSingleton<JoinLoop>()
+            .AddSingleton<ClusterJoinService>()
+            .AddSingleton(s => ActivatorUtilities.CreateInstance<JoinObserver>(
                 s,
                 new Func<ActorSystem, CancellationToken, Task<HealthCheckResult>>(
                     s.GetRequiredService<Prerequisites>().CheckBeforeJoinAsync)))

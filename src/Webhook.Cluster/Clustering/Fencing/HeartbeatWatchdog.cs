@@ -1,4 +1,3 @@
-using Akka.Cluster;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Webhook.Persistence;
 
@@ -52,8 +51,7 @@ internal sealed partial class HeartbeatWatchdog(
     {
         var joinedAt = clock.GetTimestamp();
         var hadStopped = false;
-        while (!stopping.IsCancellationRequested
-            && cluster is { IsTerminated: false, SelfMember.Status: not (MemberStatus.Down or MemberStatus.Removed) })
+        while (!stopping.IsCancellationRequested && !cluster.IsDown())
         {
             var confirmedAt = tracker.ConfirmedAt ?? joinedAt;
             var isFailing = clock.GetElapsedTime(confirmedAt) >= WriteGate.Lease;
@@ -76,7 +74,7 @@ internal sealed partial class HeartbeatWatchdog(
                 return;
             }
 
-            await Task.WhenAny(Task.Delay(Interval, clock, stopping), cluster.System.WhenTerminated);
+            await cluster.PauseAsync(Interval, clock, stopping);
         }
     }
 

@@ -166,12 +166,20 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         var watchdog = new HeartbeatWatchdog(
             () => Task.FromResult<IReadOnlyDictionary<string, NodeReport>>(new Dictionary<string, NodeReport>()), () => false,
             options.Cluster, _database, tracker, evidence, _clock, _logging.CreateLogger<HeartbeatWatchdog>());
-        _join = new ClusterJoinService(
-            options.Cluster, options.Remoting, new ServiceCollection().AddSingleton(_system).BuildServiceProvider(), _table,
-            tracker, evidence, watchdog, _database, CheckDatabaseAsync,
-            new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), losses,
-            new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask), _clock,
-            _logging.CreateLogger<ClusterJoinService>());
+        var epoch = new DatabaseEpoch(_database, losses, (_, _, _) => Task.CompletedTask);
+        var calls = new MembershipCalls(_database, _clock, _logging.CreateLogger<MembershipCalls>());
+        var downing = new MemberDowning(
+            options.Cluster, _table, tracker, _database, calls, _clock, _logging.CreateLogger<MemberDowning>());
+        var heartbeats = new HeartbeatLoop(
+            _table, tracker, evidence, watchdog, downing, _database, calls, losses, epoch, _clock,
+            _logging.CreateLogger<HeartbeatLoop>());
+        var observer = new JoinObserver(
+            _table, _database, calls, CheckDatabaseAsync, _clock, _logging.CreateLogger<JoinObserver>());
+        var loop = new JoinLoop(
+            options.Cluster, options.Remoting, observer, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), _table,
+            _database, calls, epoch, _clock, _logging.CreateLogger<JoinLoop>());
+        var services = new ServiceCollection().AddSingleton(_system).BuildServiceProvider();
+        _join = new ClusterJoinService(options.Remoting, services, loop, heartbeats, _table, calls);
         return _join.StartAsync(CancellationToken.None);
     }
 

@@ -1,0 +1,96 @@
+using Akka.Cluster;
+using Webhook.Persistence;
+
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Downs the members that must not stay: dead ones, marked ones, and this node if it loses a split brain.</summary>
+internal sealed partial class MemberDowning(
+    ClusterOptions options, MemberTable members, PeerTracker tracker, Database database, MembershipCalls calls,
+    TimeProvider clock, ILogger<MemberDowning> log)
+{
+    private readonly PresenceTimer<string> _nonMembers = new(clock);
+    private readonly LiveHeartbeats _live = new(clock);
+
+    /// <summary>Marks dead and downed members, and then downs every marked member.</summary>
+    public async Task EvictAsync(Akka.Cluster.Cluster cluster, MemberId self, CancellationToken stopping)
+    {
+        foreach (var mark in tracker.FindMarks(silence => EvictionRules.IsDead(silence, options.StableAfter)))
+        {
+            if (await calls.TryAsync(token => members.MarkAsync(mark, self, cluster.IsDown, token), database.Timeout, stopping))
+            {
+                tracker.SetMarked(mark.Member);
+                if (mark.IsEviction)
+                {
+                    LogEvicting(mark.Member.Address, options.StableAfter.TotalSeconds);
+                }
+            }
+        }
+
+        DownMarkedMembers(cluster);
+    }
+
+    public void DownMarkedMembers(Akka.Cluster.Cluster cluster)
+    {
+        // Akka downs whichever process has the address now, so compare the UID first.
+        var marked = tracker.FindMembersToDown();
+        foreach (var member in cluster.State.Members.Where(m => marked.Contains(MemberId.From(m.UniqueAddress))))
+        {
+            cluster.Down(member.Address);
+        }
+    }
+
+    // compat: 0.5
+    /// <summary>Removes older nodes from a cluster with delivery off. They always deliver, and join without asking.</summary>
+    public void DownDeliveringMembers(Akka.Cluster.Cluster cluster)
+    {
+        if (cluster.IsTerminated || NetworkSetup.Delivers(cluster.SelfRoles))
+        {
+            return;
+        }
+
+        foreach (var member in cluster.State.Members.Where(m => NetworkSetup.Delivers(m.Roles) && m.Status != MemberStatus.Down))
+        {
+            LogDeliveringMember($"{member.Address}");
+            cluster.Down(member.Address);
+        }
+    }
+
+    /// <param name="cluster">This node's cluster.</param>
+    /// <param name="own">The addresses of its members, including this node.</param>
+    /// <param name="rows">The other processes' rows, as this node's latest heartbeat found them.</param>
+    public void ResolveSplitBrain(Akka.Cluster.Cluster cluster, HashSet<string> own, IReadOnlyList<MemberHeartbeat> rows)
+    {
+        _nonMembers.Observe(_live.Observe(rows).Select(row => row.Address).Except(own));
+        string[] others = [.. rows.Where(row => row.Recent).Select(row => row.Address)];
+        // A removed member can write a last heartbeat. Only a non-member whose heartbeat keeps advancing has its own cluster.
+        string[] theirs = [.. others.Where(o => _nonMembers.Elapsed(o) > SeedNodePolicy.MemberWindow)];
+        if (theirs.Length == 0)
+        {
+            return;
+        }
+
+        var mustStop = SeedNodePolicy.MustShutDown([$"{cluster.SelfAddress}", .. others.Where(own.Contains)], theirs);
+        LogSecondCluster(string.Join(", ", theirs), mustStop ? "this node is shutting down" : "the other cluster must stop");
+        if (mustStop)
+        {
+            // Down this node as the split-brain resolver would. The process exits with Akka's exit code and can be restarted.
+            cluster.Down(cluster.SelfAddress);
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "Split brain: a second cluster is using the same database: {Members}. The clusters cannot reach each other; {Outcome}."
+    )]
+    private partial void LogSecondCluster(string members, string outcome);
+
+    [LoggerMessage(LogLevel.Error, "Member {Member} delivers events, but delivery is off in this cluster. Marking it as down.")]
+    private partial void LogDeliveringMember(string member);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Evicting member {Member}: it is unreachable, and has not written a heartbeat for {Seconds} s. Its subscriptions will "
+            + "move to the remaining nodes."
+    )]
+    private partial void LogEvicting(string member, double seconds);
+}

@@ -258,8 +258,8 @@ public sealed class OutcomeTests
     }
 
     [Theory]
-    [InlineData("401 Unauthorized", -7, "HTTP 401 Unauthorized. The endpoint's clock is 7 min behind ours")]
-    [InlineData("400 Bad Request", 180, "HTTP 400 Bad Request. The endpoint's clock is 3 h ahead of ours")]
+    [InlineData("401 Unauthorized", -7, "HTTP 401 Unauthorized. The clocks differ: the endpoint's is 7 min behind ours")]
+    [InlineData("400 Bad Request", 180, "HTTP 400 Bad Request. The clocks differ: the endpoint's is 3 h ahead of ours")]
     [InlineData("401 Unauthorized", 0.5, null)]
     [InlineData("404 Not Found", 7, null)]
     [InlineData("503 Service Unavailable", 7, null)]

@@ -57,9 +57,9 @@ internal static class ResponseReader
         {
             return (
                 ErrorKind.Other,
-                $"{status}. The endpoint's clock is {Minutes(skew.Duration())} "
-                + $"{(skew < TimeSpan.Zero ? "behind" : "ahead of")} ours, so it may treat signatures as expired. Synchronize "
-                + "its clock.");
+                $"{status}. The clocks differ: the endpoint's is {Minutes(skew.Duration())} "
+                + $"{(skew < TimeSpan.Zero ? "behind" : "ahead of")} ours, so it may treat signatures as expired. Either clock "
+                + "may be wrong; check both.");
         }
 
         return ResponseRules.Explain(summary) is var (kind, advice) ? (kind, $"{status}. {advice}") : (ErrorKind.Other, null);

@@ -19,10 +19,11 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
         var sample = reader.ReadToEnd();
         Urls = [.. nodes.Select(_ => new Uri($"http://127.0.0.1:{Ports.Free()}"))];
         var servers = Urls.Select((url, first) => $$"""
-            upstream nodes-{{first}} { ip_hash; {{string.Concat(nodes.Skip(first).Concat(nodes.Take(first)).Select(node => $"server {node.Setup.Url.Authority}; "))}}}
+            upstream nodes-{{first}} { ip_hash; {{ListServers(nodes, first)}} }
+            upstream nodes-{{first}}-fallback { ip_hash; {{ListServers(nodes, first)}} }
             server {
                 listen {{url.Authority}};
-                {{sample.Replace("127.0.0.1:8080", $"nodes-{first}", StringComparison.Ordinal)}}
+                {{sample.Replace("http://webhook", $"http://nodes-{first}", StringComparison.Ordinal)}}
             }
             """);
         var file = Path.Combine(_folder, "nginx.conf");
@@ -55,6 +56,9 @@ internal sealed partial class LoadBalancer : IAsyncDisposable
         _process.Dispose();
         Directory.Delete(_folder, recursive: true);
     }
+
+    private static string ListServers(IReadOnlyList<NodeProcess> nodes, int first) =>
+        string.Join(' ', nodes.Skip(first).Concat(nodes.Take(first)).Select(node => $"server {node.Setup.Url.Authority};"));
 
     [GeneratedRegex(@"map \$.*")]
     private static partial Regex MapDirective();

@@ -67,6 +67,10 @@ internal sealed class ProxyServer : IAsyncDisposable
         },
         file => ["-e", "stderr", "-c", file]);
 
+    /// <summary>The upstream blocks that the manual's nginx sample needs.</summary>
+    public static string SampleUpstreams(string servers) =>
+        $"upstream webhook {{ {servers} }} upstream webhook-fallback {{ {servers} }}";
+
     /// <summary>Starts Apache with TLS. Unlike nginx, it can renegotiate. Every path returns 200, unless <paramref name="directives"/> prevent it.</summary>
     public static Task<ProxyServer> StartApacheAsync(string directives) => StartAsync(
         "apache2",

@@ -42,7 +42,7 @@ public sealed partial class ReverseProxyTests
         await using var node = await StartAsync("127.0.0.0/8");
         await using var proxy = await ProxyAsync(node, location => location
             .Replace("location /", "location /webhooks/", StringComparison.Ordinal)
-            .Replace(":8080;", ":8080/;", StringComparison.Ordinal)
+            .Replace("//webhook;", "//webhook/;", StringComparison.Ordinal)
             .Replace("X-Forwarded-Prefix \"\"", "X-Forwarded-Prefix /webhooks", StringComparison.Ordinal));
         using var browser = Browser(proxy);
 
@@ -171,11 +171,7 @@ public sealed partial class ReverseProxyTests
         frozen.Start();
         // As a backup, the node is tried last. The sample's ip_hash would hide that order.
         var servers = string.Concat(Enumerable.Repeat($"server {frozen.LocalEndpoint}; ", 4));
-        using var authority = new EndpointAuthority();
-        using var certificate = authority.Issue();
-        await using var proxy = await ProxyServer.StartReverseAsync(
-            Location.Replace("127.0.0.1:8080", "webhook", StringComparison.Ordinal), certificate,
-            $"upstream webhook {{ {servers} server {node.Http.BaseAddress!.Authority} backup; }}");
+        await using var proxy = await ProxyAsync($"{servers} server {node.Http.BaseAddress!.Authority} backup;");
         using var sender = Browser(proxy);
         sender.Timeout = TimeSpan.FromSeconds(15);
 
@@ -226,7 +222,7 @@ public sealed partial class ReverseProxyTests
     {
         await using var node = await StartAsync("127.0.0.0/8");
         await using var denying = await ProxyAsync(node, location => $"satisfy any; deny all;\n{location}");
-        await using var unconnected = await ProxyAsync(node, location => location.Replace(":8080", $":{Ports.Free()}", StringComparison.Ordinal));
+        await using var unconnected = await ProxyAsync($"server 127.0.0.1:{Ports.Free()};");
         using var denied = Browser(denying);
         using var failing = Browser(unconnected);
 
@@ -245,12 +241,15 @@ public sealed partial class ReverseProxyTests
 
     private static Task<ApiNode> StartAsync(string trusted) => ApiNode.StartAsync([.. KeyedNode.Keys, $"--Webhook:Http:TrustedProxies:0={trusted}"]);
 
-    private static async Task<ProxyServer> ProxyAsync(ApiNode node, Func<string, string>? change = null)
+    private static Task<ProxyServer> ProxyAsync(ApiNode node, Func<string, string>? change = null) =>
+        ProxyAsync($"server {node.Http.BaseAddress!.Authority};", change);
+
+    private static async Task<ProxyServer> ProxyAsync(string servers, Func<string, string>? change = null)
     {
         using var authority = new EndpointAuthority();
         using var certificate = authority.Issue();
         return await ProxyServer.StartReverseAsync(
-            (change?.Invoke(Location) ?? Location).Replace("http://127.0.0.1:8080", node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority), StringComparison.Ordinal), certificate);
+            change?.Invoke(Location) ?? Location, certificate, ProxyServer.SampleUpstreams(servers));
     }
 
     private static HttpClient Browser(ProxyServer proxy) => new(new HttpClientHandler

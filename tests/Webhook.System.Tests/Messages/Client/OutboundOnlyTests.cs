@@ -20,9 +20,9 @@ public sealed class OutboundOnlyTests(KeyedNode keyed) : IClassFixture<KeyedNode
         await node.CreateAsync("customer-1", endpoint.Url);
         using var authority = new EndpointAuthority();
         using var certificate = authority.Issue();
-        var location = Repository.Read("docs", "samples", "ops", "nginx.conf")
-            .Replace("http://127.0.0.1:8080", node.Http.BaseAddress!.GetLeftPart(UriPartial.Authority), StringComparison.Ordinal);
-        await using var nginx = await ProxyServer.StartReverseAsync(location, certificate);
+        await using var nginx = await ProxyServer.StartReverseAsync(
+            Repository.Read("docs", "samples", "ops", "nginx.conf"), certificate,
+            ProxyServer.SampleUpstreams($"server {node.Http.BaseAddress!.Authority};"));
         await using var proxy = await ProxyServer.StartForwardAsync("service hush");
 
         // The folder has no library but Webhook.Messages.

@@ -244,6 +244,21 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'webhook_node_start_time_seconds{instance="loops"}', values: '0 60 stale 180 240 300x20' }
+      - { series: 'webhook_node_start_time_seconds{instance="upgraded"}', values: '0 60 60 180x22' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: WebhookNodeRestarting, exp_alerts: [] }
+      - eval_time: 6m
+        alertname: WebhookNodeRestarting
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: loops }
+            exp_annotations:
+              summary: 'loops has restarted 4 times in the last 15 minutes. Its log says why.'
+              runbook: docs/monitoring.md#webhooknoderestarting
+      - { eval_time: 20m, alertname: WebhookNodeRestarting, exp_alerts: [] }
+
+  - interval: 1m
+    input_series:
       # From 13 hours to 15 hours, then a complete sweep.
       - { series: 'webhook_retention_sweep_age_seconds{instance="a"}', values: '46800+60x120 60' }
     alert_rule_test:

@@ -143,6 +143,14 @@ groups:
           summary: "{{ $labels.instance }} is running but is not a cluster member. Its /healthz/ready and its log say why."
           runbook: docs/monitoring.md#webhooknodenotincluster
 
+      - alert: WebhookNodeRestarting
+        # A supervisor restarts a node too quickly for WebhookNodeDown. An upgrade and its rollback stay below the limit.
+        expr: max by (instance) (changes(webhook_node_start_time_seconds[15m])) > 3
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has restarted {{ $value }} times in the last 15 minutes. Its log says why."
+          runbook: docs/monitoring.md#webhooknoderestarting
+
       - alert: WebhookNodeDown
         expr: up{job="webhook"} == 0
         for: 1m

@@ -13,10 +13,13 @@ internal sealed class NodeGauges : BackgroundService
     private readonly WebhookMeter _counters;
 
     public NodeGauges(
-        IMeterFactory meters, WebhookMeter counters, DeliveryLimiter limiter, MemoryBudget memory, IServiceProvider services)
+        IMeterFactory meters, WebhookMeter counters, DeliveryLimiter limiter, MemoryBudget memory, IServiceProvider services,
+        TimeProvider clock)
     {
         _counters = counters;
         var meter = meters.Create(WebhookMeter.Name);
+        var startedAt = clock.GetUtcNow().ToUnixTimeSeconds();
+        meter.CreateObservableGauge("webhook.node.start_time", () => startedAt, "s", "Unix time at which this node started");
         meter.CreateObservableGauge("webhook.in_flight", () => limiter.InFlight, "{post}", "POSTs in flight from this node");
         meter.CreateObservableGauge(
             "webhook.in_line", () => limiter.Waiting, "{post}", "POSTs on this node that are waiting for a concurrency permit");

@@ -4,8 +4,8 @@ using Akka.Hosting.Logging;
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>
-/// Forwards Akka's log to the host's logger, without the entries about connections that merely closed. Akka's own log filters do
-/// not apply to this logger.
+/// Forwards Akka's log to the host's logger, without misleading entries and those about connections that merely closed. Akka's
+/// own log filters do not apply to this logger.
 /// </summary>
 internal sealed class HostLogger : LoggerFactoryLogger
 {
@@ -20,6 +20,9 @@ internal sealed class HostLogger : LoggerFactoryLogger
         Error => StartsWith(entry, "Disassociated"),
         // Follows every failed inbound handshake, and adds nothing to the error, which has the address and the cause.
         Warning { LogClass.Name: "TcpServerHandler" } => StartsWith(entry, "Rejected incoming connection"),
+        // Sharding's guess, repeated every second while the node is waiting to join. JoinStatus logs the real reason.
+        Warning { LogClass.Name: "ShardRegion" } =>
+            entry.Message.ToString()?.Contains("no seed-nodes configured", StringComparison.Ordinal) == true,
         _ => false,
     };
 

@@ -37,6 +37,7 @@ internal static class ClusteringSetup
             .AddSingleton<MembershipCalls>()
             .AddSingleton<MemberDowning>()
             .AddSingleton<HeartbeatLoop>()
+            .AddSingleton<RollCall>()
             .AddSingleton<JoinLoop>()
             .AddSingleton<ClusterJoinService>()
             .AddSingleton(s => ActivatorUtilities.CreateInstance<JoinObserver>(

@@ -44,6 +44,7 @@ public sealed class ClusterRecordTests : TestKit
         new ForwardedEvents(new EventBatch([new RenderedEvent(Id, "event-1", Payload), new RenderedEvent("customer-2", "event-2", Payload) { TraceParent = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01" }])),
         StopForwarding.Instance,
         GetNodeReport.Instance, new NodeReport(178_000_000, [0, 5], [0, 4], [1, 0], [0, 0], [0, 2], 3, 1, 0.2, ["journal: The database did not answer."]),
+        new CheckPort(), new PortChecked("TimedOut"),
         HandOff.Instance, StopPassivated.Instance,
         new Rerouted(new AcceptEvent(Id, "event-1", Payload)),
     ];

@@ -78,6 +78,22 @@ internal sealed partial class MemberDowning(
         }
     }
 
+    /// <summary>Akka logs the resolver's reasons only on the node that decided.</summary>
+    public void ExplainOwnDowning()
+    {
+        if (tracker.FindUnreachable() is [_, ..] unreachable)
+        {
+            LogDowned(string.Join(", ", unreachable));
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Error,
+        "This node was downed while these members were unreachable: {Members}. Shutting down. If they are running, check the "
+            + "firewall and name resolution between all nodes."
+    )]
+    private partial void LogDowned(string members);
+
     [LoggerMessage(
         LogLevel.Error,
         "Split brain: a second cluster is using the same database: {Members}. The clusters cannot reach each other; {Outcome}."

@@ -12,7 +12,7 @@ internal sealed class PeerListener : ReceiveActor
 
     private readonly Akka.Cluster.Cluster _cluster = Akka.Cluster.Cluster.Get(Context.System);
 
-    public PeerListener(PeerTracker peers)
+    public PeerListener(PeerTracker peers, Action onSelfDowned)
     {
         Receive<ClusterEvent.UnreachableMember>(e => peers.SetReachable(MemberId.From(e.Member.UniqueAddress), false));
         Receive<ClusterEvent.ReachableMember>(e => peers.SetReachable(MemberId.From(e.Member.UniqueAddress), true));
@@ -20,6 +20,11 @@ internal sealed class PeerListener : ReceiveActor
         {
             if (e.Member.UniqueAddress.Equals(_cluster.SelfUniqueAddress))
             {
+                if (e is ClusterEvent.MemberDowned)
+                {
+                    onSelfDowned();
+                }
+
                 return;
             }
 

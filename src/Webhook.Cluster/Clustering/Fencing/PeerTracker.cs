@@ -120,6 +120,14 @@ internal sealed class PeerTracker(TimeProvider clock)
         }
     }
 
+    public IReadOnlyList<string> FindUnreachable()
+    {
+        lock (_lock)
+        {
+            return [.. _peers.Where(p => p.Value.UnreachableSince is not null).Select(p => p.Key.Address)];
+        }
+    }
+
     private long? GetCommittingSince(long now) =>
         _ownHeartbeats is var (first, last) && clock.GetElapsedTime(last, now) <= MaxOwnGap ? first : null;
 

@@ -98,7 +98,7 @@ internal sealed partial class JoinLoop(
             obstacle = await AskWhyUnprovenAsync(system, $"{seen.UnprovenSeed?.Address}");
         }
 
-        status.Report(obstacle, $"{seen.Self}", options.SeedNodes, seen.Others ?? []);
+        status.Report(obstacle, decision.Nodes, $"{seen.Self}", options.SeedNodes, seen.Others ?? []);
     }
 
     /// <summary>Only the seed node knows whether its heartbeats are failing or are going to another database.</summary>
@@ -134,7 +134,7 @@ internal sealed partial class JoinLoop(
     private async Task BootstrapAsync(
         Akka.Cluster.Cluster cluster, IEnumerable<MemberHeartbeat> stale, CancellationToken stopping)
     {
-        status.Report(JoinObstacle.Searching, $"{cluster.SelfAddress}", options.SeedNodes, []);
+        status.Report(JoinObstacle.Searching, [], $"{cluster.SelfAddress}", options.SeedNodes, []);
         // With this node's row in SQLite's main file, "database copy" can tell that a WAL is missing.
         await calls.TryAsync(database.CheckpointWalAsync, stopping);
         if (string.Join(", ", stale.Select(row => row.Address)) is { Length: > 0 } addresses)

@@ -16,6 +16,15 @@ internal sealed record JoinObservation(Address Self, IReadOnlyList<Address> Seed
     /// <summary>The rows whose heartbeats are advancing.</summary>
     public IReadOnlyList<MemberHeartbeat> Live { get; init; } = [];
 
+    /// <summary>The rows that this node has seen unchanged for six seconds, while another row was advancing.</summary>
+    public IReadOnlyList<MemberHeartbeat> StoodStill { get; init; } = [];
+
+    /// <inheritdoc cref="RollCall.GetReplies"/>
+    public IReadOnlyDictionary<string, NodeReport> Replies { get; init; } = new Dictionary<string, NodeReport>();
+
+    /// <summary>Whether a member has opened a new connection to this node's address.</summary>
+    public bool IsPortOpen { get; init; }
+
     public bool HasOtherDeliveryMode { get; init; }
 
     /// <inheritdoc cref="BootstrapClaim.MayShareAddress"/>

@@ -6,10 +6,11 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>Collects what <see cref="JoinRules"/> needs to know, from the database and from other nodes.</summary>
 internal sealed partial class JoinObserver(
-    MemberTable members, Database database, MembershipCalls calls,
+    MemberTable members, Database database, MembershipCalls calls, RollCall rollCall,
     Func<ActorSystem, CancellationToken, Task<HealthCheckResult>> checkDatabase, TimeProvider clock, ILogger<JoinObserver> log)
 {
     private readonly LiveHeartbeats _heartbeats = new(clock);
+    private readonly PresenceTimer<(string Address, long SeenAt)> _unchanged = new(clock);
     private long? _unprovenSince;
     private string? _databaseFault;
 
@@ -27,13 +28,29 @@ internal sealed partial class JoinObserver(
             Others = others,
             Listed = claim.Alive,
             Live = live,
+            StoodStill = TrackUnchanged(others is null || live is [] ? [] : others),
             HasOtherDeliveryMode = live.Any(row => !process.HasSameDeliveryMode(row.Process)),
             MayShareAddress = claim.MayShareAddress,
             MayClaim = mayClaim,
         };
+        var calling = rollCall.CallAsync(cluster, seen.Contacts, stopping);
         var unprovenSeed = await FindUnprovenSeedAsync(cluster, seen, stopping);
         var isRowLocked = seen.Contacts is not [] && await IsRowLockedAsync(seen.Self, stopping);
-        return seen with { UnprovenSeed = unprovenSeed, IsRowLocked = isRowLocked, CanBootstrap = claim.CanBootstrap };
+        await calling;
+        return seen with
+        {
+            UnprovenSeed = unprovenSeed,
+            IsRowLocked = isRowLocked,
+            CanBootstrap = claim.CanBootstrap,
+            Replies = rollCall.GetReplies(),
+            IsPortOpen = rollCall.IsPortOpen,
+        };
+    }
+
+    private List<MemberHeartbeat> TrackUnchanged(List<MemberHeartbeat> rows)
+    {
+        _unchanged.Observe(rows.Select(row => (row.Address, row.SeenAt)));
+        return rows.FindAll(row => _unchanged.Elapsed((row.Address, row.SeenAt)) >= LiveHeartbeats.Validity);
     }
 
     private async Task<(Address, TimeSpan)?> FindUnprovenSeedAsync(

@@ -1,9 +1,20 @@
+using Akka.Actor;
+
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>Pure rules for the next step of a node outside the cluster.</summary>
 internal static class JoinRules
 {
-    public static JoinDecision Decide(JoinObservation seen) => new(ChooseStep(seen), FindObstacle(seen), FindRivals(seen));
+    public static JoinDecision Decide(JoinObservation seen)
+    {
+        var decision = new JoinDecision(ChooseStep(seen), FindObstacle(seen), FindRivals(seen));
+        if (decision.Step == JoinStep.Join && ReachabilityRules.FindObstacle(seen) is var (obstacle, nodes))
+        {
+            return decision with { Step = JoinStep.Wait, Obstacle = obstacle, Nodes = nodes };
+        }
+
+        return decision;
+    }
 
     private static JoinStep ChooseStep(JoinObservation seen)
     {
@@ -52,7 +63,11 @@ internal static class JoinRules
 /// <param name="Step">What to do now.</param>
 /// <param name="Obstacle">What to report if the node is still outside afterwards.</param>
 /// <param name="Rivals">Nodes on this database that this node can never join. Unless they stop, this node exits.</param>
-internal sealed record JoinDecision(JoinStep Step, JoinObstacle Obstacle, string[] Rivals);
+internal sealed record JoinDecision(JoinStep Step, JoinObstacle Obstacle, string[] Rivals)
+{
+    /// <summary>The nodes that the obstacle's description names.</summary>
+    public IReadOnlyList<Address> Nodes { get; init; } = [];
+}
 
 internal enum JoinStep
 {

@@ -1,3 +1,5 @@
+using Akka.Actor;
+
 namespace Webhook.Cluster.Clustering;
 
 /// <summary>Why a node has not joined a cluster.</summary>
@@ -24,6 +26,15 @@ public enum JoinObstacle
     /// <summary>An open transaction holds this node's row in the member table.</summary>
     RowLocked,
 
+    /// <summary>Members whose heartbeats are advancing have not replied.</summary>
+    MembersNotReplying,
+
+    /// <summary>No member has been able to connect to this node.</summary>
+    PortClosed,
+
+    /// <summary>Some members' heartbeats have not been watched for long enough to tell whether they are running.</summary>
+    AwaitingHeartbeats,
+
     /// <summary>Other nodes share the database, but none has admitted this node.</summary>
     NotAdmitted,
 
@@ -47,7 +58,7 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    private volatile JoinObstacle _obstacle;
+    private volatile Finding _finding = new(JoinObstacle.Searching, []);
     private long _since = clock.GetTimestamp();
     private long? _warnedAt;
 
@@ -57,7 +68,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
     internal IReadOnlyList<string> MembersWithoutDatabase { get; set; } = [];
 
     /// <summary>The problem and its fix. The health check needs no API key, so this names only nodes that need action.</summary>
-    public string Reason => Blocker ?? _obstacle switch
+    public string Reason => Blocker ?? Describe(_finding);
+
+    private string Describe(Finding finding) => finding.Obstacle switch
     {
         JoinObstacle.DatabaseUnusable =>
             "This node cannot read and write its database. Check that the database is available and that "
@@ -79,6 +92,15 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
         JoinObstacle.RowLocked =>
             "This node's row in webhook_members is locked, probably by an open transaction of its previous process. The node "
                 + "will join when the lock is released. If this persists, end that session on the database server.",
+        JoinObstacle.MembersNotReplying =>
+            $"These members are running, but are not replying to this node: {finding.Names}. Check that the firewall allows "
+                + $"TCP port {finding.Ports} between all nodes in both directions, that each name resolves to the right "
+                + "address on every node, and that all nodes trust the same CA (Webhook:Remoting:Tls).",
+        JoinObstacle.PortClosed =>
+            $"No member has been able to connect to this node at {finding.Names}. Check that the firewall allows inbound TCP "
+                + $"port {finding.Ports}, and that this name resolves to this machine on every node. If the address is wrong, "
+                + "correct Webhook:Remoting:PublicHostName or PublicNetwork.",
+        JoinObstacle.AwaitingHeartbeats => $"Waiting a few seconds to see whether these members are running: {finding.Names}.",
         JoinObstacle.NotAdmitted =>
             "Other nodes are using this database, but none has admitted this node yet. If this persists, check that each node "
                 + "is reachable at the address that it announces (Webhook:Remoting:PublicHostName or PublicNetwork), and that "
@@ -98,16 +120,21 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
 
     /// <summary>Sets the current obstacle, and logs a warning if it persists.</summary>
     /// <param name="obstacle">The obstacle.</param>
+    /// <param name="nodes">The nodes that its description names.</param>
     /// <param name="self">This node's address.</param>
     /// <param name="seeds">The configured seed nodes.</param>
     /// <param name="members">The other nodes that the database lists.</param>
-    internal void Report(JoinObstacle obstacle, string self, IEnumerable<string> seeds, IEnumerable<MemberHeartbeat> members)
+    internal void Report(
+        JoinObstacle obstacle, IReadOnlyList<Address> nodes, string self, IEnumerable<string> seeds,
+        IEnumerable<MemberHeartbeat> members)
     {
-        if (obstacle != _obstacle)
+        if (obstacle != _finding.Obstacle)
         {
-            (_obstacle, _since, _warnedAt) = (obstacle, clock.GetTimestamp(), null);
+            _since = clock.GetTimestamp();
+            _warnedAt = null;
         }
 
+        _finding = new Finding(obstacle, nodes);
         var isDue = _warnedAt is { } last
             ? clock.GetElapsedTime(last) >= WarningInterval
             : clock.GetElapsedTime(_since) >= WarningDelay;
@@ -123,4 +150,11 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
         "{Address} has not joined a cluster. {Reason} Seed nodes: [{SeedNodes}]. Members in the database: [{Members}]."
     )]
     private partial void LogNotJoined(string address, string reason, string seedNodes, string members);
+
+    private sealed record Finding(JoinObstacle Obstacle, IReadOnlyList<Address> Nodes)
+    {
+        public string Names => string.Join(", ", Nodes.Select(node => $"{node.Host}:{node.Port}"));
+
+        public string Ports => string.Join(" and ", Nodes.Select(node => node.Port).Distinct());
+    }
 }

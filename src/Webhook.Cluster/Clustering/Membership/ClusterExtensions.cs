@@ -22,4 +22,8 @@ internal static class ClusterExtensions
         cluster.State.Members.Except(cluster.State.Unreachable)
             .Where(member => member.Status == MemberStatus.Up && !member.Address.Equals(cluster.SelfAddress))
             .Select(member => member.Address);
+
+    public static IEnumerable<string> GetLeavingMembers(this Akka.Cluster.Cluster cluster) =>
+        cluster.State.Members.Where(member => member.Status is MemberStatus.Leaving or MemberStatus.Exiting or MemberStatus.Down)
+            .Select(member => $"{member.Address}");
 }

@@ -17,7 +17,7 @@ internal sealed partial class HeartbeatLoop(
     /// <summary>Call this before the node joins.</summary>
     public void TrackPeers(ActorSystem system)
     {
-        system.ActorOf(Props.Create(() => new PeerListener(tracker)), "peer-listener");
+        system.ActorOf(Props.Create(() => new PeerListener(tracker, downing.ExplainOwnDowning)), "peer-listener");
         database.WriteGate.HasPeers = () => tracker.HasPeers;
     }
 

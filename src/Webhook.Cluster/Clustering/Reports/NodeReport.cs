@@ -60,6 +60,9 @@ public sealed record NodeReport(
 
     /// <summary>If the node's heartbeats are failing, its address and those of peers in the same state; otherwise null.</summary>
     public IReadOnlyList<string>? MembersWithoutDatabase { get; init; }
+
+    /// <summary>The members that are leaving or have been downed; null from a node older than 0.13.0.</summary>
+    public IReadOnlyList<string>? LeavingMembers { get; init; }
 }
 
 /// <summary>The wire formats of the report messages.</summary>
@@ -69,6 +72,8 @@ internal static class NodeReportMessages
     [
         RecordFormat.Of("qn1", NodeReportJson.Default.GetNodeReport),
         RecordFormat.Of("an1", NodeReportJson.Default.NodeReport),
+        RecordFormat.Of("qpc1", NodeReportJson.Default.CheckPort),
+        RecordFormat.Of("apc1", NodeReportJson.Default.PortChecked),
     ];
 }
 
@@ -79,4 +84,6 @@ internal static class NodeReportMessages
     UseStringEnumConverter = true)]
 [JsonSerializable(typeof(GetNodeReport))]
 [JsonSerializable(typeof(NodeReport))]
+[JsonSerializable(typeof(CheckPort))]
+[JsonSerializable(typeof(PortChecked))]
 internal sealed partial class NodeReportJson : JsonSerializerContext;

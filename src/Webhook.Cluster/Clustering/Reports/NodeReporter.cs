@@ -4,13 +4,18 @@ using Webhook.Delivery;
 
 namespace Webhook.Cluster.Clustering;
 
-/// <summary>Replies to <see cref="GetNodeReport"/> requests from other nodes.</summary>
+/// <summary>Replies to <see cref="GetNodeReport"/> and <see cref="CheckPort"/> requests from other nodes.</summary>
 public sealed class NodeReporter : ReceiveActor
 {
     /// <summary>The actor's name under <c>/user</c> on every node.</summary>
     public const string Name = "node-reporter";
 
-    public NodeReporter(Func<NodeReport> report) => Receive<GetNodeReport>(_ => Sender.Tell(report()));
+    public NodeReporter(Func<NodeReport> report)
+    {
+        var cluster = Akka.Cluster.Cluster.Get(Context.System);
+        Receive<GetNodeReport>(_ => Sender.Tell(report() with { LeavingMembers = [.. cluster.GetLeavingMembers()] }));
+        Receive<CheckPort>(_ => PortCheck.RunAsync(Sender.Path.Address).PipeTo(Sender));
+    }
 }
 
 /// <summary>Builds this node's <see cref="NodeReport"/>.</summary>

@@ -173,8 +173,9 @@ public sealed class ClusterJoinServiceTests : IAsyncLifetime
         var heartbeats = new HeartbeatLoop(
             _table, tracker, evidence, watchdog, downing, _database, calls, losses, epoch, _clock,
             _logging.CreateLogger<HeartbeatLoop>());
+        var rollCall = new RollCall(_clock, _logging.CreateLogger<RollCall>());
         var observer = new JoinObserver(
-            _table, _database, calls, CheckDatabaseAsync, _clock, _logging.CreateLogger<JoinObserver>());
+            _table, _database, calls, rollCall, CheckDatabaseAsync, _clock, _logging.CreateLogger<JoinObserver>());
         var loop = new JoinLoop(
             options.Cluster, options.Remoting, observer, new JoinStatus(_clock, _logging.CreateLogger<JoinStatus>()), _table,
             _database, calls, epoch, _clock, _logging.CreateLogger<JoinLoop>());

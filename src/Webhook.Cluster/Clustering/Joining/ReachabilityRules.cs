@@ -1,0 +1,44 @@
+using Akka.Actor;
+
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>
+/// Pure rules that keep a node out until its network works. If it joined without reaching a member, the split-brain resolver
+/// would down both. If it joined with its own port closed, no other node could join afterwards.
+/// </summary>
+internal static class ReachabilityRules
+{
+    // compat: 0.12
+    public static bool CanCheckPorts(NodeReport member) => member.LeavingMembers is not null;
+
+    /// <summary>Why the node must wait, and the addresses that are concerned; null if it may join.</summary>
+    public static (JoinObstacle Obstacle, IReadOnlyList<Address> Nodes)? FindObstacle(JoinObservation seen)
+    {
+        var leaving = seen.Replies.Values.SelectMany(report => report.LeavingMembers ?? []).ToHashSet();
+        var missing = (seen.Others ?? []).Where(row => !seen.Replies.ContainsKey(row.Address) && !leaving.Contains(row.Address))
+            .ToList();
+        if (SeedNodePolicy.Contacts(seen.Self, seen.Seeds, missing.Intersect(seen.Live)) is [_, ..] silent)
+        {
+            return (JoinObstacle.MembersNotReplying, silent);
+        }
+
+        if (!seen.IsPortOpen && seen.Replies.Values.Any(CanCheckPorts))
+        {
+            return (JoinObstacle.PortClosed, [seen.Self]);
+        }
+
+        // Heartbeats are seen to advance one by one, so the first live row is not yet the whole cluster.
+        var undecided = SeedNodePolicy.Contacts(seen.Self, seen.Seeds, missing.Where(row => !HasStopped(row, seen)));
+        return undecided is [] ? null : (JoinObstacle.AwaitingHeartbeats, undecided);
+    }
+
+    /// <summary>
+    /// Whether the row has stood still while another advanced. Its age proves nothing, because every row is old after a database
+    /// outage. Neither do its marks, which may belong to an earlier process. An evicted member's row passes without a wait.
+    /// </summary>
+    private static bool HasStopped(MemberHeartbeat row, JoinObservation seen) =>
+        seen.StoodStill.Contains(row)
+        || seen.Live.Any(witness =>
+            witness.SeenAt - row.SeenAt >= LiveHeartbeats.Validity.TotalMilliseconds
+            && seen.Replies.GetValueOrDefault(witness.Address)?.HeartbeatsCommittedFor >= LiveHeartbeats.Validity.TotalSeconds);
+}

@@ -1,0 +1,75 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+
+namespace Webhook.Cluster.Clustering;
+
+/// <summary>Finds out which members reply to a joining node, and whether they can connect to its port.</summary>
+/// <remarks>
+/// Requests outlive an iteration of the join loop, so a slow member counts and a silent member does not hold up the loop. They
+/// are repeated without waiting for a timeout, because remoting drops messages for a while after a failed connection.
+/// </remarks>
+internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log)
+{
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long a reply counts. Covers an iteration that waits five seconds for a silent seed node.</summary>
+    private static readonly TimeSpan Validity = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan ReplyTimeout = PortCheck.Timeout + TimeSpan.FromSeconds(5);
+
+    private readonly ConcurrentDictionary<Address, (NodeReport Report, long At)> _replies = new();
+    private readonly ConcurrentDictionary<Address, long> _connectedAt = new();
+    private readonly ConcurrentDictionary<(Address Member, string Error), bool> _logged = new();
+
+    public bool IsPortOpen => _connectedAt.Values.Any(IsValid);
+
+    /// <summary>The recent replies, by member address.</summary>
+    public Dictionary<string, NodeReport> GetReplies() =>
+        _replies.Where(reply => IsValid(reply.Value.At)).ToDictionary(reply => $"{reply.Key}", reply => reply.Value.Report);
+
+    /// <summary>Asks the members, and waits briefly for their replies.</summary>
+    public Task CallAsync(Akka.Cluster.Cluster cluster, IEnumerable<Address> members, CancellationToken stopping) => Task.WhenAny(
+        Task.WhenAll(members.Where(IsDue).Select(member => AskAsync(cluster, member, stopping))),
+        cluster.PauseAsync(MaxWait, clock, stopping));
+
+    private bool IsValid(long receivedAt) => clock.GetElapsedTime(receivedAt) < Validity;
+
+    private bool IsDue(Address member) =>
+        !_replies.TryGetValue(member, out var reply) || clock.GetElapsedTime(reply.At) >= RefreshInterval;
+
+    private async Task AskAsync(Akka.Cluster.Cluster cluster, Address member, CancellationToken stopping)
+    {
+        try
+        {
+            var reporter = cluster.System.ActorSelection($"{member}/user/{NodeReporter.Name}");
+            var report = await reporter.Ask<NodeReport>(GetNodeReport.Instance, ReplyTimeout, stopping);
+            _replies[member] = (report, clock.GetTimestamp());
+            if (!ReachabilityRules.CanCheckPorts(report))
+            {
+                return;
+            }
+
+            var check = await reporter.Ask<PortChecked>(new CheckPort(), ReplyTimeout, stopping);
+            if (check.Error is null)
+            {
+                _connectedAt[member] = clock.GetTimestamp();
+            }
+            else if (_logged.TryAdd((member, check.Error), true))
+            {
+                LogCannotConnect($"{member}", $"{cluster.SelfAddress}", check.Error);
+            }
+        }
+        catch (Exception e) when (e is AskTimeoutException or OperationCanceledException || cluster.IsTerminated)
+        {
+            // The next iteration asks again.
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Member {Member} cannot connect to this node at {Address}: {Fault}. Check the firewall, and name resolution on that "
+            + "member."
+    )]
+    private partial void LogCannotConnect(string member, string address, string fault);
+}

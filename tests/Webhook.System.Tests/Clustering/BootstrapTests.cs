@@ -20,7 +20,10 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
         await using var node = new LocalNode(setup with { SeedNodes = [setup.ContactPoint, "127.0.0.1:2"] });
         var starting = node.StartAsync();
 
-        await Eventually.TrueAsync(() => node.Output.Contains("not replying", StringComparison.Ordinal), () => $"it reports the unreachable member; {node.Output}", seconds: 60);
+        await Eventually.TrueAsync(
+            () => node.Output.Contains("not replying", StringComparison.Ordinal),
+            () => $"it reports the unreachable member; {node.Output}",
+            seconds: 60);
         Assert.False(await node.IsReadyAsync());
 
         await seen.CancelAsync();

@@ -79,19 +79,27 @@ public sealed class ReachabilityTests(SharedPostgres postgres) : IClassFixture<S
     private static TcpRelay OpenPort(NodeSetup node) =>
         new(node.RemotingPort, new IPEndPoint(IPAddress.Parse("127.0.0.2"), node.RemotingPort));
 
+    /// <summary>The reason is logged only once it has lasted for several seconds.</summary>
     private static Task StaysOutAsync(LocalNode node, string reason) => Eventually.TrueAsync(
-        async () =>
-        {
-            if (!node.Output.Contains("has not joined", StringComparison.Ordinal))
-            {
-                return false;
-            }
+        async () => node.Output.Contains(reason, StringComparison.Ordinal)
+            && await ReadProblemAsync(node) is { } problem
+            && problem.Contains(reason, StringComparison.Ordinal)
+            && problem.Contains("firewall", StringComparison.Ordinal),
+        () => $"the log and readiness say \"{reason}\"; {node.Output}",
+        seconds: 60);
 
+    private static async Task<string?> ReadProblemAsync(LocalNode node)
+    {
+        try
+        {
             using var response = await node.Api.GetAsync(new Uri("/healthz/ready", UriKind.Relative));
             Assert.Equal(HttpStatusCode.ServiceUnavailable, response.StatusCode);
-            var text = await response.Content.ReadAsStringAsync();
-            return text.Contains(reason, StringComparison.Ordinal) && text.Contains("firewall", StringComparison.Ordinal);
-        },
-        () => $"readiness says \"{reason}\"; {node.Output}",
-        seconds: 60);
+            return await response.Content.ReadAsStringAsync();
+        }
+        catch (HttpRequestException)
+        {
+            // The node starts to join before it listens for HTTP.
+            return null;
+        }
+    }
 }

@@ -15,6 +15,13 @@ try {
     exit;
 }
 
+// Functions such as file_put_contents only warn when they fail.
+set_error_handler(function ($level, $message) {
+    if (error_reporting() & $level) {
+        throw new ErrorException($message);
+    }
+}, E_WARNING | E_NOTICE);
+
 // Store the id, the sequence number and the event here. Skip requests with a webhook-test header.
 // If you already have the id, don't process the event again, but do store the sequence number.
 [$id, $sequence] = [$_SERVER['HTTP_WEBHOOK_ID'], $_SERVER['HTTP_WEBHOOK_SEQUENCE']];

@@ -2,9 +2,18 @@ import json
 from django.db import connection, transaction
 
 
-@transaction.atomic
 def complete_lesson(attempt):
-    attempt.save()
+    pk = attempt.pk
+    try:
+        with transaction.atomic():
+            attempt.save()
+            add_event(attempt)
+    except Exception:
+        attempt.pk = pk  # Django keeps a rolled-back id, so a retry could overwrite another attempt.
+        raise
+
+
+def add_event(attempt):
     payload = {
         "user": {"id": attempt.learner_id, "name": attempt.learner_name},
         "lesson": {"id": attempt.lesson_id, "title": attempt.lesson_title},

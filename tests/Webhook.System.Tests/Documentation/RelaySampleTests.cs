@@ -51,6 +51,14 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
             complete_lesson(Attempt(id=12))
             transaction.set_rollback(True)
         complete_lesson(Attempt(id=2))
+
+        failing = Attempt(completed_at=None)
+        failing.save = lambda: setattr(failing, "pk", 13)
+        try:
+            complete_lesson(failing)
+        except AttributeError:
+            pass
+        assert failing.pk is None, "A retry would reuse the rolled-back id"
         """;
 
     private const string Php = """

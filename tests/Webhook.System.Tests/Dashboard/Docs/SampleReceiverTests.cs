@@ -35,6 +35,7 @@ public sealed class SampleReceiverTests(SharedNode shared) : IClassFixture<Share
     [InlineData("Python", "python3", "raise OSError('Storage is down')")]
     [InlineData("PHP", "php -n -S localhost:8000", "throw new RuntimeException('Storage is down');")]
     [InlineData("PHP", "php -n -S localhost:8000", "error_log('Storage is down'); die('Cannot connect');")]
+    [InlineData("PHP", "php -n -S localhost:8000", "file_put_contents('Storage is down/event', 'event');")]
     [InlineData("C#", "dotnet run", """await Task.FromException(new IOException("Storage is down"));""")]
     public async Task Each_sample_in_the_portal_returns_500_and_keeps_running_if_its_storage_fails(
         string language, string runtime, string failure)

@@ -22,8 +22,8 @@ internal sealed record JoinObservation(Address Self, IReadOnlyList<Address> Seed
     /// <inheritdoc cref="RollCall.GetReplies"/>
     public IReadOnlyDictionary<string, NodeReport> Replies { get; init; } = new Dictionary<string, NodeReport>();
 
-    /// <summary>Whether a member has opened a new connection to this node's address.</summary>
-    public bool IsPortOpen { get; init; }
+    /// <summary>The members that have opened a new connection to this node's address.</summary>
+    public IReadOnlyList<string> Connected { get; init; } = [];
 
     public bool HasOtherDeliveryMode { get; init; }
 

@@ -43,7 +43,7 @@ internal sealed partial class JoinObserver(
             IsRowLocked = isRowLocked,
             CanBootstrap = claim.CanBootstrap,
             Replies = rollCall.GetReplies(),
-            IsPortOpen = rollCall.IsPortOpen,
+            Connected = rollCall.GetConnected(),
         };
     }
 

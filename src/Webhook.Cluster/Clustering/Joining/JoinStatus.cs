@@ -29,7 +29,7 @@ public enum JoinObstacle
     /// <summary>Members whose heartbeats are advancing have not replied.</summary>
     MembersNotReplying,
 
-    /// <summary>No member has been able to connect to this node.</summary>
+    /// <summary>Members have not been able to connect to this node.</summary>
     PortClosed,
 
     /// <summary>Some members' heartbeats have not been watched for long enough to tell whether they are running.</summary>
@@ -58,7 +58,7 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
 
     private static readonly TimeSpan WarningInterval = TimeSpan.FromMinutes(1);
 
-    private volatile Finding _finding = new(JoinObstacle.Searching, []);
+    private volatile Finding _finding = new(JoinObstacle.Searching, [], Self: "");
     private long _since = clock.GetTimestamp();
     private long? _warnedAt;
 
@@ -97,9 +97,9 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
                 + $"TCP port {finding.Ports} between all nodes in both directions, that each name resolves to the right "
                 + "address on every node, and that all nodes trust the same CA (Webhook:Remoting:Tls).",
         JoinObstacle.PortClosed =>
-            $"No member has been able to connect to this node at {finding.Names}. Check that the firewall allows inbound TCP "
-                + $"port {finding.Ports}, and that this name resolves to this machine on every node. If the address is wrong, "
-                + "correct Webhook:Remoting:PublicHostName or PublicNetwork.",
+            $"These members have not been able to connect to this node at {finding.OwnName}: {finding.Names}. Check that the "
+                + "firewall allows this TCP port from all nodes, and that this node's name resolves to this machine on every "
+                + "node. If the address is wrong, correct Webhook:Remoting:PublicHostName or PublicNetwork.",
         JoinObstacle.AwaitingHeartbeats => $"Waiting a few seconds to see whether these members are running: {finding.Names}.",
         JoinObstacle.NotAdmitted =>
             "Other nodes are using this database, but none has admitted this node yet. If this persists, check that each node "
@@ -134,7 +134,7 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
             _warnedAt = null;
         }
 
-        _finding = new Finding(obstacle, nodes);
+        _finding = new Finding(obstacle, nodes, self);
         var isDue = _warnedAt is { } last
             ? clock.GetElapsedTime(last) >= WarningInterval
             : clock.GetElapsedTime(_since) >= WarningDelay;
@@ -151,8 +151,10 @@ public sealed partial class JoinStatus(TimeProvider clock, ILogger<JoinStatus> l
     )]
     private partial void LogNotJoined(string address, string reason, string seedNodes, string members);
 
-    private sealed record Finding(JoinObstacle Obstacle, IReadOnlyList<Address> Nodes)
+    private sealed record Finding(JoinObstacle Obstacle, IReadOnlyList<Address> Nodes, string Self)
     {
+        public string OwnName => Self.Split('@')[^1];
+
         public string Names => string.Join(", ", Nodes.Select(node => $"{node.Host}:{node.Port}"));
 
         public string Ports => string.Join(" and ", Nodes.Select(node => node.Port).Distinct());

@@ -4,14 +4,14 @@ namespace Webhook.Cluster.Clustering;
 
 /// <summary>
 /// Pure rules that keep a node out until its network works. If it joined without reaching a member, the split-brain resolver
-/// would down both. If it joined with its own port closed, no other node could join afterwards.
+/// would down both. If a member could not connect to it, that member could not rejoin after a restart.
 /// </summary>
 internal static class ReachabilityRules
 {
     // compat: 0.12
     public static bool CanCheckPorts(NodeReport member) => member.LeavingMembers is not null;
 
-    /// <summary>Why the node must wait, and the addresses that are concerned; null if it may join.</summary>
+    /// <summary>Why the node must wait, and the members that are concerned; null if it may join.</summary>
     public static (JoinObstacle Obstacle, IReadOnlyList<Address> Nodes)? FindObstacle(JoinObservation seen)
     {
         var leaving = seen.Replies.Values.SelectMany(report => report.LeavingMembers ?? []).ToHashSet();
@@ -22,9 +22,11 @@ internal static class ReachabilityRules
             return (JoinObstacle.MembersNotReplying, silent);
         }
 
-        if (!seen.IsPortOpen && seen.Replies.Values.Any(CanCheckPorts))
+        var unconnected = seen.Live.Where(row => !seen.Connected.Contains(row.Address) && !leaving.Contains(row.Address))
+            .Where(row => seen.Replies.TryGetValue(row.Address, out var report) && CanCheckPorts(report));
+        if (SeedNodePolicy.Contacts(seen.Self, seen.Seeds, unconnected) is [_, ..] blocked)
         {
-            return (JoinObstacle.PortClosed, [seen.Self]);
+            return (JoinObstacle.PortClosed, blocked);
         }
 
         // Heartbeats are seen to advance one by one, so the first live row is not yet the whole cluster.

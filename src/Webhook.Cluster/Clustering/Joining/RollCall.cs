@@ -22,7 +22,8 @@ internal sealed partial class RollCall(TimeProvider clock, ILogger<RollCall> log
     private readonly ConcurrentDictionary<Address, long> _connectedAt = new();
     private readonly ConcurrentDictionary<(Address Member, string Error), bool> _logged = new();
 
-    public bool IsPortOpen => _connectedAt.Values.Any(IsValid);
+    /// <summary>The addresses of the members that have recently connected to this node.</summary>
+    public List<string> GetConnected() => [.. _connectedAt.Where(check => IsValid(check.Value)).Select(check => $"{check.Key}")];
 
     /// <summary>The recent replies, by member address.</summary>
     public Dictionary<string, NodeReport> GetReplies() =>

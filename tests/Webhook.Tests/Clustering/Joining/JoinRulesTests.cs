@@ -15,7 +15,7 @@ public sealed class JoinRulesTests
     public void Node_joins_once_every_live_member_has_replied()
     {
         AssertWaits(Observe(Report, null), JoinObstacle.MembersNotReplying, "b");
-        AssertWaits(Observe(null, null) with { IsPortOpen = false }, JoinObstacle.MembersNotReplying, "a", "b");
+        AssertWaits(Observe(null, null) with { Connected = [] }, JoinObstacle.MembersNotReplying, "a", "b");
         AssertJoins(Observe(Report, Report));
     }
 
@@ -52,10 +52,12 @@ public sealed class JoinRulesTests
     }
 
     [Fact]
-    public void Port_must_be_proven_open_unless_all_members_are_too_old_to_check_it()
+    public void Every_member_must_connect_to_the_node_unless_it_is_leaving_or_too_old_to_try()
     {
-        AssertWaits(Observe(OlderReport, Report) with { IsPortOpen = false }, JoinObstacle.PortClosed, "new");
-        AssertJoins(Observe(OlderReport, OlderReport) with { IsPortOpen = false });
+        AssertWaits(Observe(OlderReport, Report) with { Connected = [] }, JoinObstacle.PortClosed, "b");
+        AssertWaits(Observe(Report, Report) with { Connected = [B.Address] }, JoinObstacle.PortClosed, "a");
+        AssertJoins(Observe(Report with { LeavingMembers = [B.Address] }, Report) with { Connected = [A.Address] });
+        AssertJoins(Observe(OlderReport, OlderReport) with { Connected = [] });
     }
 
     [Fact]
@@ -82,7 +84,7 @@ public sealed class JoinRulesTests
         Others = [A, B],
         Listed = [A, B],
         Live = [A, B],
-        IsPortOpen = true,
+        Connected = [A.Address, B.Address],
         Replies = new[] { (A.Address, Report: fromA), (B.Address, Report: fromB) }.Where(reply => reply.Report is not null)
             .ToDictionary(reply => reply.Address, reply => reply.Report!),
     };

@@ -159,6 +159,8 @@ public sealed class AbusiveEndpointTests
         await Eventually.TrueAsync(() => endpoint.Requests.Count >= 8, "the hanging endpoints hold their permits");
         var others = Enumerable.Range(0, 100).Select(_ => Posting.Begin(queue, Posting.Request(well.Url), Posting.Now.AddMinutes(1)).Completion);
         Assert.All(await Task.WhenAll(others).WaitAsync(TimeSpan.FromSeconds(10)), r => Assert.Equal(Outcome.Delivered, r!.Outcome));
-        Assert.Equal(areKnown ? 8 : hanging, endpoint.Connections);
+        var expected = areKnown ? 8 : hanging;
+        await Eventually.TrueAsync(() => endpoint.Connections >= expected, "the endpoint has accepted every connection");
+        Assert.Equal(expected, endpoint.Connections);
     }
 }

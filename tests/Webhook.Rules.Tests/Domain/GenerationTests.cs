@@ -139,7 +139,8 @@ public class GenerationTests
         var view = Assert.IsType<SubscriptionStored>(subscription.Put(url: TestSubscription.Url, discard: true)).View;
         Assert.Equal(
             new SubscriptionView(TestSubscription.Id, 2, TestSubscription.Url, false, false, 1, Phase.Idle, 0, 0, 0, null, null, "node:4053"),
-            view);
+            view with { Warning = null });
+        Assert.Contains("authorization, max_in_flight", view.Warning, StringComparison.Ordinal);
         Assert.Empty(subscription.Durable.Attempts);
         Assert.Empty(subscription.Durable.ConsecutiveRefusals);
         Assert.IsType<Accepted>(subscription.Accept("a", "another payload"));

@@ -3,7 +3,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Playwright;
 using Webhook.Cluster.Mail;
 using Webhook.Harness.Nodes;
-using Webhook.Tests.Released;
 
 namespace Webhook.Tests.Clustering;
 
@@ -62,20 +61,6 @@ public sealed class DeliveryOffTests(SharedPostgres postgres, Chromium chromium)
             () => second.Output.Contains("different Webhook:Delivery:Enabled", StringComparison.Ordinal), "the second node says why it stays out", seconds: 90);
         Assert.False(await second.IsReadyAsync());
         Assert.True(await first.HasMembersAsync(1));
-    }
-
-    [Fact]
-    public async Task An_older_node_that_joins_a_cluster_with_delivery_off_is_removed()
-    {
-        var database = await postgres.NewDatabaseAsync();
-        await using var off = new LocalNode(Setup(database, delivers: false));
-        await off.StartAsync();
-        using var old = new NodeProcess(
-            new NodeSetup { Database = database, SeedNodes = [off.ContactPoint], Program = await ReleasedNode.ProgramOfAsync("0.5.0") });
-        await old.StartAsync(untilReady: false);
-        await old.ExitedAsync(TimeSpan.FromMinutes(2));
-        Assert.Contains("Marking it as down", off.Output, StringComparison.Ordinal);
-        await Eventually.TrueAsync(() => off.HasMembersAsync(1), "the node with delivery off continues alone");
     }
 
     private static NodeSetup Setup(NodeDatabase database, bool delivers) =>

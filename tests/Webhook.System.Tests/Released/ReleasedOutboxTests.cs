@@ -22,7 +22,7 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(_subscription, endpoint.Url);
-        await using var service = ReleasedSender.StartOutbox(version, _folder.File, shared.Node.Address);
+        await using var service = await ReleasedSender.StartOutboxAsync(version, _folder.File, shared.Node.Address);
         await CommitEventsAsync(service);
         await AssertDeliveredAsync(endpoint);
     }
@@ -33,7 +33,7 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(_subscription, endpoint.Url);
-        await using (var service = ReleasedSender.StartOutbox(version, _folder.File))
+        await using (var service = await ReleasedSender.StartOutboxAsync(version, _folder.File))
         {
             await CommitEventsAsync(service);
         }
@@ -65,7 +65,7 @@ public sealed class ReleasedOutboxTests(SharedNode shared) : IClassFixture<Share
 
         await outbox.ResendAsync(DateTimeOffset.MinValue);
         await new OutboxTable(database.Connect).MeasureBacklogAsync(DateTimeOffset.UtcNow, CancellationToken.None);
-        await using var service = ReleasedSender.StartOutbox(version, _folder.File, shared.Node.Address);
+        await using var service = await ReleasedSender.StartOutboxAsync(version, _folder.File, shared.Node.Address);
         await AssertDeliveredAsync(endpoint);
     }
 

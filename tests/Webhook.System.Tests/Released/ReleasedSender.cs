@@ -17,17 +17,19 @@ internal sealed class ReleasedSender : IAsyncDisposable
         _reading = ReadAsync();
     }
 
-    /// <summary>Starts the program, which is built with the tests.</summary>
-    public static ReleasedSender Start(string version, params IEnumerable<string> contactPoints) => new(Process.Start(new ProcessStartInfo(
-        "dotnet", [ProgramOf(version), .. contactPoints])
+    public static async Task<ReleasedSender> StartAsync(string version, params IEnumerable<string> contactPoints)
     {
-        RedirectStandardInput = true,
-        RedirectStandardOutput = true,
-    })!);
+        var start = new ProcessStartInfo("dotnet", [await ProgramOfAsync(version), .. contactPoints])
+        {
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+        };
+        return new ReleasedSender(Process.Start(start)!);
+    }
 
     /// <summary>Starts the program with an outbox in an SQLite file. <see cref="SendAsync"/> then returns "Committed".</summary>
-    public static ReleasedSender StartOutbox(string version, string file, params IEnumerable<string> contactPoints) =>
-        Start(version, ["--outbox", file, .. contactPoints]);
+    public static Task<ReleasedSender> StartOutboxAsync(string version, string file, params IEnumerable<string> contactPoints) =>
+        StartAsync(version, ["--outbox", file, .. contactPoints]);
 
     /// <summary>Hands over <see cref="Lessons.Sample"/>; gives the receipt's type, or the reason of a rejection.</summary>
     public async Task<string> SendAsync(string subscription, string eventId)
@@ -60,8 +62,15 @@ internal sealed class ReleasedSender : IAsyncDisposable
         _process.Dispose();
     }
 
-    private static string ProgramOf(string version) => Repository.PathOf(
-        "tests", "Webhook.ReleasedSender", version, "bin", Repository.Configuration, "net10.0", $"Webhook.ReleasedSender.{version}.dll");
+    private static async Task<string> ProgramOfAsync(string version)
+    {
+        var project = Repository.PathOf("tests", "Webhook.ReleasedSender");
+        var sources = string.Concat(Directory.GetFiles(project).Order(StringComparer.Ordinal).Select(File.ReadAllText))
+            + Repository.Read("tests", "Webhook.Rules.Tests", "Lessons.cs");
+        var folder = await BuildCache.GetAsync($"sender-{version}", sources, work =>
+            Task.FromResult<string[]>([project, $"-p:ReleasedVersion={version}", "--artifacts-path", work]));
+        return Path.Combine(folder, "Webhook.ReleasedSender.dll");
+    }
 
     private async Task ReadAsync()
     {

@@ -13,7 +13,7 @@ public sealed class ReleasedSenderTests
         await using var node = new LocalNode(new NodeSetup());
         await node.StartAsync();
         await node.CreateSubscriptionAsync("customer-1", endpoint.Url);
-        await using var sender = ReleasedSender.Start(version, node.ContactPoint);
+        await using var sender = await ReleasedSender.StartAsync(version, node.ContactPoint);
         Assert.Equal("Accepted", await sender.SendAsync("customer-1", "event-0"));
 
         // Many at once go as batches.

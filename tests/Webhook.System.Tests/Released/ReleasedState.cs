@@ -17,6 +17,11 @@ internal sealed record ReleasedState(string Version)
     public static IReadOnlyList<string> Versions { get; } =
         [.. Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).OrderBy(System.Version.Parse)];
 
+    /// <summary>The latest release.</summary>
+    public static ReleasedState Previous => new(Versions[^1]);
+
+    public string Commit => Read("commit.txt").Trim();
+
     private static string Root => Repository.PathOf("tests", "Webhook.System.Tests", "Released");
 
     public string PathOf(string file) => Path.Combine(Root, Version, file);

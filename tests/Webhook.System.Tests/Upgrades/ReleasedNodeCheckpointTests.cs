@@ -3,8 +3,9 @@ using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using Webhook.Outbox;
 using Webhook.Tests.Outbox;
+using Webhook.Tests.Released;
 
-namespace Webhook.Tests.Released;
+namespace Webhook.Tests.Upgrades;
 
 public sealed class ReleasedNodeCheckpointTests(SharedPostgres postgres, ServiceDatabases databases) : IClassFixture<SharedPostgres>, IClassFixture<ServiceDatabases>
 {

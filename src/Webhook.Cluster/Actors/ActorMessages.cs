@@ -6,9 +6,17 @@ using Webhook.Messages;
 
 namespace Webhook.Cluster.Actors;
 
-/// <summary>The outcome of an attempt. <paramref name="Result"/> is null if the POST was withdrawn or abandoned.</summary>
-internal sealed record PostEnded(Attempt Attempt, PostResult? Result) : INoSerializationVerificationNeeded;
+/// <summary>
+/// A message for the actor instance that asked for it. A restart or an eviction replaces the instance but keeps the mailbox, so
+/// <see cref="MemoryBoundActor"/> drops those of former instances.
+/// </summary>
+/// <param name="Instance">A number, because a reference in a cancelled timer would keep an evicted state in memory.</param>
+internal abstract record InstanceMessage(long Instance) : INoSerializationVerificationNeeded;
 
+/// <summary>The outcome of an attempt. <paramref name="Result"/> is null if the POST was withdrawn or abandoned.</summary>
+internal sealed record PostEnded(long Instance, Attempt Attempt, PostResult? Result) : InstanceMessage(Instance);
+
+/// <summary>Any instance may pass on the result of a test or an endpoint check, because the caller is still waiting.</summary>
 internal sealed record TestEnded(object ReplyTo, string WebhookId, PostResult? Result) : INoSerializationVerificationNeeded;
 
 internal sealed record CheckEnded(object ReplyTo, ISubscriptionReply Result) : INoSerializationVerificationNeeded;
@@ -16,20 +24,20 @@ internal sealed record CheckEnded(object ReplyTo, ISubscriptionReply Result) : I
 internal sealed record TimerFired(SubscriptionTimer Timer) : INoSerializationVerificationNeeded;
 
 /// <summary>The receipt for an operator notification; null if none arrived.</summary>
-internal sealed record NotificationEnded(Receipt? Receipt) : INoSerializationVerificationNeeded;
+internal sealed record NotificationEnded(long Instance, Receipt? Receipt) : InstanceMessage(Instance);
 
-internal sealed record PayloadsDeleted(Exception? Failure) : INoSerializationVerificationNeeded;
+internal sealed record PayloadsDeleted(long Instance, Exception? Failure) : InstanceMessage(Instance);
 
 /// <summary>The result of comparing a state with the database.</summary>
-/// <param name="Requester">The actor instance that started the check. A restart replaces it, but keeps the mailbox.</param>
+/// <param name="Instance">The actor instance that started the check.</param>
 /// <param name="State">The state that was compared.</param>
 /// <param name="Decision">The decision; null if the check failed. A restore has already been carried out.</param>
 /// <param name="Failure">Why the check failed.</param>
-internal sealed record DatabaseChecked(object Requester, SubscriptionState State, RepairDecision? Decision, Exception? Failure)
-    : INoSerializationVerificationNeeded;
+internal sealed record DatabaseChecked(long Instance, SubscriptionState State, RepairDecision? Decision, Exception? Failure)
+    : InstanceMessage(Instance);
 
 /// <summary>A timer's request to repeat a database check.</summary>
-internal sealed record RepeatCheck(Lifecycle Check) : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
+internal sealed record RepeatCheck(LifecycleTrigger Reason) : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
 
 /// <summary>Tells the actors on a node that the database may have lost records, so that they restore their records.</summary>
 internal sealed record DatabaseLostRecords

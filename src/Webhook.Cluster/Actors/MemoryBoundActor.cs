@@ -14,9 +14,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 {
     private static long _lastInstance;
 
-    private readonly long _instance = Interlocked.Increment(ref _lastInstance);
-
-    /// <summary>Starts the delayed recovery; null once it has started.</summary>
+    /// <summary>The base class's start or restart, which waits until the recovery is admitted.</summary>
     private Action? _startRecovery;
 
     /// <summary>Uses the scheduler directly, because <see cref="AroundReceive"/> drops timer messages while evicted.</summary>
@@ -24,6 +22,11 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     /// <summary>The size of the backlog; null unless the previous instance has reported it.</summary>
     private long? _backlogBytes;
+
+    /// <summary>Identifies this instance in an <see cref="InstanceMessage"/>.</summary>
+    protected long Instance { get; } = Interlocked.Increment(ref _lastInstance);
+
+    protected Lifecycle Lifecycle { get; private set; } = Lifecycle.Unloaded;
 
     protected MemoryBudget.Share Memory => memory;
 
@@ -48,7 +51,7 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
                 Evicted = eviction.State;
                 _backlogBytes = eviction.BacklogBytes;
                 _timer = Context.System.Scheduler.ScheduleTellOnceCancelable(
-                    eviction.Duration, Self, new WakeUp(_instance), Self);
+                    eviction.Duration, Self, new WakeUp(Instance), Self);
                 break;
             case Postponement postponement:
                 _backlogBytes = postponement.BacklogBytes;
@@ -62,7 +65,12 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
     protected override bool AroundReceive(Receive receive, object message)
     {
-        if (_startRecovery is null)
+        if (message is InstanceMessage addressed && addressed.Instance != Instance)
+        {
+            return true;
+        }
+
+        if (Lifecycle != Lifecycle.Unloaded)
         {
             // The timer can fire after the recovery has started.
             return message is Signal || base.AroundReceive(receive, message);
@@ -70,8 +78,12 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
 
         switch (message is Rerouted rerouted ? rerouted.Message : message)
         {
-            case Signal signal when signal.Instance == _instance:
-                OnSignal(signal);
+            case RecoveryAdmitted:
+                StartRecovery();
+                break;
+            case WakeUp:
+                Evicted = Evicted! with { IsDue = true };
+                RequestRecoveryForRetry();
                 break;
             case AcceptEvent accept when !memory.MayGrowBacklog(accept, _backlogBytes ?? 0) || !memory.MayGrowWindow(accept):
                 RejectTemporarily(accept, Sender);
@@ -96,6 +108,8 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
     }
 
     protected abstract void RejectTemporarily(ISubscriptionMessage request, IActorRef sender);
+
+    protected void Transition(LifecycleTrigger trigger) => Lifecycle = Lifecycle.After(trigger);
 
     /// <summary>Drops the state. The actor recovers after <paramref name="duration"/>, or earlier for a request.</summary>
     protected void EvictFor(TimeSpan duration, EvictedState state) => Restart(new Eviction(memory.Bytes, duration, state));
@@ -129,20 +143,6 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         self.Restart(reason);
     }
 
-    private void OnSignal(Signal signal)
-    {
-        switch (signal)
-        {
-            case RecoveryAdmitted:
-                StartRecovery();
-                break;
-            case WakeUp:
-                Evicted = Evicted! with { IsDue = true };
-                RequestRecoveryForRetry();
-                break;
-        }
-    }
-
     private void RequestFirstRecovery() =>
         RequestRecovery(HasStateToRepair ? RecoveryPriority.Urgent : RecoveryPriority.Background);
 
@@ -165,16 +165,16 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
     private Action CreateAdmissionCallback()
     {
         var self = Self;
-        return () => self.Tell(new RecoveryAdmitted(_instance), self);
+        return () => self.Tell(new RecoveryAdmitted(Instance), self);
     }
 
     private void StartRecovery()
     {
         _timer?.Cancel();
         _timer = null;
-        var start = _startRecovery!;
+        Transition(LifecycleTrigger.Admitted);
+        _startRecovery!();
         _startRecovery = null;
-        start();
         Stash.UnstashAll();
     }
 
@@ -192,11 +192,8 @@ public abstract class MemoryBoundActor(MemoryBudget.Share memory) : UntypedPersi
         public EvictedState State => state;
     }
 
-    /// <summary>
-    /// A message to the actor itself before its recovery. An eviction keeps the mailbox, so each signal names its instance. A
-    /// reference to the instance would keep an evicted state in memory for as long as the scheduler has a cancelled timer.
-    /// </summary>
-    private abstract record Signal(long Instance) : INoSerializationVerificationNeeded, INotInfluenceReceiveTimeout;
+    /// <summary>A message to the actor itself while it is unloaded.</summary>
+    private abstract record Signal(long Instance) : InstanceMessage(Instance), INotInfluenceReceiveTimeout;
 
     private sealed record RecoveryAdmitted(long Instance) : Signal(Instance);
 

@@ -30,10 +30,6 @@ public sealed partial class SubscriptionActor
 
     private RepairRounds Rounds => _services.Stopped.Rounds;
 
-    private bool IsChecking =>
-        _lifecycle is Lifecycle.Checking or Lifecycle.CheckingToPassivate or Lifecycle.CheckingToEvict
-            or Lifecycle.CheckingToStop;
-
     /// <summary>
     /// Stops the actor. Later decisions assumed that the rejected record would be stored, so the state must be recovered.
     /// </summary>
@@ -91,8 +87,8 @@ public sealed partial class SubscriptionActor
     private void OnStopped()
     {
         // A partly recovered state is never kept.
-        var wasRunning = _lifecycle is not (Lifecycle.Recovering or Lifecycle.Repairing or Lifecycle.Stopped);
-        _lifecycle = Lifecycle.Stopped;
+        var wasRunning = Lifecycle.IsLoaded();
+        Transition(LifecycleTrigger.Stop);
         if (wasRunning && _machine.HasUnrecordedAttempts)
         {
             _services.Stopped.AddBackoff(_id, Now);
@@ -132,7 +128,7 @@ public sealed partial class SubscriptionActor
         _lineage = _lineage.ExistingAt(Now.UtcTicks);
         if (_services.Stopped.FindState(_id) is { } kept)
         {
-            _lifecycle = Lifecycle.Repairing;
+            Transition(LifecycleTrigger.StateWasKept);
             StartRepair(kept.Snapshot, kept.Lineage);
             return;
         }
@@ -163,7 +159,8 @@ public sealed partial class SubscriptionActor
                 backoff.Until);
         }
 
-        (_lifecycle, _recoveredRecord) = (Lifecycle.Running, LastSequenceNr);
+        Transition(LifecycleTrigger.Ready);
+        _recoveredRecord = LastSequenceNr;
         Rounds.SetChecked(this, _checkRound ?? Rounds.Current);
         _machine.Recovered(backoff, Now, Evicted);
     }
@@ -179,7 +176,7 @@ public sealed partial class SubscriptionActor
             case ISubscriptionMessage request:
                 RejectTemporarily(request, Sender);
                 break;
-            case DatabaseChecked result when result.Requester == this:
+            case DatabaseChecked result:
                 OnKeptStateChecked(result);
                 break;
             default:
@@ -218,7 +215,7 @@ public sealed partial class SubscriptionActor
         if (decision.LastRecord != _recoveredRecord)
         {
             // The journal has grown since the recovery, or it is behind a snapshot that was saved after a failover.
-            RequestCheck(Lifecycle.Checking);
+            RequestCheck(LifecycleTrigger.PossibleLoss);
         }
 
         ReleaseBuffered(OnSubscriptionMessage);
@@ -258,35 +255,36 @@ public sealed partial class SubscriptionActor
     }
 
     /// <summary>Checks the database now, or soon if a running check may have read it too early.</summary>
-    private void RequestCheck(Lifecycle check)
+    private void RequestCheck(LifecycleTrigger reason)
     {
-        if (IsChecking)
+        if (Lifecycle.IsChecking())
         {
-            RepeatCheckLater(check);
+            RepeatCheckLater(reason);
         }
         else if (_machine.Durable.Generation == 0)
         {
             Rounds.SetChecked(this, Rounds.Current);
         }
-        else if (_lifecycle == Lifecycle.Running)
+        else if (Lifecycle == Lifecycle.Running)
         {
-            CheckDatabase(check);
+            CheckDatabase(reason);
         }
     }
 
     /// <summary>Each kind of check has its own timer, because the memory budget does not repeat its request.</summary>
-    private void RepeatCheckLater(Lifecycle check) => Timers.StartSingleTimer(check, new RepeatCheck(check), CheckRetryDelay);
+    private void RepeatCheckLater(LifecycleTrigger reason) =>
+        Timers.StartSingleTimer(reason, new RepeatCheck(reason), CheckRetryDelay);
 
     /// <summary>Compares the database with this incarnation's state. A running check is not repeated.</summary>
-    private void CheckDatabase(Lifecycle check)
+    private void CheckDatabase(LifecycleTrigger reason)
     {
-        if (!IsChecking)
+        if (!Lifecycle.IsChecking())
         {
             _machine.DatabaseCheckStarted();
             StartRepair(_machine.Snapshot, _lineage);
         }
 
-        _lifecycle = _lifecycle == Lifecycle.CheckingToStop ? Lifecycle.CheckingToStop : check;
+        Transition(reason);
     }
 
     private void StartRepair(SubscriptionSnapshot known, Lineage lineage)
@@ -294,25 +292,21 @@ public sealed partial class SubscriptionActor
         _checkRound = Rounds.Current;
         _services.LostRecords.RepairAsync(_id, known, lineage).PipeTo(
             Self,
-            success: decision => new DatabaseChecked(this, known.State, decision, null),
-            failure: e => new DatabaseChecked(this, known.State, null, e));
+            success: decision => new DatabaseChecked(Instance, known.State, decision, null),
+            failure: e => new DatabaseChecked(Instance, known.State, null, e));
     }
 
     private void OnDatabaseChecked(DatabaseChecked result)
     {
-        if (result.Requester != this)
-        {
-            return;
-        }
-
-        (var check, _lifecycle) = (_lifecycle, Lifecycle.Running);
+        var check = Lifecycle;
+        Transition(LifecycleTrigger.CheckEnded);
         if (result.Decision is not { } decision)
         {
             ReportFailure(result);
             // An idle actor retries on its next receive timeout, which keeps the log quiet during a database outage.
             if (check is Lifecycle.Checking or Lifecycle.CheckingToEvict)
             {
-                RepeatCheckLater(check);
+                RepeatCheckLater(check == Lifecycle.Checking ? LifecycleTrigger.PossibleLoss : LifecycleTrigger.LowMemory);
             }
         }
         else if (RepairRules.IsOvertaken(decision, _machine.Ahead))
@@ -347,7 +341,8 @@ public sealed partial class SubscriptionActor
         if (decision.Repair == Repair.Restore)
         {
             ReportRestored(state, decision);
-            (_lifecycle, _lineage) = (Lifecycle.Passivating, RestoredLineage());
+            Transition(LifecycleTrigger.Passivate);
+            _lineage = RestoredLineage();
             RestartThroughShard();
         }
         else if (check == Lifecycle.CheckingToPassivate)

@@ -25,8 +25,8 @@ public sealed partial class SubscriptionActor
 
     public void DeletePayloads(PayloadDeletion deletion) => _services.Pruner.RunAsync(deletion).PipeTo(
         Self,
-        success: static () => new PayloadsDeleted(null),
-        failure: static e => new PayloadsDeleted(e));
+        success: () => new PayloadsDeleted(Instance, null),
+        failure: e => new PayloadsDeleted(Instance, e));
 
     private void OnSnapshotMessage(object message)
     {

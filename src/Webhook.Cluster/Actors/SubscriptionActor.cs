@@ -44,8 +44,6 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     /// <summary>The parsed callback URL, cached across attempts.</summary>
     private Uri? _url;
 
-    private Lifecycle _lifecycle = Lifecycle.Recovering;
-
     public SubscriptionActor(string id, SubscriptionServices services)
         : base(new MemoryBudget.Share(services.Memory, isExempt: id == Ids.Operations))
     {
@@ -68,7 +66,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     protected override void OnCommand(object message)
     {
-        if (_lifecycle == Lifecycle.Repairing)
+        if (Lifecycle == Lifecycle.Repairing)
         {
             OnMessageDuringRepair(message);
             return;
@@ -77,10 +75,10 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         switch (message)
         {
             case Rerouted rerouted:
-                _lifecycle = _lifecycle == Lifecycle.Passivating ? Lifecycle.Running : _lifecycle;
+                Transition(LifecycleTrigger.RequestReturned);
                 OnSubscriptionMessage(rerouted.Message, Sender);
                 break;
-            case ISubscriptionMessage late when _lifecycle == Lifecycle.Passivating:
+            case ISubscriptionMessage late when Lifecycle == Lifecycle.Passivating:
                 // The shard is about to forget this entity, so new work must go to the next incarnation.
                 _services.Region.ActorRef.Tell(new Rerouted(late), Sender);
                 break;
@@ -115,10 +113,10 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
                 _machine.EvictionRequested(Now);
                 break;
             case DatabaseLostRecords:
-                RequestCheck(Lifecycle.Checking);
+                RequestCheck(LifecycleTrigger.PossibleLoss);
                 break;
             case RepeatCheck repeat:
-                RequestCheck(repeat.Check);
+                RequestCheck(repeat.Reason);
                 break;
             case DatabaseChecked result:
                 OnDatabaseChecked(result);
@@ -243,19 +241,15 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
             IsFirst = attempt.IsFirst,
         };
         var self = Self;
+        var instance = Instance;
         _posts ??= new(ReferenceEqualityComparer.Instance);
         _posts[attempt] = _services.Posts.Enqueue(request, attempt.DueAt, attempt.IsAfterTimeout, result =>
-            self.Tell(new PostEnded(attempt, result), ActorRefs.NoSender));
+            self.Tell(new PostEnded(instance, attempt, result), ActorRefs.NoSender));
     }
 
     private void OnPostEnded(PostEnded ended)
     {
-        if (_posts?.Remove(ended.Attempt) != true)
-        {
-            // Ignore the outcome of a POST that was started before the actor restarted.
-            return;
-        }
-
+        _posts!.Remove(ended.Attempt);
         if (ended.Result is { } result)
         {
             _services.Meter.RecordLateness(result.StartedAt - ended.Attempt.EarliestStart);
@@ -314,8 +308,8 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     public void NotifyOperators(AcceptEvent notification) => _services.Operators.NotifyAsync(notification).PipeTo(
         Self,
-        success: static receipt => new NotificationEnded(receipt),
-        failure: static _ => new NotificationEnded(null));
+        success: receipt => new NotificationEnded(Instance, receipt),
+        failure: _ => new NotificationEnded(Instance, null));
 
     public void UpdateList(SubscriptionListRow row) => _services.List.Update(row);
 
@@ -345,11 +339,11 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
             return;
         }
 
-        if (_lifecycle != Lifecycle.Passivating)
+        if (Lifecycle != Lifecycle.Passivating)
         {
             if (_machine.NeedsDatabaseCheck)
             {
-                CheckDatabase(Lifecycle.CheckingToPassivate);
+                CheckDatabase(LifecycleTrigger.Idle);
                 return;
             }
 
@@ -357,7 +351,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
         }
 
         // Passivate is sent again on each receive timeout, because a shard can ignore it without replying.
-        _lifecycle = Lifecycle.Passivating;
+        Transition(LifecycleTrigger.Passivate);
         Context.Parent.Tell(new Passivate(StopPassivated.Instance));
         FailPoint.Reach(FailPoint.BeforePassivationStop);
     }
@@ -370,13 +364,13 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
 
     public void Evict(Backoff? nextRetry)
     {
-        if (_lifecycle == Lifecycle.Passivating)
+        if (Lifecycle == Lifecycle.Passivating)
         {
             PassivateIfIdle();
         }
         else if (_machine.NeedsDatabaseCheck)
         {
-            CheckDatabase(Lifecycle.CheckingToEvict);
+            CheckDatabase(LifecycleTrigger.LowMemory);
         }
         else if (nextRetry is not null)
         {
@@ -393,7 +387,7 @@ public sealed partial class SubscriptionActor : MemoryBoundActor, IWithTimers, I
     {
         if (_machine.NeedsDatabaseCheck)
         {
-            CheckDatabase(Lifecycle.CheckingToStop);
+            CheckDatabase(LifecycleTrigger.HandOff);
         }
         else
         {

@@ -69,11 +69,22 @@ public sealed class DatabaseCheckTests : ActorSpec
         Services.Stopped.Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
 
-        var formerInstance = new object();
-        actor.Tell(new DatabaseChecked(formerInstance, SubscriptionState.Initial, new RepairDecision(Repair.None, 1), null));
+        actor.Tell(new DatabaseChecked(Instance: 0, SubscriptionState.Initial, new RepairDecision(Repair.None, 1), null));
         AwaitMailbox(actor);
 
         Assert.True(Services.Stopped.IsRepairing);
+    }
+
+    [Fact]
+    public void The_end_of_a_former_instances_payload_deletion_does_not_restart_the_actor()
+    {
+        var actor = StartSubscription();
+        Surroundings.OnRepair = _ => new TaskCompletionSource<RepairDecision>().Task;
+
+        actor.Tell(new PayloadsDeleted(Instance: 0, Failure: null));
+        AwaitMailbox(actor);
+
+        Assert.Empty(Services.Stopped.States);
     }
 
     [Fact]

@@ -8,11 +8,9 @@ namespace Webhook.Tests.Domain.Properties;
 /// Runs one subscription on three nodes through random failovers, stops, shard moves, snapshots and late writes. The model knows
 /// each record's true ancestors, whereas <see cref="RepairRules"/> sees only what a node can see.
 /// </summary>
-[HasSystemTests]
 public sealed class RepairPropertyTests
 {
     [Fact]
-    [SystemTest]
     public void A_state_is_restored_only_onto_its_own_history_and_no_event_that_is_still_in_memory_is_lost()
     {
         var seen = new HashSet<string>();

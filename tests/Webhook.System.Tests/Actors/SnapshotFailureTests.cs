@@ -5,13 +5,11 @@ using Akka.Persistence.TestKit;
 namespace Webhook.Tests.Actors;
 
 /// <summary>A snapshot store that fails.</summary>
-[HasSystemTests]
 public sealed class SnapshotFailureTests : ActorSpec
 {
     private ITestSnapshotStore Snapshots => TestSnapshotStore.FromRef(Akka.Persistence.Persistence.Instance.Apply(Sys).SnapshotStoreFor(null));
 
     [Fact]
-    [SystemTest]
     public async Task A_snapshot_that_fails_late_is_tried_again_only_after_as_many_events_again()
     {
         var gate = new TaskCompletionSource();

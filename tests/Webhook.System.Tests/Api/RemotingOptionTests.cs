@@ -3,11 +3,9 @@ using Akka.Actor;
 namespace Webhook.Tests.Api;
 
 /// <summary>A node's bind address and advertised address.</summary>
-[HasSystemTests]
 public sealed class RemotingOptionTests
 {
     [Fact]
-    [SystemTest]
     public async Task A_node_listens_on_HostName_and_is_known_by_PublicHostName()
     {
         Linux.RequireLoopbackRange();

@@ -5,7 +5,6 @@ using Webhook.Tests.Subscriptions.Retention;
 
 namespace Webhook.Tests.Subscriptions.Learners;
 
-[HasSystemTests]
 public sealed class AddressSpellingTests
 {
     private static readonly (string Stored, string Pasted)[] Addresses =
@@ -21,7 +20,6 @@ public sealed class AddressSpellingTests
     public static TheoryData<string> Providers => [.. DatabaseProvider.All];
 
     [Theory]
-    [SystemTest]
     [MemberData(nameof(Providers))]
     public async Task Another_spelling_finds_and_erases_payloads_and_the_hashes_of_summaries_and_rejections(string provider)
     {

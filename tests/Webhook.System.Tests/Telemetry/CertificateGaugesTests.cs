@@ -9,7 +9,6 @@ using Webhook.Cluster.Telemetry;
 
 namespace Webhook.Tests.Telemetry;
 
-[HasSystemTests]
 public sealed class CertificateGaugesTests : IDisposable
 {
     private readonly TempFolder _folder = new();
@@ -17,7 +16,6 @@ public sealed class CertificateGaugesTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    [SystemTest]
     public async Task Renewed_certificate_is_reloaded_and_expiry_is_logged_daily_from_14_days_before()
     {
         using var authority = ShortKeys.Open(_folder.Path);

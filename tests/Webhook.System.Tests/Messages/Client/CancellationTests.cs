@@ -6,11 +6,9 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-[HasSystemTests]
 public sealed class CancellationTests
 {
     [Theory]
-    [SystemTest]
     [InlineData(SenderTransport.Remoting)]
     [InlineData(SenderTransport.Http)]
     public async Task An_event_cancelled_during_an_outage_is_not_sent_when_the_cluster_returns(SenderTransport transport)

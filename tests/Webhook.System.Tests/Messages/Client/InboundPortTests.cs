@@ -4,11 +4,9 @@ using Webhook.Messages;
 namespace Webhook.Tests.Messages;
 
 /// <summary>When nodes connect to a sender's port. The manual's firewall rules depend on this behaviour of Akka remoting.</summary>
-[HasSystemTests]
 public sealed class InboundPortTests
 {
     [Fact]
-    [SystemTest]
     public async Task A_node_connects_to_the_sender_only_after_a_connection_broke_while_both_kept_running()
     {
         var port = Ports.Free();

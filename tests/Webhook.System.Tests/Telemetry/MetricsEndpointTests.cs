@@ -7,14 +7,12 @@ using Webhook.Messages;
 namespace Webhook.Tests.Telemetry;
 
 // Use a separate process: the exporter listens to every meter with this name, including those of other tests.
-[HasSystemTests]
 public sealed class MetricsEndpointTests
 {
     private const string Operator = "operator-key-of-the-metrics-test";
     private const string HeaderValue = "header-value-of-the-metrics-test";
 
     [Fact]
-    [SystemTest]
     public async Task Prometheus_reads_every_metric_with_an_operator_key_and_no_label_names_a_subscription()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -5,11 +5,9 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Clustering;
 
-[HasSystemTests]
 public sealed class ExitRulesTests
 {
     [Fact]
-    [SystemTest]
     public Task A_node_shuts_down_with_an_error_if_an_actor_that_it_needs_stops() => Task.WhenAll(
         ShutsDownWithoutAsync("/system/sharding/subscription"), ShutsDownWithoutAsync("/system/akka.persistence.journal.sql"));
 

@@ -3,7 +3,6 @@ using Webhook.Domain;
 namespace Webhook.Tests.Domain.Properties;
 
 /// <summary>The endpoint cannot handle a lesson that everyone completes. The other lessons' results must still arrive.</summary>
-[HasSystemTests]
 public class BadLessonTests
 {
     private static readonly bool[] Either = [false, true];
@@ -24,7 +23,6 @@ public class BadLessonTests
     }
 
     [Theory]
-    [SystemTest]
     [MemberData(nameof(Queues))]
     public void Good_results_arrive_among_220_bad_ones_and_a_retake_stays_behind_its_first_try(
         int badLessons, int status, int gap, bool hasLaterTraffic)

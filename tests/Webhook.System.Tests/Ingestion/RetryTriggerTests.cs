@@ -5,11 +5,9 @@ using Webhook.Cluster.Ingestion;
 
 namespace Webhook.Tests.Ingestion;
 
-[HasSystemTests]
 public sealed class RetryTriggerTests
 {
     [Fact]
-    [SystemTest]
     public async Task Gateway_retries_twice_after_a_removal_in_case_a_rebalance_drops_the_first_retry()
     {
         await using var node = await ApiNode.StartAsync();

@@ -7,7 +7,6 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.Listing;
 
-[HasSystemTests]
 public sealed class ProblemQueryTests : IDisposable
 {
     private static readonly DateTimeOffset Now = new(2026, 1, 2, 3, 4, 5, TimeSpan.Zero);
@@ -21,7 +20,6 @@ public sealed class ProblemQueryTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [SystemTest]
     [MemberData(nameof(Providers))]
     public async Task The_filters_the_counts_and_the_order_agree_with_the_status_rules(string provider)
     {

@@ -10,7 +10,6 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Security;
 
-[HasSystemTests]
 public sealed class SecretsAtRestTests
 {
     private const string Authorization = "Bearer planted-header-value-1";
@@ -22,7 +21,6 @@ public sealed class SecretsAtRestTests
     private const int Events = 250;
 
     [Fact]
-    [SystemTest]
     public async Task Database_files_keys_and_trace_logs_contain_no_secret()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-0" ? 500 : 200);
@@ -64,7 +62,6 @@ public sealed class SecretsAtRestTests
     }
 
     [Fact]
-    [SystemTest]
     public async Task Lost_key_is_reported_as_the_last_error_uses_up_retries_and_is_fixed_by_setting_the_value_again()
     {
         using var folder = new TempFolder();

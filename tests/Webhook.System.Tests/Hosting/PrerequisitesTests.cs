@@ -4,11 +4,9 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Hosting;
 
-[HasSystemTests]
 public sealed class PrerequisitesTests
 {
     [Fact]
-    [SystemTest]
     public async Task A_node_that_is_still_creating_its_tables_asks_for_no_migration()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
@@ -49,7 +47,6 @@ public sealed class PrerequisitesTests
     }
 
     [Theory]
-    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     [InlineData(DatabaseProvider.MySql)]
@@ -70,7 +67,6 @@ public sealed class PrerequisitesTests
     }
 
     [Theory]
-    [SystemTest]
     [InlineData(DatabaseProvider.Sqlite)]
     [InlineData(DatabaseProvider.PostgreSql)]
     public async Task A_node_with_the_wrong_certificate_stays_out_until_an_operator_adds_a_key(string provider)
@@ -108,7 +104,6 @@ public sealed class PrerequisitesTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    [SystemTest]
     public async Task A_node_without_its_keys_folder_stays_out_until_the_folder_is_restored_or_a_key_is_added(bool isRestored)
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);
@@ -143,7 +138,6 @@ public sealed class PrerequisitesTests
     }
 
     [Fact]
-    [SystemTest]
     public async Task A_database_without_secrets_starts_without_its_keys_folder()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

@@ -4,11 +4,9 @@ using System.Text.Json.Nodes;
 
 namespace Webhook.Tests.Api;
 
-[HasSystemTests]
 public sealed class CertificateSettingsTests
 {
     [Fact]
-    [SystemTest]
     public async Task Certificate_from_a_pfx_file_is_used_and_restored_from_an_export_and_its_key_is_shown_nowhere()
     {
         using var folder = new TempFolder();

@@ -6,8 +6,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Bench;
 
-public sealed class HistorySeedTests(SharedPostgres postgres, SharedMariaDb mariaDb)
-    : IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class HistorySeedTests
 {
     [Theory]
     [InlineData(DatabaseProvider.Sqlite, 24)]
@@ -17,12 +16,7 @@ public sealed class HistorySeedTests(SharedPostgres postgres, SharedMariaDb mari
     public async Task Seeded_history_passes_verification(string provider, int summarizedPerEvent)
     {
         using var folder = new TempFolder();
-        var target = provider switch
-        {
-            DatabaseProvider.PostgreSql => await postgres.NewDatabaseAsync(),
-            DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
-            _ => NodeDatabase.Sqlite(folder.File),
-        };
+        var target = await EmptyDatabase.CreateAsync(provider, folder);
         var shape = HistoryShape.Grown(events: 200, subscriptions: 5) with { SummarizedPerEvent = summarizedPerEvent };
         var database = Database.Open(target.Provider, target.ConnectionString);
 

@@ -15,7 +15,7 @@ public sealed class ExpiredReplayTests(Chromium chromium) : IClassFixture<Chromi
         await node.CreateAsync("customer-1", endpoint.Url);
         await DeliverAsync("old-1");
         await DeliverAsync("old-2");
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
 
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.GoAsync("/subscriptions/customer-1");

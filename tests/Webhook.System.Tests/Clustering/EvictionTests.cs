@@ -27,7 +27,7 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
     {
         using var folder = new TempFolder();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
-        var setups = Plan(2, provider == DatabaseProvider.Sqlite ? NodeDatabase.Sqlite(folder.File) : await new SharedMariaDb().NewDatabaseAsync());
+        var setups = Plan(2, await EmptyDatabase.CreateAsync(provider, folder));
         using var victim = new NodeProcess(setups[0]);
         await using var survivor = new LocalNode(setups[1]);
         await victim.StartAsync();

@@ -83,19 +83,19 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
     public async Task The_Rails_migration_and_its_schema_dump_match_the_SQL_sample_and_can_be_relayed(string scheme)
     {
         var expected = await ReadSampleSchemaAsync(scheme);
-        var migrated = await RelaySampleTests.NewDatabaseAsync(scheme, _folder);
+        var migrated = await SampleDatabase.NewDatabaseAsync(scheme, _folder);
         await RunAsync(NewRailsProject, migrated);
         Assert.Equal(expected, await ReadSchemaAsync(migrated));
         await AssertRelayedAsync(RailsLesson, migrated);
 
         using var other = new TempFolder();
-        var loaded = await RelaySampleTests.NewDatabaseAsync(scheme, other);
+        var loaded = await SampleDatabase.NewDatabaseAsync(scheme, other);
         await RunAsync("bin/rails db:schema:load", loaded);
         Assert.Equal(WithoutTimeZones(expected), WithoutTimeZones(await ReadSchemaAsync(loaded)));
         await AssertRelayedAsync(RailsLesson, loaded);
 
         using var trial = new TempFolder();
-        var tried = await RelaySampleTests.NewDatabaseAsync(scheme, trial);
+        var tried = await SampleDatabase.NewDatabaseAsync(scheme, trial);
         await new OutboxTable(Open(tried).Connect, TimeSpan.FromDays(2)).CreateAsync(default);
         await RunAsync("bin/rails db:migrate", tried);
         Assert.Equal(expected, await ReadSchemaAsync(tried));
@@ -108,7 +108,7 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
     [MemberData(nameof(Schemes))]
     public async Task The_Django_migration_matches_the_SQL_sample_and_can_be_relayed(string scheme)
     {
-        var url = await RelaySampleTests.NewDatabaseAsync(scheme, _folder);
+        var url = await SampleDatabase.NewDatabaseAsync(scheme, _folder);
         await RunAsync(NewDjangoProject, url);
         Assert.Equal(await ReadSampleSchemaAsync(scheme), await ReadSchemaAsync(url));
         await AssertRelayedAsync(DjangoLesson, url);
@@ -129,7 +129,7 @@ public sealed class MigrationSampleTests(SharedNode shared) : IClassFixture<Shar
     private static async Task<string> ReadSampleSchemaAsync(string scheme)
     {
         using var folder = new TempFolder();
-        var url = await RelaySampleTests.NewDatabaseAsync(scheme, folder);
+        var url = await SampleDatabase.NewDatabaseAsync(scheme, folder);
         await Open(url).ExecuteAsync(Repository.Read("docs", "samples", "outbox", DialectOf(url).Sample));
         var schema = await ReadSchemaAsync(url);
         Assert.Contains("lesson_outbox_kept_received", schema, StringComparison.Ordinal);

@@ -89,7 +89,7 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
     public async Task Each_sample_delivers_its_committed_lesson_with_the_name_intact(string scheme)
     {
         using var folder = new TempFolder();
-        var (url, customer) = (await NewDatabaseAsync(scheme, folder), $"relay-{scheme}");
+        var (url, customer) = (await SampleDatabase.NewDatabaseAsync(scheme, folder), $"relay-{scheme}");
         var database = new ServiceDatabase(OutboxConnection.Parse(url).Create);
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await shared.Node.CreateAsync(customer, endpoint.Url);
@@ -128,21 +128,5 @@ public sealed class RelaySampleTests(SharedNode shared) : IClassFixture<SharedNo
                 ("URL", url + options), ("CUSTOMER", customer), ("NAME", Name), ("LC_ALL", "C.UTF-8"));
             Assert.True(code == 0, output + error);
         }
-    }
-
-    /// <summary>Returns the URL of an empty database.</summary>
-    internal static async Task<string> NewDatabaseAsync(string scheme, TempFolder folder)
-    {
-        if (scheme == "sqlite")
-        {
-            await File.WriteAllBytesAsync(folder.File, []);
-            return $"sqlite:{folder.File}";
-        }
-
-        var empty = await (scheme == "mysql2" ? new SharedMariaDb().NewDatabaseAsync() : new SharedPostgres().NewDatabaseAsync());
-        var settings = new DbConnectionStringBuilder { ConnectionString = empty.ConnectionString };
-        return $"{scheme}://{Get("Username")}{Get("User ID")}:{Get("Password")}@127.0.0.1:{Get("Port")}/{Get("Database")}";
-
-        object? Get(string keyword) => settings.TryGetValue(keyword, out var value) ? value : null;
     }
 }

@@ -11,7 +11,7 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Mail;
 
-public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class ContactVerificationTests
 {
     [Fact]
     public async Task Verification_emails_are_rate_limited_and_a_mail_server_outage_does_not_count()
@@ -85,12 +85,7 @@ public sealed class ContactVerificationTests(SharedPostgres postgres, SharedMari
     public async Task A_table_of_version_0_5_keeps_its_confirmations_and_stores_the_rate_limit(string provider)
     {
         using var folder = new TempFolder();
-        var database = Database.Open(provider, provider switch
-        {
-            DatabaseProvider.PostgreSql => (await postgres.NewDatabaseAsync()).ConnectionString,
-            DatabaseProvider.MySql => (await mariaDb.NewDatabaseAsync()).ConnectionString,
-            _ => $"Data Source={Path.Combine(folder.Path, "contacts.db")}",
-        });
+        var database = await AnyDatabase.OpenEmptyAsync(provider, folder);
         var view = new SubscriptionView("customer-1", 1, "https://example.com/", false, false, 1, Webhook.Domain.Phase.Idle, 0, 0, 0, null, null, "127.0.0.1:4053") { ContactEmail = "ann@example.com" };
         await using (var connection = database.Connect())
         {

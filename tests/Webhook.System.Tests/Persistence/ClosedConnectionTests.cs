@@ -13,9 +13,7 @@ public sealed class ClosedConnectionTests
     public async Task Actors_recover_and_write_after_a_proxy_has_reset_the_connections(string provider)
     {
         Linux.Require("socket filters");
-        using var links = new DatabaseLinks(await (provider == DatabaseProvider.MySql
-            ? new SharedMariaDb().NewDatabaseAsync()
-            : new SharedPostgres().NewDatabaseAsync()));
+        using var links = new DatabaseLinks(await EmptyDatabase.CreateOnServerAsync(provider));
 
         await AssertUnaffectedAsync(Database.Open(provider, links.SingleHost.ConnectionString), () =>
         {

@@ -46,7 +46,7 @@ public sealed class JournalReadsTests(SharedPostgres postgres, ITestOutputHelper
             await SendToUnknownAsync(node, "nobody");
             await Task.WhenAll(Busy.Select(id => node.SendAsync(id, "new")));
         });
-        var sweeping = await counter.CountAsync(() => RetentionTests.SweepAsync(node, TimeSpan.FromDays(4)));
+        var sweeping = await counter.CountAsync(() => LaterSweep.RunAsync(node, TimeSpan.FromDays(4)));
         var summaries = 0L;
         var scanning = await counter.CountAsync(async () => summaries = await database.ReadAsync(
             connection => connection.ExecuteAsync<long>("SELECT COUNT(*) FROM journal WHERE manifest = 'es1'")));

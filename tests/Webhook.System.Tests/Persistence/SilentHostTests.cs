@@ -181,7 +181,7 @@ public sealed class SilentHostTests
 
     private static async Task<NodeDatabase> CreateAsync(string provider)
     {
-        var database = await (provider == DatabaseProvider.MySql ? new SharedMariaDb().NewDatabaseAsync() : new SharedPostgres().NewDatabaseAsync());
+        var database = await EmptyDatabase.CreateOnServerAsync(provider);
         await Open(database).WriteAsync(connection => connection.ExecuteAsync(CreateTable));
         return database;
     }

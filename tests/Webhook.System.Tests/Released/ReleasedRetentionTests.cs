@@ -27,7 +27,7 @@ public sealed class ReleasedRetentionTests
             RemovedEvents.KeysIn(HistoryRecords.ReadParts(row)[0]).Select(key => key.EventId));
         Assert.NotEmpty(removed);
 
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
 
         var summarized = await ListAsync(JournalRecords.Summaries, row =>
             RecordSummaries.From(row).Events.Select(e => e.EventId));

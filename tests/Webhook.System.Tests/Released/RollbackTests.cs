@@ -9,7 +9,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Released;
 
 /// <summary>Follows "Roll back" in <c>docs/upgrading.md</c>, from this build to the latest release.</summary>
-public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<SharedPostgres>
+public sealed class RollbackTests
 {
     private const string Token = "Bearer their-token";
 
@@ -24,7 +24,7 @@ public sealed class RollbackTests(SharedPostgres postgres) : IClassFixture<Share
     {
         var released = await ReleasedNode.ProgramOfAsync(Previous.Version);
         using var folder = new TempFolder();
-        var database = provider == DatabaseProvider.Sqlite ? NodeDatabase.Sqlite(folder.File) : await postgres.NewDatabaseAsync();
+        var database = await EmptyDatabase.CreateAsync(provider, folder);
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.Subscription switch { "failing" => 500, "refusing" => 422, _ => 200 });
         // The long interval keeps retries from changing the states that are compared.
         var setups = Enumerable.Range(0, count).Select(_ => new NodeSetup { Database = database, Settings = ["--Webhook:Delivery:Interval=01:00:00"] }).ToList();

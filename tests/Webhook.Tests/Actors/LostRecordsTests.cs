@@ -15,8 +15,8 @@ namespace Webhook.Tests.Actors;
 /// Records vanish behind the back of a running node, as they do when the database fails over to a standby that lagged behind.
 /// </summary>
 [HasSystemTests]
-public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mariaDb)
-    : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class LostRecordsTests
+    : IDisposable
 {
     private const string Id = "customer";
 
@@ -52,7 +52,7 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         await using var node = await StartAsync(database, "--Webhook:Cluster:PassivateAfter=01:00:00");
         await HoldTwoEventsAsync(node, endpoint);
         // The sweep saves a snapshot.
-        await Webhook.Tests.Subscriptions.Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await Webhook.Tests.Subscriptions.Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         await LoseAsync(database, r => r.SequenceNumber > 3);
 
         await SucceedAsync(node, HttpMethod.Post, "/resume");
@@ -185,10 +185,5 @@ public sealed class LostRecordsTests(SharedPostgres postgres, SharedMariaDb mari
         await RecordsOf(connection).Where(lost).DeleteAsync();
     }
 
-    private async Task<NodeDatabase> NewDatabaseAsync(string provider) => provider switch
-    {
-        DatabaseProvider.PostgreSql => await postgres.NewDatabaseAsync(),
-        DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
-        _ => NodeDatabase.Sqlite(_folder.File),
-    };
+    private Task<NodeDatabase> NewDatabaseAsync(string provider) => EmptyDatabase.CreateAsync(provider, _folder);
 }

@@ -12,8 +12,8 @@ namespace Webhook.Tests.Api;
 
 /// <summary>Filtered events, from their acceptance to their replay, erasure and expiry.</summary>
 [HasSystemTests]
-public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, SharedMariaDb mariaDb)
-    : IClassFixture<SharedNode>, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class FilterApiTests(SharedNode shared)
+    : IClassFixture<SharedNode>
 {
     private const string Passed = "score_percent >= `80`";
 
@@ -104,12 +104,7 @@ public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, S
     public async Task Filtered_events_are_counted_erased_and_expire_but_stay_in_the_statement(string provider)
     {
         using var folder = new TempFolder();
-        var database = provider switch
-        {
-            DatabaseProvider.Sqlite => NodeDatabase.Sqlite(folder.File),
-            DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
-            _ => await postgres.NewDatabaseAsync(),
-        };
+        var database = await EmptyDatabase.CreateAsync(provider, folder);
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync(
             $"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}");
@@ -142,7 +137,7 @@ public sealed class FilterApiTests(SharedNode shared, SharedPostgres postgres, S
         var before = await StatementAsync(node, path);
         Assert.Equal((43, 22), (before.Count, before.Count(line => line.EndsWith(" filtered", StringComparison.Ordinal))));
 
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(4));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(4));
         Assert.DoesNotContain("@filter-5", await JournalAsync(), StringComparison.Ordinal);
         Assert.Equal(before, await StatementAsync(node, path));
         var found = await node.OkAsync(HttpMethod.Post, "/v1/learners/search", """{"email":"expired@filter-5.example"}""");

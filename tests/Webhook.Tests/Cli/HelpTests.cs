@@ -9,7 +9,7 @@ public sealed class HelpTests
     private readonly RootCommand _root = CommandLine.Create(Node.Create);
 
     [Fact]
-    public void Every_help_page_shows_an_example() => Assert.All(Visible(_root), command =>
+    public void Every_help_page_shows_an_example() => Assert.All(CommandTree.Visible(_root), command =>
     {
         var path = UsageErrors.PathOf(command);
         using var page = new StringWriter();
@@ -79,6 +79,4 @@ public sealed class HelpTests
         Assert.Equal(0, code);
         Assert.StartsWith(typeof(Node).Assembly.GetName().Version!.ToString(3), output, StringComparison.Ordinal);
     }
-
-    internal static IEnumerable<Command> Visible(Command command) => command.Subcommands.Where(sub => !sub.Hidden).SelectMany(Visible).Prepend(command);
 }

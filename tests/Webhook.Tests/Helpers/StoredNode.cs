@@ -31,12 +31,8 @@ internal sealed class StoredNode : INode, IAsyncDisposable
 
     public IServiceProvider Services => _node!.Services;
 
-    public static async Task<StoredNode> CreateAsync(string provider) => new(provider switch
-    {
-        DatabaseProvider.Sqlite => null,
-        DatabaseProvider.PostgreSql => await new SharedPostgres().NewDatabaseAsync(),
-        _ => await new SharedMariaDb().NewDatabaseAsync(),
-    });
+    public static async Task<StoredNode> CreateAsync(string provider) =>
+        new(provider == DatabaseProvider.Sqlite ? null : await EmptyDatabase.CreateOnServerAsync(provider));
 
     /// <summary>Starts or restarts the node, and waits until <c>/healthz/ready</c> contains <paramref name="health"/>.</summary>
     public async Task StartAsync(string health = "Healthy")

@@ -96,7 +96,7 @@ public sealed class AuditLogTests
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/recreated");
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/recreated?discard=true", """{"callback_url":"https://example.org/hook"}""");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/expired");
-        await Subscriptions.Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(4));
+        await Subscriptions.Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(4));
         await node.OkAsync(HttpMethod.Post, "/v1/erasures", JsonSerializer.Serialize(new { id = Lessons.Sample("erased", "event-1").User.Id }));
 
         List<string> discards = [];

@@ -22,12 +22,7 @@ public sealed class OverdueSearchTests : IDisposable
     [InlineData(DatabaseProvider.MySql)]
     public async Task Finds_overdue_retries_queued_events_and_stale_rows_and_nothing_else(string provider)
     {
-        var database = provider switch
-        {
-            DatabaseProvider.Sqlite => _folder.OpenDatabase(),
-            DatabaseProvider.PostgreSql => Database.Open(provider, (await new SharedPostgres().NewDatabaseAsync()).ConnectionString),
-            _ => Database.Open(provider, (await new SharedMariaDb().NewDatabaseAsync()).ConnectionString),
-        };
+        var database = await AnyDatabase.OpenEmptyAsync(provider, _folder);
         await DatabaseSchema.CreateAsync(database, []);
         var table = new SubscriptionListTable(database);
         var start = DateTimeOffset.UtcNow;

@@ -28,7 +28,7 @@ public sealed class NumberTests
     public void The_watermark_stops_before_the_oldest_pending_event(string end)
     {
         var subscription = TestSubscription.Active(maxInFlight: 4, TestSubscription.Standard with { Retries = 0 });
-        subscription.AcceptAll("a", "b", "c");
+        subscription.AcceptLessons("a", "b", "c");
         Assert.Equal(0, subscription.Durable.CompleteUntil);
         subscription.Finish("b", End.Ok);
         Assert.Equal(0, subscription.Durable.CompleteUntil);
@@ -45,7 +45,7 @@ public sealed class NumberTests
                 subscription.Drop("a");
                 break;
             case "erased":
-                subscription.Do(new EraseEvents(TestSubscription.Id, ["a"]));
+                subscription.Erase("a");
                 break;
         }
 

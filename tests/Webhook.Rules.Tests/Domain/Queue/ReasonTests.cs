@@ -30,7 +30,7 @@ public class ReasonTests
         Assert.Equal(422, subscription.View.ParkedReason?.Status);
         subscription.Drop("bad-422");
         Assert.Equal(409, subscription.View.ParkedReason?.Status);
-        subscription.Do(new EraseEvents(TestSubscription.Id, ["bad-409"]));
+        subscription.Erase("bad-409");
         Assert.Equal(400, subscription.View.ParkedReason?.Status);
         subscription.Endpoint = _ => null;
         subscription.Replay();
@@ -52,7 +52,7 @@ public class ReasonTests
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = post => eventIds.Contains(post.EventId) ? End.Refused with { Status = int.Parse(post.EventId[4..]), Excerpt = "no thanks" } : End.Ok;
-        subscription.AcceptAll(eventIds);
+        subscription.AcceptLessons(eventIds);
         return subscription;
     }
 

@@ -26,11 +26,11 @@ public class ReplayTests
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => End.Ok;
-        subscription.Accept("a");
+        subscription.AcceptLessons("a");
         var readAt = Assert.IsType<GenerationStart>(subscription.Do(new GetGenerationStart(TestSubscription.Id))).Latest;
         if (isErased)
         {
-            subscription.Do(new EraseEvents(TestSubscription.Id, ["a"]));
+            subscription.Erase("a");
         }
         else
         {

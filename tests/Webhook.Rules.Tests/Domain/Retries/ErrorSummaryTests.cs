@@ -40,13 +40,13 @@ public sealed class ErrorSummaryTests
     {
         var subscription = TestSubscription.Active();
         subscription.Endpoint = _ => new End(outcome, status, error) { Kind = kind };
-        subscription.Accept("a");
+        subscription.AcceptLessons("a");
         subscription.Minutes(20);
         Assert.Contains(subscription.Durable.Attempts, attempt => attempt.Error == error);
         Assert.Equal(headline, subscription.ListRows[^1].LastError);
         Assert.Equal(headline, Assert.Single(subscription.Durable.Notifications.Waiting).Reason);
 
-        subscription.Do(new EraseEvents(TestSubscription.Id, ["a"]));
+        subscription.Erase("a");
         subscription.Restart();
         Assert.DoesNotContain(Learner, $"{subscription.Durable.LastError} {string.Join(' ', subscription.Durable.Attempts)}", StringComparison.Ordinal);
     }

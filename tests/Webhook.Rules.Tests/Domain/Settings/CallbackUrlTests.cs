@@ -40,7 +40,7 @@ public class CallbackUrlTests
     [InlineData("https://example.com/\0")]
     [InlineData("https://xn--a\uFFFD.example/")]
     public void An_invalid_URL_is_rejected_with_the_field_name(string url) =>
-        SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url));
+        InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url));
 
     [Theory]
     [InlineData("https://example.com/a b", "Character 22 is a space (U+0020)", "%20")]
@@ -49,7 +49,7 @@ public class CallbackUrlTests
     [InlineData("https://exa\u00ADmple.com/", "Character 12 is a soft hyphen (U+00AD)", "%C2%AD")]
     public void An_invisible_character_inside_a_URL_is_named(string url, string name, string instead)
     {
-        var detail = SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail;
+        var detail = InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail;
         Assert.StartsWith(name, detail, StringComparison.Ordinal);
         Assert.Contains(instead, detail, StringComparison.Ordinal);
     }
@@ -61,14 +61,14 @@ public class CallbackUrlTests
     [InlineData("https://https//example.com/hook")]
     [InlineData("https:https://example.com/hook")]
     public void A_URL_with_two_schemes_is_rejected_with_the_reason(string url) =>
-        Assert.Contains("repeats its scheme", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
+        Assert.Contains("repeats its scheme", InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("POST https://example.com/hook")]
     [InlineData("curl -X POST 'https://example.com/hook'")]
     [InlineData("https://example.com/a https://example.com/b")]
     public void A_URL_next_to_other_text_is_rejected_with_the_reason(string url) =>
-        Assert.Contains("single URL", SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
+        Assert.Contains("single URL", InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: url)).Detail, StringComparison.Ordinal);
 
     [Theory]
     [InlineData("https://example.com/https://example.org/")]
@@ -81,13 +81,13 @@ public class CallbackUrlTests
     {
         var longest = TestSubscription.Url + "?" + new string('x', 2_048 - TestSubscription.Url.Length - 1);
         Assert.IsType<SubscriptionStored>(TestSubscription.Missing().Put(url: longest));
-        SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: longest + "x"));
+        InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: longest + "x"));
     }
 
     [Fact]
     public void Plain_http_is_rejected_and_only_operators_see_the_setting_that_allows_it()
     {
-        var fault = SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(url: "http://example.com/hook"));
+        var fault = InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(url: "http://example.com/hook"));
         Assert.Contains("https://", fault.Detail, StringComparison.Ordinal);
         Assert.DoesNotContain("AllowHttp", fault.Detail, StringComparison.Ordinal);
         Assert.Contains("Webhook:Delivery:AllowHttp", OperatorHint.AddTo(fault.Detail, fault.ErrorKind), StringComparison.Ordinal);
@@ -98,7 +98,7 @@ public class CallbackUrlTests
     [Fact]
     public void The_URL_is_required_and_cannot_be_removed()
     {
-        SettingsRulesTests.AssertFault("callback_url", TestSubscription.Missing().Put(authorization: "Bearer x"));
-        SettingsRulesTests.AssertFault("callback_url", TestSubscription.Active().Put(url: ""));
+        InvalidSetting.AssertFault("callback_url", TestSubscription.Missing().Put(authorization: "Bearer x"));
+        InvalidSetting.AssertFault("callback_url", TestSubscription.Active().Put(url: ""));
     }
 }

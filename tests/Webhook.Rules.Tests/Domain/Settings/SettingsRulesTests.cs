@@ -26,20 +26,20 @@ public class SettingsRulesTests
     [InlineData("Bearer s3cr3t\u200B1")]
     public void A_header_value_with_an_invisible_character_is_rejected_without_quoting_it(string value)
     {
-        var fault = AssertFault("authorization", TestSubscription.Active().Put(authorization: value));
+        var fault = InvalidSetting.AssertFault("authorization", TestSubscription.Active().Put(authorization: value));
         Assert.Contains("U+", fault.Detail, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cr3t", fault.ToString(), StringComparison.Ordinal);
     }
 
     [Fact]
     public void A_header_value_with_invalid_Unicode_is_rejected() =>
-        AssertFault("authorization", TestSubscription.Active().Put(authorization: "Bearer \ud800"));
+        InvalidSetting.AssertFault("authorization", TestSubscription.Active().Put(authorization: "Bearer \ud800"));
 
     [Fact]
     public void A_header_value_has_at_most_4096_characters()
     {
         Assert.IsType<SubscriptionStored>(TestSubscription.Active().Put(authorization: new string('x', 4_096)));
-        var fault = AssertFault("authorization", TestSubscription.Active().Put(authorization: new string('x', 4_097)));
+        var fault = InvalidSetting.AssertFault("authorization", TestSubscription.Active().Put(authorization: new string('x', 4_097)));
         Assert.DoesNotContain("xxx", fault.Detail, StringComparison.Ordinal);
     }
 
@@ -72,7 +72,7 @@ public class SettingsRulesTests
         }
         else
         {
-            AssertFault("max_in_flight", answer);
+            InvalidSetting.AssertFault("max_in_flight", answer);
         }
     }
 
@@ -102,14 +102,7 @@ public class SettingsRulesTests
     [InlineData("whsec_!!!Q9r8GKYqrTwjUPD8ILPZIo2LaLaSw")]
     public void A_malformed_secret_is_rejected_without_quoting_it(string secret)
     {
-        var fault = AssertFault("secret", TestSubscription.Active().Put(secret: secret));
+        var fault = InvalidSetting.AssertFault("secret", TestSubscription.Active().Put(secret: secret));
         Assert.DoesNotContain("r8GKYqrTwjUPD8", fault.ToString(), StringComparison.Ordinal);
-    }
-
-    internal static CommandRejected AssertFault(string field, object? answer)
-    {
-        var fault = Assert.IsType<CommandRejected>(answer);
-        Assert.Equal((CommandError.Invalid, field), (fault.Reason, fault.Field));
-        return fault;
     }
 }

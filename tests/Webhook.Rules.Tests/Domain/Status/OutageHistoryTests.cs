@@ -14,7 +14,7 @@ public class OutageHistoryTests
         ["pause"] = subscription => subscription.Pause(),
         ["cancellation"] = subscription => subscription.Cancel(),
         ["drop"] = subscription => subscription.Drop("a"),
-        ["erasure"] = subscription => subscription.Do(new EraseEvents(Id, ["a"])),
+        ["erasure"] = subscription => subscription.Erase("a"),
     };
 
     public static TheoryData<string> EndingNames() => [.. Endings.Keys];
@@ -91,7 +91,7 @@ public class OutageHistoryTests
     public void An_attempt_that_fails_after_the_end_starts_no_outage(string ending)
     {
         var subscription = Active();
-        subscription.Accept("a");
+        subscription.AcceptLessons("a");
         Endings[ending](subscription);
         subscription.Finish("a", End.Unreached);
         Assert.Null(subscription.Durable.Outages);
@@ -168,7 +168,7 @@ public class OutageHistoryTests
     {
         var subscription = Active();
         subscription.Endpoint = _ => response;
-        subscription.Accept("a");
+        subscription.AcceptLessons("a");
         subscription.Minutes(minutes);
         return subscription;
     }

@@ -57,6 +57,7 @@ public sealed class ErasureTests
         }
     }
 
+    // compat: 0.7
     [Fact]
     public void Erased_events_are_neither_sent_nor_accepted_again_and_the_others_are_delivered()
     {
@@ -115,10 +116,11 @@ public sealed class ErasureTests
     public void Responses_to_an_erased_event_are_never_stored()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
-        subscription.AcceptAll("before", "after");
+        subscription.AcceptLessons("before", "after");
         subscription.Finish("before", End.Refused with { Excerpt = "Ann is unknown" });
         Assert.Equal("Ann is unknown", Assert.Single(subscription.Durable.Attempts).Excerpt);
-        subscription.Do(new EraseEvents(TestSubscription.Id, ["before", "after"]));
+        subscription.Erase("before");
+        subscription.Erase("after");
         subscription.Finish("after", End.Refused with { Excerpt = "Ann is unknown" });
         Assert.Equal(2, subscription.Durable.Attempts.Length);
         Assert.All(subscription.Durable.Attempts, attempt => Assert.Null(attempt.Excerpt));
@@ -128,9 +130,9 @@ public sealed class ErasureTests
     public void A_response_to_an_erased_event_is_not_stored_even_if_it_extends_a_wait()
     {
         var subscription = TestSubscription.Active(maxInFlight: 2);
-        subscription.AcceptAll("other", "erased");
+        subscription.AcceptLessons("other", "erased");
         subscription.Finish("other", End.Unreached);
-        subscription.Do(new EraseEvents(TestSubscription.Id, ["erased"]));
+        subscription.Erase("erased");
         subscription.Finish("erased", End.Busy(TimeSpan.FromHours(1)) with { Excerpt = "Ann is unknown" });
         Assert.Equal(TestSubscription.Epoch.AddHours(1), subscription.View.Retry!.DueAt);
         Assert.All(subscription.Durable.Attempts, attempt => Assert.Null(attempt.Excerpt));

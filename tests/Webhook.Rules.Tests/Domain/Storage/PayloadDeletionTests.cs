@@ -26,9 +26,9 @@ public sealed class PayloadDeletionTests
     public void An_event_counts_as_erased_only_when_no_older_snapshot_has_it()
     {
         var subscription = TestSubscription.Active();
-        subscription.Accept("a");
+        subscription.AcceptLessons("a");
         subscription.KeepsOldSnapshots = true;
-        Assert.Null(subscription.Do(new EraseEvents(TestSubscription.Id, ["a"])));
+        Assert.Null(subscription.Erase("a"));
         subscription.Minutes(5);
         Assert.Empty(subscription.Deleted);
         subscription.KeepsOldSnapshots = false;

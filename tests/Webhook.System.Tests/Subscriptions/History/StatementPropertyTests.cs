@@ -7,7 +7,7 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Subscriptions.History;
 
 /// <summary>Delivery statements and <c>database verify</c> on random histories, compared with a model that never deletes anything.</summary>
-public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class StatementPropertyTests
 {
     [Theory]
     [InlineData(DatabaseProvider.Sqlite, 1, 10)]
@@ -18,9 +18,7 @@ public sealed class StatementPropertyTests(SharedPostgres postgres, SharedMariaD
         foreach (var seed in Enumerable.Range(firstSeed, seeds))
         {
             using var folder = new TempFolder();
-            var database = provider == DatabaseProvider.Sqlite
-                ? folder.OpenDatabase()
-                : Database.Open(provider, (provider == DatabaseProvider.MySql ? await mariaDb.NewDatabaseAsync() : await postgres.NewDatabaseAsync()).ConnectionString);
+            var database = await AnyDatabase.OpenEmptyAsync(provider, folder);
             await SchemaCreationService.CreateAsync(database, CancellationToken.None);
             using var journal = new SimulatedJournal(database, $"seed-{seed}");
             await new RandomHistory(journal, seed).RunAsync();

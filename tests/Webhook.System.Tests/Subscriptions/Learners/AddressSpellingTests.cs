@@ -23,18 +23,13 @@ public sealed class AddressSpellingTests
     [MemberData(nameof(Providers))]
     public async Task Another_spelling_finds_and_erases_payloads_and_the_hashes_of_summaries_and_rejections(string provider)
     {
-        var database = provider switch
-        {
-            DatabaseProvider.Sqlite => null,
-            DatabaseProvider.PostgreSql => await new SharedPostgres().NewDatabaseAsync(),
-            _ => await new SharedMariaDb().NewDatabaseAsync(),
-        };
+        var database = provider == DatabaseProvider.Sqlite ? null : await EmptyDatabase.CreateOnServerAsync(provider);
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync(
             database is null ? [] : [$"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={database.ConnectionString}"]);
         await node.CreateAsync("acme", endpoint.Url);
         await SendAsync("summarized");
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         await SendAsync("delivered");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/pause");
         await SendAsync("queued");

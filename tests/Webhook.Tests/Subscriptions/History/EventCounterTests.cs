@@ -35,7 +35,7 @@ public sealed class EventCounterTests
 
         await node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 7 && v.GetProperty("parked").GetInt32() == 3, "all are done");
         await AssertCountsAsync();
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         await AssertCountsAsync();
 
         async Task AssertCountsAsync()

@@ -182,12 +182,7 @@ public sealed class EventLookupTests : IDisposable
 
     private async Task<SimulatedJournal> OpenAsync(string provider)
     {
-        _database = provider switch
-        {
-            DatabaseProvider.Sqlite => _folder.OpenDatabase(),
-            DatabaseProvider.PostgreSql => Database.Open(provider, (await new SharedPostgres().NewDatabaseAsync()).ConnectionString),
-            _ => Database.Open(provider, (await new SharedMariaDb().NewDatabaseAsync()).ConnectionString),
-        };
+        _database = await AnyDatabase.OpenEmptyAsync(provider, _folder);
         await SchemaCreationService.CreateAsync(_database, CancellationToken.None);
         return new SimulatedJournal(_database, Id);
     }

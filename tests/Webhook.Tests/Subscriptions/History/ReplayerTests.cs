@@ -44,7 +44,7 @@ public sealed class ReplayerTests
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("customer-1", endpoint.Url);
         await DeliverAsync(node, "old-1", "old-2", "old-3");
-        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         await DeliverAsync(node, "new-1", "old-1:resent-1");
 
         var reply = await ReplayAsync(node, DateTimeOffset.UtcNow.AddDays(-5), isDryRun);
@@ -65,8 +65,8 @@ public sealed class ReplayerTests
         Assert.Equal("""{"queued":1,"not_found":[]}""", $"{await ReplayAsync(node, since, isDryRun: true)}");
 
         // The first sweep summarizes the event, and the second deletes the summary.
-        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
-        await Retention.RetentionTests.SweepAsync(node, TimeSpan.FromDays(5_000));
+        await Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
+        await Retention.LaterSweep.RunAsync(node, TimeSpan.FromDays(5_000));
         Assert.True((await ReplayAsync(node, since, isDryRun: true)).GetProperty("uncounted_until").GetDateTimeOffset() > since);
     }
 

@@ -16,7 +16,7 @@ using Webhook.Tests.Subscriptions.Retention;
 namespace Webhook.Tests.Subscriptions.Learners;
 
 /// <summary>An erasure deletes what a search finds, and no event of another learner.</summary>
-public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFixture<ErasureScopeTests.OwnNode>
+public sealed class ErasureScopeTests(OwnNode own) : IClassFixture<OwnNode>
 {
     private readonly ApiNode _node = own.Node;
 
@@ -116,7 +116,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
     [InlineData(true)]
     public async Task A_hash_collision_is_neither_found_nor_erased_if_a_replay_has_the_other_learners_payload(bool isOutOfTime)
     {
-        var (learner, other) = LearnerJournalTests.CollidingIds;
+        var (learner, other) = HashCollision.Ids;
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync();
         await node.CreateAsync("acme", endpoint.Url);
@@ -128,7 +128,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         await node.AwaitAsync("acme", view => view.GetProperty("delivered").GetInt32() == 2, "both are delivered");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/pause");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/replay", """{"events":["replayed"]}""");
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/resume");
         await node.AwaitAsync("acme", view => view.GetProperty("delivered").GetInt32() == 3, "the replay is delivered");
 
@@ -162,7 +162,7 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         await node.CreateAsync("acme", "https://example.com/hook");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/events", Payload("fay"), "event-1");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/acme");
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
 
         var found = Assert.Single(Events(await node.OkAsync(HttpMethod.Post, "/v1/learners/search", """{"id":"fay"}""")));
         var erased = Assert.Single(Events(await node.OkAsync(HttpMethod.Post, "/v1/erasures", """{"id":"fay"}""")));
@@ -237,14 +237,4 @@ public sealed class ErasureScopeTests(ErasureScopeTests.OwnNode own) : IClassFix
         connection => connection.ExecuteAsync<int>(
             "SELECT COUNT(*) FROM journal WHERE persistence_id = @id AND instr(message, CAST(@text AS BLOB)) > 0", CancellationToken.None,
             new DataParameter("id", SubscriptionActor.PersistenceIdOf(id)), new DataParameter("text", text)));
-
-    /// <summary>Not the <see cref="SharedNode"/>, because erasures read every subscription and one test corrupts a record.</summary>
-    public sealed class OwnNode : IAsyncLifetime
-    {
-        public ApiNode Node { get; private set; } = null!;
-
-        public async Task InitializeAsync() => Node = await ApiNode.StartAsync();
-
-        public async Task DisposeAsync() => await Node.DisposeAsync();
-    }
 }

@@ -27,7 +27,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
 
         await SendAsync("acme", "expired");
         await UntilAsync("delivered", 1);
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(5));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(5));
         var start = DateTimeOffset.UtcNow;
         await SendAsync("acme", "bad-1");
         await SendAsync("acme", "bad-2");
@@ -113,7 +113,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         await SendAsync("gone", "never", learner: "cem");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/gone");
         Assert.Contains("cancelled", (await FindAsync(new { id = "cem" })).GetProperty("events")[0].GetProperty("reason").GetString(), StringComparison.Ordinal);
-        await RetentionTests.SweepAsync(node, TimeSpan.FromDays(6));
+        await LaterSweep.RunAsync(node, TimeSpan.FromDays(6));
         Assert.DoesNotContain("gone never delivered", Lines(await FindAsync(new { id = "cem" })));
 
         Task SendAsync(string id, string eventId, string learner = "ann", string? title = "Safety") => node.CallAsync(

@@ -14,14 +14,11 @@ namespace Webhook.Tests.Subscriptions.Learners;
 [HasSystemTests]
 public sealed class LearnerJournalTests : IDisposable
 {
-    /// <summary>Two learner ids with the same 32-bit hash.</summary>
-    internal static readonly (string First, string Second) CollidingIds = FindCollision();
-
     /// <summary>Spellings that JSON escapes, that contain each other, or that are wildcards in SQL.</summary>
     private static readonly (string Id, string Email)[] Learners =
     [
         ("1", "Ann@Example.com"), ("11", "joann@example.com"), ("a\"b\\c", "O'Brien+lms@example.com"), ("学生", "zoë@bücher.example"),
-        ("%_", "ILKE_I@example.com"), (CollidingIds.First, ""), (CollidingIds.Second, ""),
+        ("%_", "ILKE_I@example.com"), (HashCollision.Ids.First, ""), (HashCollision.Ids.Second, ""),
     ];
 
     private readonly TempFolder _folder = new();
@@ -47,7 +44,7 @@ public sealed class LearnerJournalTests : IDisposable
         [
             .. Learners.Select(learner => new LearnerKey(null, learner.Id)),
             .. Learners.Where(learner => learner.Email.Length > 0).Select(learner => new LearnerKey(learner.Email.ToLowerInvariant(), null)),
-            new("ANN@EXAMPLE.COM", CollidingIds.First), new("nobody@example.com", null),
+            new("ANN@EXAMPLE.COM", HashCollision.Ids.First), new("nobody@example.com", null),
         ];
         var all = new List<string>();
         var verified = await VerifyAsync(database, keys);
@@ -213,18 +210,4 @@ public sealed class LearnerJournalTests : IDisposable
 
     private static byte[] Payload((string Id, string Email) learner) =>
         JsonSerializer.SerializeToUtf8Bytes(new { user = new { id = learner.Id, name = "A Learner", email = learner.Email } });
-
-    private static (string, string) FindCollision()
-    {
-        var seen = new Dictionary<LearnerHash, string>();
-        for (var i = 0; ; i++)
-        {
-            var id = $"learner-{i}-{i % 977}";
-            var hash = LearnerHash.From(new LearnerKey(null, id));
-            if (!seen.TryAdd(hash, id))
-            {
-                return (seen[hash], id);
-            }
-        }
-    }
 }

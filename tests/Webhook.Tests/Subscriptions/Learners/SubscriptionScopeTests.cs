@@ -7,7 +7,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Subscriptions.Learners;
 
 /// <summary>Searches and erasures that name one subscription. Each test has its own learner and subscriptions.</summary>
-public sealed class SubscriptionScopeTests(ErasureScopeTests.OwnNode own) : IClassFixture<ErasureScopeTests.OwnNode>
+public sealed class SubscriptionScopeTests(OwnNode own) : IClassFixture<OwnNode>
 {
     private const string Search = "/v1/learners/search";
     private const string Erasures = "/v1/erasures";

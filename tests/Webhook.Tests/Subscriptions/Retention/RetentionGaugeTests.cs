@@ -42,7 +42,7 @@ public sealed class RetentionGaugeTests : IAsyncLifetime, IDisposable
         _clock.Later = TimeSpan.FromHours(80);
         Assert.Equal(2, await ReadHoursAsync());
 
-        await RetentionTests.SweepAsync(_node, _clock.Later);
+        await LaterSweep.RunAsync(_node, _clock.Later);
         Assert.Equal(0, await ReadHoursAsync());
 
         await Database.ExecuteAsync("ALTER TABLE webhook_sweeps RENAME TO unreadable", []);

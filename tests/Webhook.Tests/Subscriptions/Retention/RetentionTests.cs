@@ -19,7 +19,7 @@ namespace Webhook.Tests.Subscriptions.Retention;
 
 /// <summary>Plants learners' names in payloads, then searches the database's tables and files for them.</summary>
 [HasSystemTests]
-public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class RetentionTests : IDisposable
 {
     private static readonly TimeSpan Retention = TimeSpan.FromDays(3);
 
@@ -51,14 +51,14 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             await SendAsync(node, "cancelled", "left");
             await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/cancelled");
 
-            await SweepAsync(node, Retention);
+            await LaterSweep.RunAsync(node, Retention);
             string[] planted = ["Learner quiet one", "Learner cancelled left", "Learner shared stuck", .. Enumerable.Range(0, 200).Select(i => $"Learner shared many-{i}")];
             Assert.Equal(202, planted.Intersect(await NamesAsync()).Count());
             Assert.Equal(1, (await ReplayAsync(node, "quiet", "one")).GetProperty("queued").GetInt32());
             await endpoint.CountAsync(203);
             await node.AwaitAsync("quiet", v => v.GetProperty("undelivered").GetInt32() == 0, "it is delivered again");
 
-            await SweepAsync(node, Retention + TimeSpan.FromDays(1));
+            await LaterSweep.RunAsync(node, Retention + TimeSpan.FromDays(1));
             Assert.Equal(["Learner shared stuck"], await NamesAsync());
         }
 
@@ -74,7 +74,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
         await Eventually.TrueAsync(
             () => endpoint.All[^1] is { WebhookId: "stuck" } last && Encoding.UTF8.GetString(last.Body).Contains("Learner shared stuck", StringComparison.Ordinal), "the parked event is whole");
         await next.AwaitAsync("shared", v => v.GetProperty("delivered").GetInt64() == 200, "all are delivered");
-        await SweepAsync(next, Retention + TimeSpan.FromDays(2));
+        await LaterSweep.RunAsync(next, Retention + TimeSpan.FromDays(2));
         Assert.Empty(await NamesAsync());
     }
 
@@ -214,7 +214,7 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
             await SendAsync(node, "a", $"later-{i}", "ben");
         }
 
-        await SweepAsync(node, Retention + TimeSpan.FromDays(1));
+        await LaterSweep.RunAsync(node, Retention + TimeSpan.FromDays(1));
         Assert.Equal(["a first undelivered"], await EraseAsync(node, new { email = "ann@example.com", dry_run = true }));
     }
 
@@ -246,33 +246,10 @@ public sealed class RetentionTests(SharedPostgres postgres, SharedMariaDb mariaD
 
     private async Task<ApiNode> StartAsync(string provider, params string[] settings)
     {
-        _server ??= provider switch
-        {
-            DatabaseProvider.PostgreSql => await postgres.NewDatabaseAsync(),
-            DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
-            _ => null,
-        };
+        _server ??= provider == DatabaseProvider.Sqlite ? null : await EmptyDatabase.CreateOnServerAsync(provider);
         return _server is null
             ? await ApiNode.StartAsync(_folder, settings)
             : await ApiNode.StartAsync(_folder, [$"--Webhook:Persistence:Provider={provider}", $"--Webhook:Persistence:ConnectionString={_server.ConnectionString}", .. settings]);
-    }
-
-    /// <summary>Runs the retention sweep as if the given time had passed.</summary>
-    internal static async Task SweepAsync(ApiNode node, TimeSpan later)
-    {
-        using var warnings = new LogLines();
-        using var logging = new LoggerFactory([warnings]);
-        using var sweep = new RetentionSweep(
-            node.Services.GetRequiredService<Database>(),
-            node.Services.GetRequiredService<SweepTable>(),
-            node.Services.GetRequiredService<RetentionSearch>(),
-            node.Services.GetRequiredService<IRequiredActor<SubscriptionActor>>(),
-            node.Services.GetRequiredService<AuditWriter>(),
-            node.Services.GetRequiredService<DeliveryPolicy>(),
-            new LaterClock(later),
-            logging.CreateLogger<RetentionSweep>());
-        await sweep.RunOnceAsync(CancellationToken.None);
-        Assert.Empty(warnings);
     }
 
     private static Task<JsonElement> SendAsync(ApiNode node, string id, string eventId) => node.OkAsync(

@@ -60,7 +60,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 3, "the last is delivered");
         expected[4] = "5,=\"1E5\",delivered";
         var times = await ReadAsync();
-        await RetentionTests.SweepAsync(_node, Later);
+        await LaterSweep.RunAsync(_node, Later);
         Assert.Equal(HttpStatusCode.NotFound, (await _node.CallAsync(HttpMethod.Get, $"/v1/subscriptions/{Id}/events/0012")).Status);
         Assert.Equal(expected, await LinesAsync());
         Assert.Equal(times.Split('\n').Order(StringComparer.Ordinal), (await ReadAsync()).Split('\n').Order(StringComparer.Ordinal));
@@ -68,7 +68,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         // Later events are merged into the same summary while it is small.
         await SendAsync("more", "ben");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 4, "one more is delivered");
-        await RetentionTests.SweepAsync(_node, Later + TimeSpan.FromDays(1));
+        await LaterSweep.RunAsync(_node, Later + TimeSpan.FromDays(1));
         expected = [.. expected, "6,=\"more\",delivered"];
         Assert.Equal(expected, await LinesAsync());
 
@@ -78,7 +78,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
         Assert.Equal(expected, await LinesAsync());
 
         // The parked event keeps its own record.
-        await RetentionTests.SweepAsync(_node, TimeSpan.FromDays(100));
+        await LaterSweep.RunAsync(_node, TimeSpan.FromDays(100));
         Assert.Equal(["2,=\"bad-1\",parked"], await LinesAsync());
     }
 

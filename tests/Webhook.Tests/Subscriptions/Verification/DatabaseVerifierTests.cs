@@ -15,7 +15,7 @@ namespace Webhook.Tests.Subscriptions.Verification;
 
 /// <summary>Damage, failovers and concurrency. <c>StatementPropertyTests</c> checks random histories for false alarms.</summary>
 [HasSystemTests]
-public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb mariaDb) : IDisposable, IClassFixture<SharedPostgres>, IClassFixture<SharedMariaDb>
+public sealed class DatabaseVerifierTests : IDisposable
 {
     private readonly TempFolder _folder = new();
     private NodeDatabase _settings = null!;
@@ -228,12 +228,7 @@ public sealed class DatabaseVerifierTests(SharedPostgres postgres, SharedMariaDb
 
     private async Task<SimulatedJournal> OpenAsync(string provider = DatabaseProvider.Sqlite)
     {
-        _settings = provider switch
-        {
-            DatabaseProvider.Sqlite => NodeDatabase.Sqlite(_folder.File),
-            DatabaseProvider.MySql => await mariaDb.NewDatabaseAsync(),
-            _ => await postgres.NewDatabaseAsync(),
-        };
+        _settings = await EmptyDatabase.CreateAsync(provider, _folder);
         _database = Database.Open(provider, _settings.ConnectionString);
         await SchemaCreationService.CreateAsync(_database, CancellationToken.None);
         return new SimulatedJournal(_database, "a");

@@ -1,7 +1,6 @@
 using Webhook.Bench.Commands;
 using Webhook.Bench.Running;
 using Webhook.Cluster.Hosting;
-using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Bench;

@@ -1,4 +1,3 @@
-using System.Data.Common;
 using System.Text.Json.Nodes;
 using Webhook.Cli;
 using Webhook.Harness.Nodes;

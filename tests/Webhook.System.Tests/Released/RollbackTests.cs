@@ -184,6 +184,6 @@ public sealed class RollbackTests
         string Describe(JsonElement view) => string.Join(' ', fields.Select(name => view.GetProperty(name)));
     }
 
-    private static async Task PostAsync(INode node, string path) =>
+    private static async Task PostAsync(LocalNode node, string path) =>
         (await node.Api.PostAsync(new Uri($"/v1/{path}", UriKind.Relative), null)).EnsureSuccessStatusCode().Dispose();
 }

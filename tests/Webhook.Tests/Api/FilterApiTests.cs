@@ -4,7 +4,6 @@ using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.Extensions.DependencyInjection;
-using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 using Webhook.Tests.Subscriptions.Retention;
 

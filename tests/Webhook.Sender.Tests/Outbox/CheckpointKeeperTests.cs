@@ -135,7 +135,7 @@ public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFi
 
         var warning = Assert.Single(Warnings(service));
         var reset = warning[warning.IndexOf("UPDATE", StringComparison.Ordinal)..];
-        Assert.Contains(reset, Repository.Read("docs", "recovery.md"), StringComparison.Ordinal);
+        Assert.Contains(reset, Repository.Read("docs", "outbox.md"), StringComparison.Ordinal);
         _cluster.BeforeRead = checkpoint => checkpoint;
         await database.ExecuteAsync(reset);
         await SendAsync(database, service);

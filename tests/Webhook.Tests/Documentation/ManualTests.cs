@@ -32,6 +32,14 @@ public sealed partial class ManualTests
     }
 
     [Fact]
+    public void The_index_lists_each_page()
+    {
+        var index = new Page("README.md", Repository.Read("docs", "README.md"));
+        var pages = Directory.GetFiles(Repository.PathOf("docs"), "*.md").Select(Path.GetFileName);
+        Assert.Empty(pages.Except(index.Links.Append(index.Name)));
+    }
+
+    [Fact]
     public void Each_folder_file_and_class_that_a_page_names_exists()
     {
         var source = string.Concat(Directory.GetFiles(Repository.PathOf("src"), "*.cs", SearchOption.AllDirectories).Select(File.ReadAllText));

@@ -1,0 +1,60 @@
+namespace Webhook.Tests.Documentation;
+
+/// <summary>Released programs, package READMEs and alerts send their readers to these pages and headings.</summary>
+public sealed class ReleasedLinkTests
+{
+    [Fact]
+    public void Each_page_that_a_release_names_exists()
+    {
+        string[] pages =
+        [
+            "containers.md", "install.md", "monitoring.md", "operating.md", "outbox.md", "production.md", "quickstart.md",
+            "recovery.md", "reverse-proxy.md", "sender.md", "sending.md", "sending-over-http.md",
+        ];
+        Assert.All(pages, page => Assert.True(File.Exists(Repository.PathOf("docs", page))));
+    }
+
+    [Theory]
+    [InlineData("recovery.md", "Repeat missing changes")]
+    [InlineData("recovery.md", "If an id has a new owner")]
+    [InlineData("production.md", "Go live")]
+    [InlineData("production.md", "Use a database that already has data")]
+    public void A_heading_that_a_message_quotes_exists(string page, string heading) =>
+        Assert.Matches($@"\n#+ (\d\. )?{heading}\n", GetPage(page).Text);
+
+    [Fact]
+    public void Each_released_alert_keeps_its_runbook()
+    {
+        string[] anchors =
+        [
+            "webhookattemptslate", "webhookcertificateending", "webhookdatabaselostrecords", "webhookeventsrejected",
+            "webhookeventsturnedaway", "webhookjournalfailing", "webhookmanysuspensions", "webhookmemoryfull",
+            "webhooknodecannotsend", "webhooknodecannotwork", "webhooknodedown", "webhooknodenotincluster",
+            "webhooknodeunreachable", "webhooknonodes", "webhooknosubscriptionsurge", "webhookoutboxcannotrecover",
+            "webhookoutboxincomplete", "webhookoutboxrecoveredevents", "webhookoutboxsilent", "webhookoutboxstuck",
+            "webhookrelaydown", "webhookretentionoverdue", "webhookshardingstuck", "webhooksubscriptionsbehind",
+            "webhooksubscriptionsmisconfigured", "webhooksubscriptionssuspended", "webhooksummarylagging",
+            "webhookundeliveredgrowing",
+        ];
+        Assert.Empty(anchors.Except(GetPage("monitoring.md").Anchors));
+    }
+
+    /// <summary>The alert rules of 0.3.0 link to these anchors in <c>docs/operating.md</c>.</summary>
+    [Theory]
+    [InlineData("webhookundeliveredgrowing")]
+    [InlineData("webhookattemptslate")]
+    [InlineData("webhookeventsturnedaway")]
+    [InlineData("webhooksubscriptionssuspended")]
+    [InlineData("webhookmanysuspensions")]
+    [InlineData("webhookjournalfailing")]
+    [InlineData("webhooknodeunreachable")]
+    [InlineData("webhooknodedown")]
+    [InlineData("webhooksummarylagging")]
+    public void A_released_runbook_link_leads_to_its_runbook(string anchor)
+    {
+        Assert.Contains($"<a id=\"{anchor}\"></a>", GetPage("operating.md").Text, StringComparison.Ordinal);
+        Assert.Contains(anchor, GetPage("monitoring.md").Anchors);
+    }
+
+    private static Page GetPage(string file) => Manual.Pages.Single(page => page.Name == Path.Combine("docs", file));
+}

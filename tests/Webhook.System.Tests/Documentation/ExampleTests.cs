@@ -4,7 +4,6 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
-using Webhook.Delivery;
 using Webhook.Harness.Databases;
 using Webhook.Messages;
 using Webhook.Tests.Outbox;
@@ -26,26 +25,38 @@ public sealed class ExampleTests(SharedNode shared, SharedPostgres postgres) : I
         global using Microsoft.Extensions.DependencyInjection;
         """;
 
+    private static readonly Page Readme = Manual.Pages.Single(page => page.Name == "README.md");
+
     [Fact]
     public async Task The_commands_of_the_README_deliver_an_event()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        var commands = Manual.Pages.Single(page => page.Name == "README.md").Commands
-            .Select(command => command.Arguments).Where(arguments => arguments.StartsWith("subscription ", StringComparison.Ordinal) || arguments.StartsWith("event ", StringComparison.Ordinal)).ToList();
-        Assert.Equal(3, commands.Count);
-        var lesson = Repository.Read("docs", "lesson.json");
-        foreach (var command in commands)
-        {
-            var arguments = command.Replace("http://127.0.0.1:9000/hook", endpoint.Url, StringComparison.Ordinal).Split(' ');
-            var (code, output, error) = await CommandRunner.RunWithInputAsync(lesson, [.. arguments, "--url", shared.Node.Http.BaseAddress!.ToString()]);
-            Assert.True(code == 0, output + error);
-        }
+        const string id = "readme-1";
+        var subscribe = Readme.Commands.Select(command => command.Arguments)
+            .Single(arguments => arguments.StartsWith("subscription ", StringComparison.Ordinal))
+            .Replace("http://127.0.0.1:9000/hook", endpoint.Url, StringComparison.Ordinal)
+            .Replace("customer-1", id, StringComparison.Ordinal);
+        var (code, output, error) = await CommandRunner.RunAsync(
+            [.. subscribe.Split(' '), "--url", shared.Node.Http.BaseAddress!.ToString()]);
+        Assert.True(code == 0, output + error);
+
+        // Only "dotnet run" understands the #: directives.
+        var source = Sample("FirstEvent.cs")
+            .Replace("#:", "//", StringComparison.Ordinal)
+            .Replace("127.0.0.1:4053", shared.Node.Address, StringComparison.Ordinal)
+            .Replace("customer-1", id, StringComparison.Ordinal);
+        var program = Compiler.Compile(Usings, source).EntryPoint!;
+        await Task.Run(() => program.Invoke(null, [Array.Empty<string>()]));
 
         await endpoint.CountAsync(1);
-        Assert.Equal(
-            PostBody.Encode(EventCheck.Check(new RenderedEvent("customer-1", "event-1", Encoding.UTF8.GetBytes(lesson))).Canonical!.Payload).ToArray(),
-            endpoint.All[0].Body);
+        var shown = Assert.Single(Readme.CodeIn("http")).Split("\n\n");
+        Assert.Contains($"webhook-id: {endpoint.All[0].WebhookId}", shown[0].Split('\n'));
+        Assert.Equal(JsonNode.Parse(shown[1])!.ToJsonString(), Encoding.UTF8.GetString(endpoint.All[0].Body));
     }
+
+    [Fact]
+    public void The_snippet_of_the_README_is_an_excerpt_of_its_sample() =>
+        Assert.Contains(Assert.Single(Readme.CodeIn("csharp")), Sample("FirstEvent.cs"), StringComparison.Ordinal);
 
     [Fact]
     public async Task Prometheus_reads_the_configuration_of_the_manual()

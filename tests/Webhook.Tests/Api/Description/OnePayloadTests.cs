@@ -21,8 +21,6 @@ public sealed class OnePayloadTests(SharedNode shared) : IClassFixture<SharedNod
         var guide = GuideText.All;
         Assert.All(GuideText.CodeIn(guide, "json"), shown => Assert.Equal(sample, shown));
         Assert.Contains($"\nbody='{sent}'\n", Repository.Read("docs", "samples", "receivers", "post-sample.sh"), StringComparison.Ordinal);
-        Assert.Equal(sample, Assert.Single(Manual.Pages.Single(page => page.Name == "README.md").CodeIn("json")));
-        Assert.Contains("< docs/lesson.json", Repository.Read("README.md"), StringComparison.Ordinal);
         Assert.Contains("(lesson.json)", Repository.Read("docs", "sending-over-http.md"), StringComparison.Ordinal);
         Assert.Equal(sent, Canonical(sample));
 

@@ -4,11 +4,6 @@ using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
-using Microsoft.Extensions.Logging;
-using Webhook.Cluster.Actors;
-using Webhook.Cluster.Subscriptions.Retention;
-using Webhook.Cluster.Sweeps;
-using Webhook.Domain;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 

@@ -92,53 +92,51 @@ internal static class LearnerFindCommand
         ConsoleOutput.LearnerEvents(response, node.GetLeftPart(UriPartial.Path).TrimEnd('/'));
         var searched = $"{found.Subscriptions}{(isContinued ? " more" : "")} subscription{(found.Subscriptions == 1 ? "" : "s")}";
         var count = ConsoleOutput.Events(found.Events.Count + found.Omitted, "was", "were");
-        Note("", $"Searched {found.Subscription ?? searched}; {count} found.");
-        Note("", found.Scope);
+        // A name is taken for an id, and then finds nothing.
+        var by = isById && found.Events.Count == 0 ? " by learner id" : "";
+        Note($"Searched {found.Subscription ?? searched}{by}; {count} found.");
+        Note(found.Scope);
         if (found.Events.Any(e => e.Probable))
         {
-            Note("", EventReasons.Probable);
+            Note(EventReasons.Probable);
         }
 
         if (found.Omitted > 0)
         {
-            Note("", $"Only the newest {found.Events.Count} are shown. Raise --limit, or set --until.");
+            Note($"Only the newest {found.Events.Count} are shown. Raise --limit, or set --until.");
         }
 
         if (found.Unanswered.Count > 0)
         {
-            Note("", $"Could not search these subscriptions completely; search again: {string.Join(", ", found.Unanswered)}");
+            Note($"Could not search these subscriptions completely; search again: {string.Join(", ", found.Unanswered)}");
         }
 
         if (found.Next is { } next)
         {
             var options = found.Subscription is null ? "--subscription or --since" : "--since";
-            Note("", $"The search is not finished. For a faster search, set {options}. Continue with --after {next}");
-        }
-        else if (found is { Unanswered.Count: 0, Events.Count: > 0 })
-        {
-            Note("", found.Warning ?? "If a result is not listed, --output json has the possible causes in other_causes.");
-        }
-        else if (found.Unanswered.Count == 0)
-        {
-            Note("", "Possible causes:");
-            if (isById)
-            {
-                Note("- ", "The text was searched as a learner id. For a name, use `webhook event list <id> --search`.");
-            }
-
-            found.OtherCauses.ToList().ForEach(cause => Note("- ", cause));
+            Note($"The search is not finished. For a faster search, set {options}. Continue with --after {next}");
         }
 
-        void Note(string label, string text)
+        if (found.Warning is { } warning)
         {
-            if (TextLayout.IsRedirected)
-            {
-                Console.Error.WriteLine(label + TerminalText.Escape(text));
-            }
-            else
-            {
-                TextLayout.PrintWrapped(label, TerminalText.Escape(text));
-            }
+            Note(warning);
+        }
+
+        if (found is { Next: null, Unanswered.Count: 0, Events.Count: 0 })
+        {
+            Note("For possible causes, see \"A learner's result is missing\" in docs/troubleshooting.md.");
+        }
+    }
+
+    private static void Note(string text)
+    {
+        if (TextLayout.IsRedirected)
+        {
+            Console.Error.WriteLine(TerminalText.Escape(text));
+        }
+        else
+        {
+            TextLayout.PrintWrapped("", TerminalText.Escape(text));
         }
     }
 }

@@ -170,8 +170,7 @@ internal static class ConsoleOutput
         {
             Note(
                 "No event matches these filters. Rejections are found only with --state all, by event id, lesson, learner id "
-                    + "or full email address. `webhook learner find` also searches expired and dropped events, and lists other "
-                    + "causes.");
+                    + "or full email address. `webhook learner find` also searches expired and dropped events.");
         }
     }
 

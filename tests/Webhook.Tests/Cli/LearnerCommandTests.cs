@@ -36,7 +36,10 @@ public sealed class LearnerCommandTests
         Assert.StartsWith("Specify the learner once", error, StringComparison.Ordinal);
         Assert.Contains("Unknown option", (await RunAsync("learner", "erase", "--dryrun")).Error, StringComparison.Ordinal);
         Assert.Contains("customer-1\tevent-1", (await RunAsync("learner", "find", "1")).Output, StringComparison.Ordinal);
-        Assert.Matches("Possible causes(.*\n)+.*never sent", (await RunAsync("learner", "find", "Ann Lee")).Error);
+        var notes = (await RunAsync("learner", "find", "Ann Lee")).Error;
+        Assert.Matches("(?s)by learner id.*docs/troubleshooting.md", notes);
+        Assert.DoesNotContain("never sent", notes, StringComparison.Ordinal);
+        Assert.Contains($"# {notes.Split('"')[^2]}", Repository.Read("docs", "troubleshooting.md"), StringComparison.Ordinal);
         Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event would be erased\. Nothing was changed\.", (await RunAsync("learner", "erase", "--id", "1", "--dry-run")).Output);
         Assert.Matches(@"customer-1\tevent-1\tundelivered(.*\n)+1 event was erased\.", (await RunAsync("learner", "erase", "--email", "sample@example.com")).Output);
         Assert.Equal(0, (await node.GetAsync("/v1/subscriptions/customer-1")).GetProperty("undelivered").GetInt32());

@@ -79,7 +79,7 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
         Assert.Matches($@"parked\tacme\tbad-1\tSafety\t.*\t{node.Http.BaseAddress}subscriptions/acme\?event=bad-1&number=2\tann\tann\t", output);
         Assert.Matches(@"delivered\tacme\texpired\t.*\tprobable", output);
         Assert.Matches("3 subscriptions; 6 events(.*\n)+.*probable match", error);
-        Assert.DoesNotContain("never sent", error, StringComparison.Ordinal);
+        Assert.DoesNotContain("troubleshooting.md", error, StringComparison.Ordinal);
 
         // Without time, each request reads one record. It may then not know an outcome, but must never report a wrong one.
         var hurried = ActivatorUtilities.CreateInstance<LearnerFinder>(node.Services, TimeSpan.Zero);

@@ -95,13 +95,6 @@ internal static class EventCommands
                                 + "when the lesson was completed, add --by completed.");
                     }
 
-                    if ((parsed.GetValue(since) ?? parsed.GetValue(until)) is not null)
-                    {
-                        ConsoleOutput.Note(
-                            "Delivered and filtered events are listed only for Persistence:Retention (3 days by default). "
-                                + "`webhook event statement` also shows older events.");
-                    }
-
                     if (parsed.GetValue(search) is not null && parsed.GetValue(after) is null)
                     {
                         ConsoleOutput.EmptySearchHint(page);

@@ -155,6 +155,13 @@ internal static class ConsoleOutput
             Note($"Rejected as {Column(e, "reason")}: {Column(e, "event_id")}, {Column(e, "at")}. {Column(e, "detail")}");
         }
 
+        if (page.TryGetProperty("retained_since", out var retained))
+        {
+            Note(
+                $"Events that were delivered or filtered before {Utc(retained.GetDateTimeOffset())} may have expired. "
+                    + "For those, run `webhook event statement`.");
+        }
+
         if (page.TryGetProperty("searched_back_to", out var searched))
         {
             Note($"Searched back to {FormatValue("searched_back_to", searched)} so far");

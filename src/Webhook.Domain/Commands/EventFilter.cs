@@ -49,6 +49,17 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     internal static DateTimeOffset GetCompletion(DateTimeOffset? completedAt, DateTimeOffset acceptedAt) =>
         completedAt < acceptedAt ? completedAt.Value : acceptedAt;
 
+    /// <summary>Whether the filter has dates that select events delivered or filtered before <paramref name="cutoff"/>.</summary>
+    internal bool ReachesPast(DateTimeOffset cutoff)
+    {
+        if (State is not (Delivered or Filtered or All))
+        {
+            return false;
+        }
+
+        return Since is { } since ? since < cutoff : Until is not null;
+    }
+
     internal bool Includes(DateTimeOffset? completedAt, DateTimeOffset acceptedAt, DateTimeOffset? deliveredAt) =>
         Includes(By switch
         {

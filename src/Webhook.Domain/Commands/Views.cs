@@ -230,6 +230,13 @@ public sealed record EventList(IReadOnlyList<EventView> Events, long? Next) : IS
     public DateTimeOffset? SearchedBackTo { get; init; }
 
     /// <summary>
+    /// Set if the requested dates reach back past the retention period. Events that were delivered or filtered before this time
+    /// (UTC) may have expired, and are then only in the delivery statement.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? RetainedSince { get; init; }
+
+    /// <summary>
     /// On the first page of a search in all states, the rejected events that match by event id, email address or learner id,
     /// newest first. Omitted if there are none.
     /// </summary>

@@ -46,7 +46,23 @@ public sealed class EventTimeApiTests(SharedNode shared) : IClassFixture<SharedN
         Assert.Contains("--by completed", byDelivery.Output + byDelivery.Error, StringComparison.Ordinal);
         var byCompletion = await CommandRunner.RunAsync([.. command, "--by", "completed"]);
         Assert.Contains("queued", byCompletion.Output, StringComparison.Ordinal);
-        Assert.Contains("Retention", byCompletion.Output + byCompletion.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, "--since", "4d")]
+    [InlineData(true, "--until", "1d")]
+    [InlineData(true, "--since", "4d", "--state", "filtered")]
+    [InlineData(false, "--since", "4d", "--state", "parked")]
+    [InlineData(false, "--since", "2d", "--until", "1d")]
+    [InlineData(false)]
+    public async Task The_CLI_mentions_retention_only_if_the_dates_reach_expired_events(bool isMentioned, params string[] options)
+    {
+        await Node.CreateAsync(_id, "https://example.com/hook");
+
+        var (code, output, error) = await CommandRunner.RunAsync(
+            ["event", "list", _id, .. options, "--url", $"{Node.Http.BaseAddress}"]);
+
+        Assert.Equal((0, isMentioned), (code, (output + error).Contains("expired", StringComparison.Ordinal)));
     }
 
     [Fact]

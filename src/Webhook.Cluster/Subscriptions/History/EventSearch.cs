@@ -37,11 +37,21 @@ public sealed class EventSearch(
                 CommandError.Invalid, "search", $"The text is too long. Use at most {SearchQuery.MaxLength} characters.");
         }
 
-        if (filter.State != EventFilter.All)
+        var reply = filter.State == EventFilter.All
+            ? await ReadAllSectionsAsync(id, filter, after, limit, cancellation)
+            : await ReadSectionAsync(id, filter, after, limit, cancellation);
+        var cutoff = clock.GetUtcNow() - policy.Retention;
+        if (reply.Value is { } page && filter.ReachesPast(cutoff))
         {
-            return await ReadSectionAsync(id, filter, after, limit, cancellation);
+            return page with { RetainedSince = cutoff };
         }
 
+        return reply;
+    }
+
+    private async Task<Result<EventList>> ReadAllSectionsAsync(
+        string id, EventFilter filter, long? after, int limit, CancellationToken cancellation)
+    {
         // The cursor encodes the section and the position within it.
         var (cursor, first) = Math.DivRem(Math.Max(after ?? 0, 0), Sections.Length);
         var events = new List<EventView>();

@@ -42,13 +42,18 @@ internal static class CheckCommand
     {
         var checks = response.GetProperty("checks").EnumerateArray().ToList();
         var width = checks.Max(check => VerdictOf(check).Length);
-        foreach (var check in checks)
+        // One cause, such as a firewall, can decide many checks. They are listed together, above their common advice.
+        foreach (var group in checks.GroupBy(check => AdviceOf(check) ?? NameOf(check)))
         {
-            var (name, description) = (check.GetProperty("name").GetString(), check.GetProperty("description").GetString());
-            WriteLine($"{VerdictOf(check).PadRight(width)}  {name,-21}  {description}");
-            if (check.GetProperty("advice").GetString() is { } advice)
+            foreach (var check in group)
             {
-                WriteLine($"{new string(' ', width)}  {advice}");
+                WriteLine($"{VerdictOf(check).PadRight(width)}  {NameOf(check),-21}  {check.GetProperty("description")}");
+            }
+
+            if (AdviceOf(group.First()) is { } advice)
+            {
+                var scope = group.Count() > 1 ? $"The {group.Count()} above: " : "";
+                WriteLine($"{new string(' ', width)}  {scope}{advice}");
             }
         }
 
@@ -58,6 +63,10 @@ internal static class CheckCommand
             WriteLine($"Warning: {warning}");
         }
     }
+
+    private static string? NameOf(JsonElement check) => check.GetProperty("name").GetString();
+
+    private static string? AdviceOf(JsonElement check) => check.GetProperty("advice").GetString();
 
     private static string VerdictOf(JsonElement check) =>
         check.GetProperty("passed").GetBoolean() ? "PASS"

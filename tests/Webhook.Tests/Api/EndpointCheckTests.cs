@@ -60,14 +60,15 @@ public sealed class EndpointCheckTests(SharedNode shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task The_CLI_exits_with_1_if_a_check_is_inconclusive()
+    public async Task The_CLI_exits_with_1_if_checks_are_inconclusive_and_gives_their_reason_once()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(post => post.Headers.GetValueOrDefault("Authorization") == "Bearer of-this-test" ? 200 : 502);
         await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/check-6", JsonSerializer.Serialize(new { callback_url = endpoint.Url, authorization = "Bearer of-this-test" }));
         var (code, output, error) = await CommandRunner.RunAsync("subscription", "check", "check-6", "--url", _node.Http.BaseAddress!.ToString());
         Assert.Equal(1, code);
         Assert.Contains("fail2ban", error, StringComparison.Ordinal);
-        Assert.Matches("INCONCLUSIVE +missing_authorization", output);
+        Assert.Matches("INCONCLUSIVE +missing_authorization.*\nINCONCLUSIVE +wrong_authorization", output);
+        Assert.Single(output.Split('\n'), line => line.Contains("502", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -156,8 +156,11 @@ internal sealed class RecoveryReport(RecoveryInput input)
             return "Not repeated: without --audit, revoked links work again, and discarded events will be delivered.";
         }
 
-        return $"Repeated {Count(Revocations, "link revocation")}, and discarded {Count(Dropped, "event")} again."
-            + (History.IsComplete ? "" : " The audit log does not reach back to the backup or ends early, so it may lack some.");
+        var done = $"Repeated {Count(Revocations, "link revocation")}, and discarded {Count(Dropped, "event")} again.";
+        // After a week without changes, even a complete log has no entry in common with the backup.
+        return History.IsComplete
+            ? done
+            : $"{done} Others may be missing, because the audit log may not reach back to the backup, or may end early.";
     }
 
     private string DescribeErasures()
@@ -170,12 +173,18 @@ internal sealed class RecoveryReport(RecoveryInput input)
 
         if (HasLostErasures)
         {
-            return "Not erased: the audit log shows erasures since the backup. Run this command again, with --erase.";
+            var fix = input.Learners is null ? "with --erase" : "with those learners in the file of --erase";
+            return $"Not erased: the audit log shows erasures since the backup. Run this command again, {fix}.";
         }
 
-        return History.IsComplete
-            ? "The audit log shows no erasures since the backup."
-            : "Not erased: without --erase, learners who were erased since the backup are back.";
+        if (History.IsComplete)
+        {
+            return "The audit log shows no erasures since the backup.";
+        }
+
+        return input.Learners is null
+            ? "Not erased: without --erase, learners who were erased since the backup are back."
+            : "Erased no learners, because the file of --erase lists none.";
     }
 
     private static void PrintList(string heading, IEnumerable<string> items)

@@ -65,7 +65,7 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
         // The exported pause is listed only if an earlier run has imported it.
         Assert.Equal(["moved", "resumed", "returned", "transferred"], report.Paused.Where(id => id != "paused"));
         Assert.Equal(["moved", "paused", "resumed", "returned", "transferred"], await InPhaseAsync(node, "Paused"));
-        Assert.Contains("does not reach back", output, StringComparison.Ordinal);
+        Assert.Contains("may not reach back", output, StringComparison.Ordinal);
     }
 
     [Fact]

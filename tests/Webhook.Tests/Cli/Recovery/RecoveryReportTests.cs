@@ -1,0 +1,36 @@
+using Webhook.Cli.Recovery;
+using Webhook.Domain;
+
+namespace Webhook.Tests.Cli.Recovery;
+
+public sealed class RecoveryReportTests
+{
+    private static readonly DateTimeOffset Now = new(2026, 1, 10, 0, 0, 0, TimeSpan.Zero);
+
+    [Fact]
+    public void After_a_quiet_week_the_audit_log_is_only_in_doubt_and_the_step_stays_open() =>
+        Assert.Matches("(?s)may not reach back.*repeat any missing changes", Print(AuditNames.ExportSecrets, learners: []));
+
+    [Theory]
+    [InlineData(AuditNames.ExportSecrets, "lists none")]
+    [InlineData(AuditNames.EraseLearner, "shows erasures")]
+    public void An_empty_list_of_learners_is_not_called_a_missing_option(string change, string keyWords)
+    {
+        const string missingOption = "with(out)? --erase";
+        var output = Print(change, learners: []);
+
+        Assert.Contains(keyWords, output, StringComparison.Ordinal);
+        Assert.DoesNotMatch(missingOption, output);
+        Assert.Matches(missingOption, Print(change, learners: null));
+    }
+
+    /// <summary>The saved audit log has only <paramref name="change"/>, and the backup's last entry is nine days old.</summary>
+    private static string Print(string change, ListedLearner[]? learners)
+    {
+        AuditChange[] saved = [new(Now, "operations", change, null, null, null)];
+        var history = new ChangeHistory(saved, [saved[0] with { At = Now.AddDays(-9) }], export: null, Now);
+        using var console = new CapturedConsole();
+        new RecoveryReport(new RecoveryInput(null, saved, learners)) { History = history }.Print();
+        return console.Output;
+    }
+}

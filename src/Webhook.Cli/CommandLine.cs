@@ -60,19 +60,10 @@ internal static class CommandLine
         argument.StartsWith("--", StringComparison.Ordinal) && argument.Split('=')[0].Contains(':', StringComparison.Ordinal);
 
     /// <summary>Runs the command and returns its exit code.</summary>
-    /// <param name="args">The command and its arguments.</param>
-    /// <param name="createNode">Creates a node for the commands that need an in-process node.</param>
-    /// <param name="createVerifier">Needed only to run <c>database verify</c>.</param>
-    /// <param name="readListenUrl">Needed only to run <c>health</c> with a node's settings.</param>
-    /// <param name="createRecoveryNode">Needed only to run <c>database recover</c>.</param>
-    /// <param name="runRelay">Needed only to run <c>outbox relay</c>.</param>
-    /// <param name="createCopy">Needed only to run <c>database copy</c>.</param>
-    public static async Task<int> RunAsync(
-        string[] args, NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null, CopyFactory? createCopy = null)
+    public static async Task<int> RunAsync(string[] args, INodeHost host)
     {
         TextLayout.Prepare();
-        var root = Create(createNode, createVerifier, readListenUrl, createRecoveryNode, runRelay, createCopy);
+        var root = Create(host);
         if (args is [var group, "help", .. var rest] && root.Subcommands.Any(c => c.Name == group && c.Subcommands.Count > 0))
         {
             args = ["help", group, .. rest];
@@ -95,23 +86,21 @@ internal static class CommandLine
         return 1;
     }
 
-    public static RootCommand Create(
-        NodeFactory createNode, VerifierFactory? createVerifier = null, ListenUrlReader? readListenUrl = null,
-        RecoveryNodeFactory? createRecoveryNode = null, RelayRunner? runRelay = null, CopyFactory? createCopy = null) =>
+    public static RootCommand Create(INodeHost host) =>
         new RootCommand("Webhook.Actors. Without a command, starts a node; pass settings as --Webhook:Section:Key=value")
         {
             Url,
             Key,
             DemoCommand.Create(),
-            HealthCommand.Create(readListenUrl),
+            HealthCommand.Create(host),
             ClusterCommands.Create(),
             ClusterCommands.CreateSharding(),
             SubscriptionCommands.Create(),
             EventCommands.Create(),
             LearnerCommands.Create(),
             AuditCommands.Create(),
-            OutboxCommands.Create(runRelay),
-            DatabaseCommands.Create(createNode, createVerifier, createRecoveryNode, createCopy),
+            OutboxCommands.Create(host),
+            DatabaseCommands.Create(host),
             MailCommands.Create(),
             CertificateCommands.Create(),
             SampleCommands.Create(),
@@ -135,7 +124,3 @@ internal static class CommandLine
     private static bool IsOption(string argument, Option option) =>
         argument.StartsWith($"{option.Name}:", StringComparison.Ordinal);
 }
-
-/// <summary>Creates a node without starting it.</summary>
-/// <param name="settings">Settings in command-line form.</param>
-internal delegate WebApplication NodeFactory(string[] settings);

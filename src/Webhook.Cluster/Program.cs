@@ -25,5 +25,4 @@ if (args is [InstallSteps.Command, .. var step])
 
 return CommandLine.StartsNode(args)
     ? await Node.RunAsync(args)
-    : await CommandLine.RunAsync(
-        args, Node.Create, Node.CreateVerifier, ListenUrl.Read, RecoveryNode.Create, RelayHost.RunAsync, DatabaseCopy.Create);
+    : await CommandLine.RunAsync(args, new NodeHost());

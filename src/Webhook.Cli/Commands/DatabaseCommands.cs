@@ -13,9 +13,7 @@ internal static class DatabaseCommands
 
     private delegate Task<int> Work(IServiceProvider node, ParseResult parsed, CancellationToken cancellation);
 
-    public static Command Create(
-        NodeFactory createNode, VerifierFactory? createVerifier, RecoveryNodeFactory? createRecoveryNode,
-        CopyFactory? createCopy = null)
+    public static Command Create(INodeHost host)
     {
         return new Command("database", "Migrate, verify, recover, copy and repair the database")
         {
@@ -24,9 +22,9 @@ internal static class DatabaseCommands
                     "migrate",
                     "Create missing tables and exit. Takes a node's settings; use it when nodes may not create tables"),
                 "check or create the tables", MigrateAsync),
-            DatabaseVerifyCommand.Create(createVerifier),
-            RecoverCommand.Create(createRecoveryNode),
-            DatabaseCopyCommand.Create(createCopy),
+            DatabaseVerifyCommand.Create(host),
+            RecoverCommand.Create(host),
+            DatabaseCopyCommand.Create(host),
             OnNode(
                 new("repair", "Rebuild corrupt sharding records. Takes a node's settings; loses no events"),
                 "rebuild the sharding records", RepairAsync),
@@ -48,13 +46,13 @@ internal static class DatabaseCommands
         {
             // Unmatched tokens are passed to the node as settings.
             command.TreatUnmatchedTokensAsErrors = false;
-            command.SetAction((parsed, cancellation) => RunAsync(createNode, parsed, goal, work, cancellation));
+            command.SetAction((parsed, cancellation) => RunAsync(host, parsed, goal, work, cancellation));
             return command;
         }
     }
 
     private static async Task<int> RunAsync(
-        NodeFactory createNode, ParseResult parsed, string goal, Work work, CancellationToken cancellation)
+        INodeHost host, ParseResult parsed, string goal, Work work, CancellationToken cancellation)
     {
         try
         {
@@ -64,7 +62,7 @@ internal static class DatabaseCommands
             }
 
             // The node is built for its services, but never started.
-            await using var node = createNode([.. parsed.UnmatchedTokens]);
+            await using var node = host.CreateNode([.. parsed.UnmatchedTokens]);
             return await work(node.Services, parsed, cancellation);
         }
         catch (Exception e) when (Database.IsFault(e))

@@ -11,7 +11,7 @@ internal static class DatabaseCopyCommand
 {
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(5);
 
-    public static Command Create(CopyFactory? createCopy)
+    public static Command Create(INodeHost host)
     {
         var from = new Option<string>("--from")
         {
@@ -24,11 +24,11 @@ internal static class DatabaseCopyCommand
         // Unmatched tokens are settings.
         copy.TreatUnmatchedTokensAsErrors = false;
         copy.SetAction((parsed, cancellation) =>
-            RunAsync(createCopy!, parsed.GetRequiredValue(from), [.. parsed.UnmatchedTokens], cancellation));
+            RunAsync(host, parsed.GetRequiredValue(from), [.. parsed.UnmatchedTokens], cancellation));
         return copy;
     }
 
-    private static async Task<int> RunAsync(CopyFactory create, string file, string[] settings, CancellationToken cancellation)
+    private static async Task<int> RunAsync(INodeHost host, string file, string[] settings, CancellationToken cancellation)
     {
         try
         {
@@ -38,7 +38,7 @@ internal static class DatabaseCopyCommand
             }
 
             file = Path.GetFullPath(file);
-            await CopyAsync(create(settings, file), file, cancellation);
+            await CopyAsync(host.CreateCopy(settings, file), file, cancellation);
             return 0;
         }
         catch (Exception e)
@@ -108,6 +108,3 @@ internal interface IDatabaseCopy
 internal readonly record struct CopyProgress(string Table, long Rows, long Total);
 
 internal sealed record CopyResult(bool HasUnprotectedKeys, bool SourceHadMembers);
-
-/// <summary>Prepares a copy of <paramref name="file"/> into the database that a node's settings name.</summary>
-internal delegate IDatabaseCopy CopyFactory(string[] settings, string file);

@@ -15,7 +15,7 @@ internal static class DatabaseVerifyCommand
     private const int Damaged = 1;
     private const int NotChecked = 2;
 
-    public static Command Create(VerifierFactory? createVerifier)
+    public static Command Create(INodeHost host)
     {
         var verify = new Command(
             "verify",
@@ -25,7 +25,7 @@ internal static class DatabaseVerifyCommand
             // Unmatched tokens are settings.
             TreatUnmatchedTokensAsErrors = false,
         };
-        verify.SetAction((parsed, cancellation) => RunAsync(createVerifier!, [.. parsed.UnmatchedTokens], cancellation));
+        verify.SetAction((parsed, cancellation) => RunAsync(host, [.. parsed.UnmatchedTokens], cancellation));
         return verify;
     }
 
@@ -63,11 +63,11 @@ internal static class DatabaseVerifyCommand
         _ => $"Unexpected error: {failure}",
     };
 
-    private static async Task<int> RunAsync(VerifierFactory createVerifier, string[] settings, CancellationToken cancellation)
+    private static async Task<int> RunAsync(INodeHost host, string[] settings, CancellationToken cancellation)
     {
         try
         {
-            var verifier = createVerifier(settings);
+            var verifier = host.CreateVerifier(settings);
             Console.WriteLine(TerminalText.Escape($"Verifying {verifier.Location}"));
             var shared = await verifier.VerifySharedDataAsync(cancellation);
             return await ReportAsync(verifier, shared, cancellation) ? Sound : Damaged;
@@ -190,7 +190,3 @@ internal static class DatabaseVerifyCommand
     private readonly record struct Totals(
         long Subscriptions, long Damaged, long Warnings, long Secrets, EventBalance Events, DateTimeOffset NewestRecordAt);
 }
-
-/// <summary>Creates the verifier for the database that <paramref name="settings"/> and the usual configuration name.</summary>
-/// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
-internal delegate IDatabaseVerifier VerifierFactory(string[] settings);

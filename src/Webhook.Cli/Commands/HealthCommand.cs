@@ -13,7 +13,7 @@ internal static class HealthCommand
     /// <summary>Longer than the node's database check, and shorter than the timeout of the image's health check.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(8);
 
-    public static Command Create(ListenUrlReader? readListenUrl)
+    public static Command Create(INodeHost host)
     {
         var live = new Option<bool>("--live")
         {
@@ -30,7 +30,7 @@ internal static class HealthCommand
         {
             try
             {
-                var own = parsed.GetResult(CommandLine.Url) is { Implicit: false } ? null : readListenUrl?.Invoke();
+                var own = parsed.GetResult(CommandLine.Url) is { Implicit: false } ? null : host.ReadListenUrl();
                 var node = (own ?? parsed.GetRequiredValue(CommandLine.Url)).GetLeftPart(UriPartial.Path).TrimEnd('/');
                 return await CheckAsync(new Uri($"{node}/healthz/{(parsed.GetValue(live) ? "live" : "ready")}"), own is not null);
             }
@@ -85,7 +85,3 @@ internal static class HealthCommand
         return 1;
     }
 }
-
-/// <summary>Returns the URL at which this machine reaches its own node; null if the local settings have no listen URL.</summary>
-/// <exception cref="InvalidSettingsException">The URL is invalid, or a settings file cannot be read.</exception>
-internal delegate Uri? ListenUrlReader();

@@ -11,13 +11,13 @@ namespace Webhook.Cli;
 /// <summary><c>outbox list | retire | relay | resend | retry | erase</c>.</summary>
 internal static class OutboxCommands
 {
-    public static Command Create(RelayRunner? runRelay)
+    public static Command Create(INodeHost host)
     {
         var list = new Command("list", "List each outbox's checkpoint, and whether the outbox is silent or still resending");
         list.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync("/v1/outboxes"), ConsoleOutput.OutboxList));
         return new Command("outbox", "Run and manage the senders' outboxes")
         {
-            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(runRelay), CreateResend(),
+            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(host), CreateResend(),
             RetryCommand.Create(), CreateErase(),
         };
     }

@@ -22,7 +22,7 @@ internal static class RelayCommand
         "how long to keep accepted events for a restore of the cluster. Use --keep 2d with nightly backups, and the same period "
         + "for every relay and service on this database";
 
-    public static Command Create(RelayRunner? run)
+    public static Command Create(INodeHost host)
     {
         var keep = new Option<TimeSpan>("--keep")
         {
@@ -47,7 +47,7 @@ internal static class RelayCommand
         {
             var url = parsed.GetRequiredValue(CommandLine.Url);
             var cluster = new LessonEventSenderOptions { Url = url.AbsoluteUri, ApiKey = CommandLine.GetApiKey(parsed) };
-            return run!(new(OutboxConnection.From(parsed), parsed.GetValue(keep), cluster, parsed.GetValue(Listen)));
+            return host.RunRelayAsync(new(OutboxConnection.From(parsed), parsed.GetValue(keep), cluster, parsed.GetValue(Listen)));
         }));
         return relay;
     }
@@ -83,6 +83,3 @@ internal static class RelayCommand
 }
 
 internal sealed record RelaySettings(OutboxConnection Database, TimeSpan Keep, LessonEventSenderOptions Cluster, Uri? Listen);
-
-/// <summary>Runs a relay until the process is told to stop.</summary>
-internal delegate Task RelayRunner(RelaySettings settings);

@@ -25,12 +25,5 @@ internal interface IRecoveryNode : IAsyncDisposable
     void AuditImport(DateTimeOffset exportedAt);
 }
 
-/// <summary>Creates the node without starting it, and without touching the database.</summary>
-/// <param name="settings">Settings in command-line form.</param>
-/// <param name="key">The API key of the recovery's own requests.</param>
-/// <param name="isOpen">Whether the node also serves requests without a key.</param>
-/// <exception cref="InvalidSettingsException">A setting is invalid.</exception>
-internal delegate IRecoveryNode RecoveryNodeFactory(string[] settings, string key, bool isOpen);
-
 /// <summary>A recovery cannot continue. The message says why, and what to do.</summary>
 internal sealed class RecoveryException(string message) : Exception(message);

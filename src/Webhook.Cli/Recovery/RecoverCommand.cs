@@ -11,7 +11,7 @@ internal static class RecoverCommand
 {
     public const string Name = "recover";
 
-    public static Command Create(RecoveryNodeFactory? createNode)
+    public static Command Create(INodeHost host)
     {
         var export = new Option<string?>("--import")
         {
@@ -48,7 +48,7 @@ internal static class RecoverCommand
             {
                 var input = RecoveryInput.Read(parsed.GetValue(export), parsed.GetValue(auditLog), parsed.GetValue(learners));
                 var report = await RunAsync(
-                    createNode!, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning), parsed.GetValue(lostKeys));
+                    host, [.. parsed.UnmatchedTokens], input, parsed.GetValue(keepRunning), parsed.GetValue(lostKeys));
                 Console.WriteLine();
                 Console.WriteLine(
                     report.HasOpenSteps
@@ -66,10 +66,10 @@ internal static class RecoverCommand
     }
 
     private static async Task<RecoveryReport> RunAsync(
-        RecoveryNodeFactory createNode, string[] settings, RecoveryInput input, bool keepsRunning, bool hasLostKeys)
+        INodeHost host, string[] settings, RecoveryInput input, bool keepsRunning, bool hasLostKeys)
     {
         var key = RandomNumberGenerator.GetHexString(48);
-        await using var node = createNode(settings, key, isOpen: keepsRunning);
+        await using var node = host.CreateRecoveryNode(settings, key, isOpen: keepsRunning);
         Console.WriteLine(TerminalText.Escape($"Recovering {node.Verifier.Location}"));
         // A node would create whatever tables an interrupted restore left out, so they are checked first.
         var shared = await node.Verifier.VerifySharedDataAsync(CancellationToken.None);

@@ -10,7 +10,7 @@ internal static class ListenUrl
 {
     private const string Setting = "Webhook:Http:Url";
 
-    /// <inheritdoc cref="ListenUrlReader" />
+    /// <inheritdoc cref="INodeHost.ReadListenUrl" />
     public static Uri? Read() => Read(ReadContainerArguments());
 
     internal static Uri? Read(string[] container)
@@ -18,7 +18,7 @@ internal static class ListenUrl
         // A relay's WEBHOOK_URL names the cluster, whose health says nothing about the relay.
         if (container.Contains(RelayCommand.Name) && container.Contains("outbox"))
         {
-            return CommandLine.Create(Node.Create).Parse(container).GetValue(RelayCommand.Listen) is { } relay
+            return CommandLine.Create(new NodeHost()).Parse(container).GetValue(RelayCommand.Listen) is { } relay
                 ? ToLocal(relay.AbsoluteUri)
                 : throw new InvalidSettingsException("This container's relay serves no health check. Start it with --listen.");
         }

@@ -17,7 +17,7 @@ public sealed class ManualTests
         chaos.Subcommands.Add(WaitingCommand.Create());
         var programs = new Dictionary<string, RootCommand>
         {
-            ["src/Webhook.Cluster"] = CommandLine.Create(Node.Create),
+            ["src/Webhook.Cluster"] = CommandLine.Create(new NodeHost()),
             ["bench/Webhook.Bench"] = BenchCommand.Create(),
             ["tests/Webhook.Chaos"] = chaos,
         };

@@ -59,7 +59,7 @@ public sealed class ComposeTests
     public void Only_nodes_run_the_health_check_of_the_image()
     {
         var image = JsonSerializer.Deserialize<string[]>(Regex.Match(Repository.Read("docker", "Dockerfile"), "(?m)^HEALTHCHECK .* CMD (.+)$").Groups[1].Value)!;
-        Assert.Empty(CommandLine.Create(Node.Create).Parse(image[2..]).Errors);
+        Assert.Empty(CommandLine.Create(new NodeHost()).Parse(image[2..]).Errors);
         Assert.All(Nodes, node => Assert.Equal(image.Prepend("CMD"), node.Value.Healthcheck!.Test));
         Assert.All(File.Services.Where(s => s.Value.Image == Nodes.First().Value.Image).Except(Nodes), other => Assert.True(other.Value.Healthcheck is { Disable: true } or { Test: ["CMD", "dotnet", "--list-runtimes"] }));
     }
@@ -71,7 +71,7 @@ public sealed class ComposeTests
 
     [Fact]
     public void Sample_service_commands_are_valid() =>
-        Assert.All(new[] { "endpoint", "sender" }, name => Assert.Empty(CommandLine.Create(Node.Create).Parse(File.Services[name].Command).Errors));
+        Assert.All(new[] { "endpoint", "sender" }, name => Assert.Empty(CommandLine.Create(new NodeHost()).Parse(File.Services[name].Command).Errors));
 
     [Fact]
     public void Referenced_services_and_volumes_exist()

@@ -142,7 +142,7 @@ public sealed class KubernetesTests : IDisposable
         var (pod, container) = (job.Template.Spec, Assert.Single(job.Template.Spec.Containers));
         Assert.Equal(Node.Image, container.Image);
         Assert.Equal(["database", command], container.Args.Take(2));
-        var parsed = CommandLine.Create(Cluster.Hosting.Node.Create).Parse([.. container.Args]);
+        var parsed = CommandLine.Create(new Cluster.Hosting.NodeHost()).Parse([.. container.Args]);
         Assert.Empty(parsed.Errors.Select(error => error.Message).Concat(parsed.UnmatchedTokens));
         Assert.Equal(container.Args.Contains("-"), container is { Stdin: true, StdinOnce: true });
         Assert.Equal((0, "Never"), (job.BackoffLimit, pod.RestartPolicy));

@@ -28,7 +28,7 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     [EachReleased]
     public void Every_released_command_still_takes_its_arguments_and_options(string version)
     {
-        var today = Leaves([CommandLine.Create(Node.Create)], "").ToDictionary(c => c.Path, c => c.Commands);
+        var today = Leaves([CommandLine.Create(new NodeHost())], "").ToDictionary(c => c.Path, c => c.Commands);
         Assert.All(new ReleasedState(version).Lines("commands.txt").Select(line => line.Split(" :: ")), released =>
         {
             var commands = Assert.Contains(released[0], today);

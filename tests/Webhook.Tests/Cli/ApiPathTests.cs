@@ -7,7 +7,7 @@ namespace Webhook.Tests.Cli;
 /// <summary>Ids from the command line are validated before they are used in API paths.</summary>
 public sealed class ApiPathTests
 {
-    private static readonly RootCommand Commands = CommandLine.Create(Node.Create);
+    private static readonly RootCommand Commands = CommandLine.Create(new NodeHost());
 
     [Theory]
     [InlineData("")]

@@ -6,7 +6,7 @@ namespace Webhook.Tests.Cli;
 
 public sealed class EventArgumentsTests(SharedNode shared) : IClassFixture<SharedNode>
 {
-    private readonly RootCommand _commands = CommandLine.Create(Node.Create);
+    private readonly RootCommand _commands = CommandLine.Create(new NodeHost());
 
     [Theory]
     [InlineData("list acme", "")]

@@ -6,7 +6,7 @@ namespace Webhook.Tests.Cli;
 
 public sealed class HelpTests
 {
-    private readonly RootCommand _root = CommandLine.Create(Node.Create);
+    private readonly RootCommand _root = CommandLine.Create(new NodeHost());
 
     [Fact]
     public void Every_help_page_shows_an_example() => Assert.All(CommandTree.Visible(_root), command =>

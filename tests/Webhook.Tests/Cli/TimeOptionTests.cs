@@ -34,14 +34,14 @@ public sealed class TimeOptionTests
     [InlineData("soon")]
     public void Ambiguous_or_invalid_time_is_a_usage_error_that_lists_the_forms(string text)
     {
-        var parsed = CommandLine.Create(Node.Create).Parse(["audit", "list", "--since", text]);
+        var parsed = CommandLine.Create(new NodeHost()).Parse(["audit", "list", "--since", text]);
         Assert.Matches("^--since: .*date.*duration", UsageErrors.Format(parsed).First());
     }
 
     [Fact]
     public void Every_since_and_until_option_takes_a_duration()
     {
-        var options = CommandTree.Visible(CommandLine.Create(Node.Create)).SelectMany(command => command.Options).Where(option => option.Name is "--since" or "--until").ToList();
+        var options = CommandTree.Visible(CommandLine.Create(new NodeHost())).SelectMany(command => command.Options).Where(option => option.Name is "--since" or "--until").ToList();
         Assert.NotEmpty(options);
         Assert.All(options, option => Assert.NotNull(TimeField.Read(new RootCommand { option }.Parse([option.Name, "2h"]).GetValue((Option<string?>)option))));
     }

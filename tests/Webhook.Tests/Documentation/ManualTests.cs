@@ -129,7 +129,7 @@ public sealed partial class ManualTests
     public void The_CLI_reference_lists_each_command_with_its_subcommands()
     {
         var rows = Repository.Read("docs", "cli.md").Split('\n');
-        Assert.All(CommandLine.Create(Node.Create).Subcommands.Where(command => !command.Hidden), command =>
+        Assert.All(CommandLine.Create(new NodeHost()).Subcommands.Where(command => !command.Hidden), command =>
         {
             var row = Assert.Single(rows, row => row.StartsWith($"| `{command.Name}` |", StringComparison.Ordinal));
             Assert.All(command.Subcommands.Where(sub => !sub.Hidden), sub => Assert.Contains($"`{sub.Name}`", row, StringComparison.Ordinal));

@@ -25,7 +25,7 @@ internal static class CommandRunner
         }
 
         using var console = new CapturedConsole(input);
-        var code = await CommandLine.RunAsync(arguments, Node.Create).WaitAsync(TimeSpan.FromMinutes(2));
+        var code = await CommandLine.RunAsync(arguments, new NodeHost()).WaitAsync(TimeSpan.FromMinutes(2));
         return (code, WithLf(console.Output), WithLf(console.Error));
     }
 

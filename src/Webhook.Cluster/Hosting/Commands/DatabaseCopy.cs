@@ -39,7 +39,7 @@ internal sealed class DatabaseCopy(WebhookOptions options, CopySource source) : 
 
     public IDatabaseVerifier Verifier { get; } = Node.CreateVerifier(options, source.Folder);
 
-    /// <inheritdoc cref="CopyFactory"/>
+    /// <inheritdoc cref="INodeHost.CreateCopy"/>
     public static IDatabaseCopy Create(string[] settings, string file)
     {
         var options = Node.ReadCommandOptions(settings, Node.IgnoreNetwork, leavesSqlite: true);

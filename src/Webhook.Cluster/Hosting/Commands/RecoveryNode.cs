@@ -52,7 +52,7 @@ internal sealed class RecoveryNode : IRecoveryNode
 
     public Task<bool> Stopping => _stopping.Task;
 
-    /// <inheritdoc cref="RecoveryNodeFactory"/>
+    /// <inheritdoc cref="INodeHost.CreateRecoveryNode"/>
     public static IRecoveryNode Create(string[] settings, string key, bool isOpen) => new RecoveryNode(settings, key, isOpen);
 
     public async Task<Uri> StartAsync()

@@ -14,7 +14,7 @@ internal static class RelayHost
 {
     private static readonly TimeSpan TrimInterval = TimeSpan.FromSeconds(30);
 
-    /// <inheritdoc cref="RelayRunner"/>
+    /// <inheritdoc cref="INodeHost.RunRelayAsync"/>
     public static async Task RunAsync(RelaySettings settings)
     {
         var console = NonBlockingConsole.Install();

@@ -125,7 +125,7 @@ public sealed class OutboxCommandTests : IDisposable
     [InlineData("sending-over-http.md", "  webhook-actors ")]
     public void The_deployment_examples_start_a_relay(string file, string program)
     {
-        var parsed = CommandLine.Create(Node.Create).Parse(Repository.Read("docs", file).Split(program)[1].Split('\n')[0]);
+        var parsed = CommandLine.Create(new NodeHost()).Parse(Repository.Read("docs", file).Split(program)[1].Split('\n')[0]);
         Assert.Empty(parsed.Errors);
         Assert.NotNull(parsed.GetValue(RelayCommand.Listen));
     }

@@ -40,7 +40,7 @@ internal static class AttemptsCommand
             var onlyFailed = parsed.GetValue(failed);
             if (parsed.GetValue(follow))
             {
-                Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : ConsoleOutput.Attempt;
+                Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : AttemptOutput.PrintLine;
                 return ApiConnection.RunAsync(parsed, api => FollowAsync(api, path, onlyFailed, print, cancellation), PrintLast);
             }
 
@@ -70,7 +70,7 @@ internal static class AttemptsCommand
     private static void PrintLast(JsonElement list)
     {
         var attempts = OldestFirst(list);
-        attempts.ForEach(ConsoleOutput.Attempt);
+        attempts.ForEach(AttemptOutput.PrintLine);
         if (attempts.Count == SubscriptionState.MaxRecentAttempts)
         {
             ConsoleOutput.Note($"Only the last {attempts.Count} attempts are shown. For earlier failures, add --failed.");
@@ -80,7 +80,7 @@ internal static class AttemptsCommand
     private static void PrintFailed(JsonElement page)
     {
         var attempts = OldestFirst(page);
-        attempts.ForEach(ConsoleOutput.Attempt);
+        attempts.ForEach(AttemptOutput.PrintLine);
         if (attempts.Count == 0)
         {
             ConsoleOutput.Note("No failed attempts found. Attempts expire after Persistence:Retention (3 days by default).");

@@ -34,7 +34,7 @@ internal static class AuditCommands
                     ? await ReadAllAsync(api, throttle, ApiPath.Query(parsed, subscription, since, until))
                     : await api.GetAsync($"/v1/audit{ApiPath.Query(parsed, subscription, since, until, before, limit)}");
             },
-            ConsoleOutput.AuditList));
+            Print));
         return new Command("audit", "View the audit log") { ApiConnection.Output, list };
     }
 
@@ -53,5 +53,12 @@ internal static class AuditCommands
         while (next is not null);
 
         return JsonSerializer.SerializeToElement(new { changes, next });
+    }
+
+    public static void Print(JsonElement page)
+    {
+        var rows = page.GetProperty("changes").EnumerateArray();
+        JsonTable.Print(rows, ["at", "by", "change", "subscription", "detail", "result", "discarded"]);
+        ConsoleOutput.NextPageHint(page, "--before");
     }
 }

@@ -87,7 +87,7 @@ internal static class EventCommands
                 api => api.GetAsync($"{PathOf(parsed)}{ApiPath.Query(parsed, state, search, since, until, by, after, limit)}"),
                 page =>
                 {
-                    ConsoleOutput.EventList(page);
+                    EventOutput.PrintList(page);
                     if (parsed.GetValue(until) is not null && parsed.GetValue(by) is null)
                     {
                         ConsoleOutput.Note(
@@ -97,7 +97,7 @@ internal static class EventCommands
 
                     if (parsed.GetValue(search) is not null && parsed.GetValue(after) is null)
                     {
-                        ConsoleOutput.EmptySearchHint(page);
+                        EventOutput.PrintEmptySearchHint(page);
                     }
                 }));
         return command;
@@ -111,7 +111,7 @@ internal static class EventCommands
             ApiConnection.RunAsync(
                 parsed,
                 api => api.GetAsync(ApiPath.ForEvent(SubscriptionOf(parsed), OperandsOf(parsed)[0])),
-                ConsoleOutput.Event));
+                EventOutput.Print));
         return command;
     }
 
@@ -122,7 +122,7 @@ internal static class EventCommands
             ApiConnection.RunAsync(
                 parsed,
                 api => api.GetAsync($"{ApiPath.ForSubscription(SubscriptionOf(parsed))}/comparison"),
-                ConsoleOutput.Comparison));
+                EventOutput.PrintComparison));
         return command;
     }
 

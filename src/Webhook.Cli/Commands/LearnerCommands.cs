@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
+using static Webhook.Cli.JsonText;
 
 namespace Webhook.Cli;
 
@@ -25,7 +26,7 @@ internal static class LearnerCommands
         var find = LearnerFindCommand.Create();
         erase.SetAction(parsed =>
         {
-            Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : ConsoleOutput.Erased;
+            Action<JsonElement> print = ApiConnection.PrintsJson(parsed) ? ConsoleOutput.Json : PrintErased;
             var (email, id) = learner.Read(parsed);
             var only = parsed.GetValue(subscription);
             var place = only is null ? "" : $" in {TerminalText.Escape(only)}";
@@ -73,5 +74,20 @@ internal static class LearnerCommands
                 _ => isComplete);
         });
         return new Command("learner", "Find or erase a learner's events") { ApiConnection.Output, find, erase };
+    }
+
+    private static void PrintErased(JsonElement page)
+    {
+        if (page.GetProperty("events").GetArrayLength() > 0)
+        {
+            JsonTable.Print(page.GetProperty("events").EnumerateArray(), ["subscription", "event_id", "state", "at", "probable"]);
+        }
+
+        if (page.GetProperty("unanswered") is var unanswered && unanswered.GetArrayLength() > 0)
+        {
+            Console.WriteLine(
+                $"The erasure may be incomplete. These subscriptions timed out or have corrupt records: {Text(unanswered)}. "
+                    + "Run the command again; if they are still listed, run `webhook database verify`.");
+        }
     }
 }

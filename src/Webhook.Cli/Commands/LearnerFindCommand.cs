@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
+using static Webhook.Cli.JsonText;
 
 namespace Webhook.Cli;
 
@@ -89,7 +90,7 @@ internal static class LearnerFindCommand
     private static void Print(JsonElement response, Uri node, bool isContinued, bool isById)
     {
         var found = Read(response);
-        ConsoleOutput.LearnerEvents(response, node.GetLeftPart(UriPartial.Path).TrimEnd('/'));
+        PrintEvents(response, node.GetLeftPart(UriPartial.Path).TrimEnd('/'));
         var searched = $"{found.Subscriptions}{(isContinued ? " more" : "")} subscription{(found.Subscriptions == 1 ? "" : "s")}";
         var count = ConsoleOutput.Events(found.Events.Count + found.Omitted, "was", "were");
         // A name is taken for an id, and then finds nothing.
@@ -125,6 +126,44 @@ internal static class LearnerFindCommand
         if (found is { Next: null, Unanswered.Count: 0, Events.Count: 0 })
         {
             Note("For possible causes, see \"A learner's result is missing\" in docs/troubleshooting.md.");
+        }
+    }
+
+    /// <summary>Prints a learner's events. On a terminal each gets a paragraph, because reasons and links are long.</summary>
+    private static void PrintEvents(JsonElement found, string nodeUrl)
+    {
+        string[] columns =
+        [
+            "state", "subscription", "event_id", "lesson", "at", "delivered_at", "reason", "link", "name", "learner_id", "match",
+            "completed_at", "delay",
+        ];
+        var rows = found.GetProperty("events").EnumerateArray().Select(row => Array.ConvertAll(columns, name => name switch
+        {
+            "link" => nodeUrl + Text(row.GetProperty("path")),
+            "name" => NestedCell(row, "learner", "name"),
+            "delay" => NestedCell(row, "delay", "explanation"),
+            "learner_id" => NestedCell(row, "learner", "id"),
+            "match" => row.GetProperty("probable").GetBoolean() ? "probable" : "",
+            "lesson" => NestedCell(row, "lesson", "title"),
+            _ => FormatValue(name, row.GetProperty(name)),
+        })).ToList();
+        if (TextLayout.IsRedirected)
+        {
+            new TextTable(columns, rows).Print();
+            return;
+        }
+
+        // Scripts rely on the columns' positions, while people read the times in order.
+        string[] order =
+        [
+            "state", "subscription", "event_id", "lesson", "completed_at", "at", "delivered_at", "reason", "delay", "link",
+            "name", "learner_id", "match",
+        ];
+        foreach (var row in rows)
+        {
+            var fields = order.Select(name => (Name: name, Value: row[Array.IndexOf(columns, name)]));
+            TextLayout.PrintFields([.. fields.Where(field => field.Value.Length > 0)]);
+            Console.WriteLine();
         }
     }
 

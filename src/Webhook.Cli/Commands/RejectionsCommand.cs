@@ -1,4 +1,6 @@
 using System.CommandLine;
+using System.Text.Json;
+using static Webhook.Cli.JsonText;
 
 namespace Webhook.Cli;
 
@@ -15,7 +17,12 @@ internal static class RejectionsCommand
             parsed,
             api => api.GetAsync(
                 $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}/rejections{ApiPath.Query(parsed, limit, unresolved)}"),
-            ConsoleOutput.Rejections));
+            Print));
         return command;
     }
+
+    private static void Print(JsonElement list) => JsonTable.Print(
+        list.GetProperty("rejections").EnumerateArray(),
+        ["at", "event_id", "reason", "detail", "accepted_later", "resolved", "lesson"],
+        (row, column) => column == "lesson" ? NestedCell(row, "lesson", "title") : Cell(row, column));
 }

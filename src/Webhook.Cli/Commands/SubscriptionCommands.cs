@@ -41,7 +41,7 @@ internal static class SubscriptionCommands
             ApiConnection.RunAsync(
                 parsed,
                 api => api.GetAsync($"/v1/subscriptions{ApiPath.Query(parsed, problem, phase, rejected, after, limit)}"),
-                ConsoleOutput.SubscriptionList));
+                SubscriptionOutput.PrintList));
         return command;
     }
 
@@ -59,11 +59,11 @@ internal static class SubscriptionCommands
                     return subscription;
                 }
 
-                ConsoleOutput.Subscription(subscription);
-                ConsoleOutput.Outages(subscription);
+                SubscriptionOutput.Print(subscription);
+                SubscriptionOutput.PrintOutages(subscription);
                 return await api.GetAsync($"{path}/attempts");
             },
-            ConsoleOutput.LastAttempts));
+            AttemptOutput.PrintLast));
         return command;
     }
 
@@ -94,7 +94,7 @@ internal static class SubscriptionCommands
 
                 return await api.DeleteAsync(path);
             },
-            ConsoleOutput.Subscription));
+            SubscriptionOutput.Print));
         return command;
     }
 
@@ -102,7 +102,7 @@ internal static class SubscriptionCommands
     {
         var command = new Command(verb, description) { Id };
         command.SetAction(parsed =>
-            ApiConnection.RunAsync(parsed, api => api.PostAsync($"{PathOf(parsed)}/{verb}"), ConsoleOutput.Subscription));
+            ApiConnection.RunAsync(parsed, api => api.PostAsync($"{PathOf(parsed)}/{verb}"), SubscriptionOutput.Print));
         return command;
     }
 
@@ -178,7 +178,7 @@ internal static class SubscriptionCommands
             ApiConnection.RunAsync(
                 parsed,
                 api => api.PostAsync($"{PathOf(parsed)}/test"),
-                ConsoleOutput.Test,
+                AttemptOutput.PrintTest,
                 response => response.GetProperty("outcome").GetString() == "Delivered"));
         return command;
     }
@@ -235,7 +235,7 @@ internal static class SubscriptionCommands
                     api =>
                         api.PostAsync(
                             $"{PathOf(parsed)}/preview", new { transformation = expression, @event = parsed.GetValue(eventId) }),
-                    ConsoleOutput.Preview,
+                    SubscriptionOutput.PrintPreview,
                     response => response.GetProperty("error").ValueKind == JsonValueKind.Null));
         return command;
     }

@@ -135,7 +135,7 @@ internal static class SubscriptionSetCommand
                     api.PutAsync(
                         $"{ApiPath.ForSubscription(parsed.GetRequiredValue(id))}{query}", body,
                         parsed.GetValue(isNew) ? [("If-None-Match", "*")] : []),
-                ConsoleOutput.Subscription);
+                SubscriptionOutput.Print);
         });
         return command;
     }

@@ -11,16 +11,11 @@ namespace Webhook.Cli;
 /// <summary><c>outbox list | retire | relay | resend | retry | erase</c>.</summary>
 internal static class OutboxCommands
 {
-    public static Command Create(INodeHost host)
+    public static Command Create(INodeHost host) => new("outbox", "Run and manage the senders' outboxes")
     {
-        var list = new Command("list", "List each outbox's checkpoint, and whether the outbox is silent or still resending");
-        list.SetAction(parsed => ApiConnection.RunAsync(parsed, api => api.GetAsync("/v1/outboxes"), ConsoleOutput.OutboxList));
-        return new Command("outbox", "Run and manage the senders' outboxes")
-        {
-            ApiConnection.Output, list, CreateRetire(), RelayCommand.Create(host), CreateResend(),
-            RetryCommand.Create(), CreateErase(),
-        };
-    }
+        ApiConnection.Output, OutboxListCommand.Create(), CreateRetire(), RelayCommand.Create(host), CreateResend(),
+        RetryCommand.Create(), CreateErase(),
+    };
 
     /// <summary>Runs a command, and returns its exit code.</summary>
     public static async Task<int> ReportErrorsAsync(Func<Task> run)

@@ -29,10 +29,10 @@ public sealed class NarrowTerminalTests
             },
             next = (long?)null,
         });
-        var lines = Print(width: 80, () => ConsoleOutput.EventList(page)).Split('\n');
+        var lines = Print(width: 80, () => EventOutput.PrintList(page)).Split('\n');
         Assert.Contains(lines, line => line.Contains($"{EventId}  delivered  3 min ago", StringComparison.Ordinal));
         Assert.All(lines, line => Assert.InRange(line.TrimEnd().Length, 0, 80));
-        Assert.Contains("sample@example.com", Print(width: 200, () => ConsoleOutput.EventList(page)), StringComparison.Ordinal);
+        Assert.Contains("sample@example.com", Print(width: 200, () => EventOutput.PrintList(page)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -40,7 +40,7 @@ public sealed class NarrowTerminalTests
     {
         var next = new string('x', 128);
         var page = JsonSerializer.SerializeToElement(new { subscriptions = Array.Empty<object>(), next });
-        Assert.Contains($"Next page: --after {next}", Print(width: 80, () => ConsoleOutput.SubscriptionList(page)), StringComparison.Ordinal);
+        Assert.Contains($"Next page: --after {next}", Print(width: 80, () => SubscriptionOutput.PrintList(page)), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -55,8 +55,8 @@ public sealed class NarrowTerminalTests
         var row = new { id, host, phase = "Waiting", last_error = error, subscription = id, detail = $"event {EventId}", at = DateTimeOffset.UtcNow };
         var page = JsonSerializer.SerializeToElement(new { subscriptions = new[] { row }, changes = new[] { row }, next = (string?)null });
 
-        Assert.Superset(new HashSet<string> { id, host, "Waiting" }, Words(() => ConsoleOutput.SubscriptionList(page)));
-        Assert.Superset(new HashSet<string> { id, EventId }, Words(() => ConsoleOutput.AuditList(page)));
+        Assert.Superset(new HashSet<string> { id, host, "Waiting" }, Words(() => SubscriptionOutput.PrintList(page)));
+        Assert.Superset(new HashSet<string> { id, EventId }, Words(() => AuditCommands.Print(page)));
         Assert.Superset(new HashSet<string> { id, host, EventId }, Words(() => ConsoleOutput.Fields(JsonSerializer.SerializeToElement(row))));
 
         HashSet<string> Words(Action print) => [.. Print(width, print).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries)];

@@ -1,5 +1,6 @@
 using LinqToDB.Data;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Domain;
 using Webhook.Persistence;
 
 namespace Webhook.Tests.Subscriptions.History;
@@ -60,6 +61,18 @@ public sealed class JournalReaderTests(JournalReaderTests.Journal journal) : ICl
         // Record n was written at hour n. The binary search stops within one page of the target.
         var found = await new JournalReader(_database, pageSize: 1).FindFirstSinceAsync("a", from, Journal.Begin.AddHours(hour));
         Assert.Equal(first, found);
+    }
+
+    [Fact]
+    public async Task Search_for_the_end_of_a_period_omits_no_record_of_that_period()
+    {
+        var reader = new JournalReader(_database, pageSize: 1);
+        for (var hour = 0; hour <= 12; hour++)
+        {
+            var time = Journal.Begin.AddHours(hour);
+            Assert.Equal(Math.Clamp(hour - 1, 2, 8), await reader.FindLastBeforeAsync("a", new RecordRange(3, 8), time, default));
+            Assert.InRange(await reader.FindLastUntilAsync("a", 1, time, default), Math.Min(hour, 10), hour + 2);
+        }
     }
 
     [Fact]

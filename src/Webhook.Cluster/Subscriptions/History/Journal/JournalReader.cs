@@ -119,15 +119,9 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     internal async Task<long> FindLastUntilAsync(
         string subscriptionId, long from, DateTimeOffset until, CancellationToken cancellationToken)
     {
-        var (low, high) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
-        while (high - low > pageSize)
-        {
-            var middle = low + ((high - low) / 2);
-            var written = await WrittenAtAsync(subscriptionId, middle, cancellationToken);
-            (low, high) = written < until.UtcTicks + ClockMargin.Ticks ? (middle, high) : (low, middle);
-        }
-
-        return high;
+        var (lowest, highest) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
+        var limit = until.UtcTicks + ClockMargin.Ticks;
+        return (await BisectAsync(subscriptionId, lowest, highest, pageSize, written => written < limit, cancellationToken)).High;
     }
 
     /// <summary>
@@ -137,15 +131,9 @@ public sealed class JournalReader(Database database, int pageSize = 100)
     internal async Task<long> FindLastBeforeAsync(
         string subscriptionId, RecordRange range, DateTimeOffset time, CancellationToken cancellationToken)
     {
-        var (low, high) = (range.First - 1, range.Last);
-        while (low < high)
-        {
-            var middle = high - ((high - low) / 2);
-            var written = await WrittenAtAsync(subscriptionId, middle, cancellationToken);
-            (low, high) = written < time.UtcTicks ? (middle, high) : (low, middle - 1);
-        }
-
-        return low;
+        var (firstLater, _) = await BisectAsync(
+            subscriptionId, range.First, range.Last + 1, tolerance: 0, written => written < time.UtcTicks, cancellationToken);
+        return firstLater - 1;
     }
 
     /// <summary>Returns the existing records with the given record numbers. Pass at most one page of numbers.</summary>
@@ -159,28 +147,40 @@ public sealed class JournalReader(Database database, int pageSize = 100)
             cancellationToken);
 
     /// <summary>
-    /// Finds a record written at or shortly before <paramref name="since"/>, by binary search because times are not indexed.
-    /// Returns <paramref name="from"/> if the records have no timestamps.
+    /// Finds a record written at or shortly before <paramref name="since"/>, by binary search.
+    /// Returns the first record if the records have no timestamps.
     /// </summary>
     public async Task<long> FindFirstSinceAsync(
         string subscriptionId, long from, DateTimeOffset since, CancellationToken cancellationToken = default)
     {
-        var wanted = since.UtcTicks < ClockMargin.Ticks ? 0 : (since - ClockMargin).UtcTicks;
         var (lowest, highest) = await GetBoundsAsync(subscriptionId, from, cancellationToken);
-        var (low, high) = (lowest, highest + 1);
-        while (high - low > pageSize)
+        var limit = since.UtcTicks - ClockMargin.Ticks;
+        var (first, _) = await BisectAsync(
+            subscriptionId, lowest, highest + 1, pageSize, written => written > 0 && written < limit, cancellationToken);
+        return first;
+    }
+
+    /// <summary>
+    /// Searches by time, which is not indexed. Records before <c>Low</c> are early, and those from <c>High</c> on are not. The
+    /// search ends when the two are at most <paramref name="tolerance"/> apart.
+    /// </summary>
+    private async Task<(long Low, long High)> BisectAsync(
+        string subscriptionId, long low, long high, int tolerance, Func<long, bool> isEarly, CancellationToken cancellationToken)
+    {
+        while (high - low > tolerance)
         {
             var middle = low + ((high - low) / 2);
-            var written = await WrittenAtAsync(subscriptionId, middle, cancellationToken);
-            if (written == 0)
+            if (isEarly(await WrittenAtAsync(subscriptionId, middle, cancellationToken)))
             {
-                return from;
+                low = middle + 1;
             }
-
-            (low, high) = written < wanted ? (middle + 1, high) : (low, middle);
+            else
+            {
+                high = middle;
+            }
         }
 
-        return low;
+        return (low, high);
     }
 
     /// <summary>

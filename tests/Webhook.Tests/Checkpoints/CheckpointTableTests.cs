@@ -167,7 +167,7 @@ public sealed class CheckpointTableTests : IDisposable
         await table.WriteAsync("b", checkpoint, default);
         var meters = new Measured().Meters;
         using var values = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.outboxes.incomplete");
-        using var gauge = new IncompleteOutboxGauge(meters, new CheckpointService(table, services: null!), clock);
+        using var gauge = new OutboxGauges(meters, new CheckpointService(table, services: null!), clock);
         await gauge.StartAsync(default);
 
         await UntilGaugeAsync(values, clock, 1);
@@ -185,7 +185,7 @@ public sealed class CheckpointTableTests : IDisposable
         await table.WriteAsync("a", new Checkpoint(Noon, (await table.ReadAsync("a", default)).Epoch), default);
         var meters = new Measured().Meters;
         using var values = new MetricCollector<int>(meters, WebhookMeter.Name, "webhook.outboxes.silent");
-        using var gauge = new SilentOutboxGauge(meters, new CheckpointService(table, services: null!), clock);
+        using var gauge = new OutboxGauges(meters, new CheckpointService(table, services: null!), clock);
         await gauge.StartAsync(default);
 
         await UntilGaugeAsync(values, clock, 1);

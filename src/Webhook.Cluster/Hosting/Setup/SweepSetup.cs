@@ -19,8 +19,7 @@ internal static class SweepSetup
         services.AddSingleton<SweepTable>()
             .AddHostedService<WakeSweep>()
             .AddHostedService<FailoverRepair>()
-            .AddHostedService<SilentOutboxGauge>()
-            .AddHostedService<IncompleteOutboxGauge>()
+            .AddHostedService<OutboxGauges>()
             .AddHostedService<RejectionResolver>()
             .AddHostedService<RejectionReconciler>();
         if (!options.Delivery.Enabled)

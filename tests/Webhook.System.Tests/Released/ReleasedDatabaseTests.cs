@@ -4,10 +4,14 @@ using System.Text.Json;
 using System.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Webhook.Cluster.Subscriptions;
+using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
 using Webhook.Delivery;
 using Webhook.Delivery.Transformations;
 using Webhook.Domain;
+using Webhook.Domain.Commands;
+using Webhook.Domain.Events;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
 
@@ -49,6 +53,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         foreach (var (id, listed) in OfCustomers(subscriptions))
         {
             await AssertViewAsync(node, id, listed.GetProperty("view"));
+            await AssertFollowUpsAsync(node, id);
             foreach (var state in listed.GetProperty("events").EnumerateObject())
             {
                 Assert.Equal(Line(id, state.Name, Texts(state.Value)), Line(id, state.Name, await ListAsync(node, id, state.Name)));
@@ -339,6 +344,24 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
                     today.GetRawText().Replace("HTTP 500 Internal Server Error.", "The endpoint answered 500.", StringComparison.Ordinal)));
             Assert.True(isSame, $"{id}: {field.Name} was {field.Value}, and is {today}.");
         });
+    }
+
+    /// <summary>Lookups and erasures skip all other records, so the ranges must cover what a full scan finds.</summary>
+    private static async Task AssertFollowUpsAsync(ApiNode node, string id)
+    {
+        var journal = node.Services.GetRequiredService<JournalReader>();
+        var start = await node.Services.GetRequiredService<SubscriptionClient>().AskAsync(new GetGenerationStart(id), default);
+        var ranges = FollowUpScan.GetRanges(start.Value!, new RecordRange(1, long.MaxValue));
+        var missed = await journal.ReadAsync(new(id, 1, long.MaxValue))
+            .Where(row => !ranges.Exists(range => range.First <= row.SequenceNumber && row.SequenceNumber <= range.Last))
+            .Where(row => HistoryRecords.ReadParts(row).Any(IsFollowUp))
+            .Select(row => $"{id}: record {row.SequenceNumber}, {row.Manifest}")
+            .ToListAsync();
+        Assert.Empty(missed);
+
+        static bool IsFollowUp(SubscriptionEvent part) =>
+            part is ParkedEventReplayed or DeliveredEventReplayed or EventDropped or EventsErased
+            || (part is EventsDelivered delivered && delivered.Deliveries.Any(delivery => delivery.Late is not null));
     }
 
     /// <summary>Objects may have gained fields, and messages may be reworded. All other values must be equal.</summary>

@@ -37,14 +37,12 @@ internal sealed class EventLookup
     private readonly EventNumberSearch _numbers;
     private readonly GenerationStart _start;
     private RecordRange _all;
-    private List<RecordRange> _followUps;
 
     private EventLookup(JournalReader journal, string id, GenerationStart start, long latest, TimeSpan timeLimit)
     {
         (_journal, _id, _start, _all) = (journal, id, start, new RecordRange(start.Sequence, latest));
         _scan = new JournalScan(journal, id, timeLimit);
         _numbers = new EventNumberSearch(journal, _scan, id, _all);
-        _followUps = GetFollowUps(start, latest);
     }
 
     /// <summary>Whether the time limit left records unread. An event that was not found may then still exist.</summary>
@@ -54,26 +52,9 @@ internal sealed class EventLookup
         JournalReader journal, string id, GenerationStart start, TimeSpan timeLimit, CancellationToken cancellation) =>
         new(journal, id, start, (await journal.GetBoundsAsync(id, start.Sequence, cancellation)).Highest, timeLimit);
 
-    /// <summary>The ranges that can contain <see cref="SubscriptionState.FollowUps"/>, oldest first.</summary>
-    public static List<RecordRange> GetFollowUps(GenerationStart start, long latest)
-    {
-        // compat: 0.5
-        // Older nodes do not track follow-ups, so the newest records are always included.
-        var newest = new RecordRange(Math.Max(start.Sequence, latest - JournalReader.Window + 1), latest);
-        return
-        [
-            .. (start.FollowUps ?? []).Where(r => r.First < newest.First)
-                .Select(r => r with { Last = Math.Min(r.Last, newest.First - 1) }),
-            newest,
-        ];
-    }
-
     /// <summary>Includes the deliveries and other outcomes that were recorded after this lookup was created.</summary>
-    public async Task CatchUpAsync(CancellationToken cancellation)
-    {
+    public async Task CatchUpAsync(CancellationToken cancellation) =>
         _all = _all with { Last = (await _journal.GetBoundsAsync(_id, _all.First, cancellation)).Highest };
-        _followUps = GetFollowUps(_start, _all.Last);
-    }
 
     /// <summary>Maps each <see cref="EventReference"/> that was found to its event. Ids find no held events.</summary>
     public async Task<Dictionary<string, EventLocation>> FindAsync(
@@ -97,11 +78,7 @@ internal sealed class EventLookup
 
         // The payload outlives its acceptance record if the event was replayed or delivered late.
         var digits = expired.Count == 1 ? Encoding.UTF8.GetBytes(expired.First().ToString(CultureInfo.InvariantCulture)) : null;
-        await ScanAsync(_followUps, digits, expired, e => e.Number, AddNumbered, cancellation);
-        // compat: 0.5
-        // Any record from before follow-ups were tracked may be a replay or a late delivery.
-        var untracked = _all with { Last = _start.FollowUpsFrom - 1 ?? _all.Last };
-        await ScanAsync([untracked], digits, expired, e => e.Number, AddNumbered, cancellation);
+        await ScanAsync(FollowUpsFrom(_all.First), digits, expired, e => e.Number, AddNumbered, cancellation);
         await ScanAsync(
             [_all], ids.Count == 1 ? Quote(ids.First()) : null, ids, e => e.EventId, e => found[e.EventId] = e, cancellation);
         return found;
@@ -122,7 +99,7 @@ internal sealed class EventLookup
         // Payloads are deleted shortly after a drop is recorded, so one may still be there.
         var dropped = new RemovedEvents();
         var oldest = events.Select(e => e.PayloadRecord).DefaultIfEmpty(long.MaxValue).Min();
-        await foreach (var row in _scan.ReadBackwardsAsync(_followUps.Where(r => r.Last > oldest), Drops, null, cancellation))
+        await foreach (var row in _scan.ReadBackwardsAsync(FollowUpsFrom(oldest), Drops, null, cancellation))
         {
             dropped.Add(row);
         }
@@ -140,7 +117,7 @@ internal sealed class EventLookup
 
     /// <summary>Whether an operator dropped an event within the retention period. Erased events do not count.</summary>
     public async Task<bool> WasDroppedAsync(string eventId, CancellationToken cancellation) =>
-        await _scan.ReadBackwardsAsync(_followUps, Drops, Quote(eventId), cancellation)
+        await _scan.ReadBackwardsAsync(FollowUpsFrom(_all.First), Drops, Quote(eventId), cancellation)
             .Where(row => RemovedEvents.KeysIn(ReadParts(row)[0]).Any(key => key.EventId == eventId))
             .FirstOrDefaultAsync(cancellation)
             is { Manifest: JournalRecords.EventDropped };
@@ -154,9 +131,8 @@ internal sealed class EventLookup
         [
             new(from, from), new(location.PayloadRecord, location.PayloadRecord), new(location.Record, location.Record),
         ];
-        var trail = await FollowAsync(location, from, [.. _followUps, .. known], cancellation);
-        // compat: 0.5
-        // The event left the queue without a trace, so an older node must have replayed it.
+        var trail = await FollowAsync(location, from, [.. FollowUpsFrom(from), .. known], cancellation);
+        // An event that left the queue without an outcome may have been queued for longer than it was followed past a gap.
         return isHeld || trail?.Outcome is not null || StoppedEarly
             ? trail
             : await FollowAsync(location, from, [_all], cancellation);
@@ -175,6 +151,9 @@ internal sealed class EventLookup
             DeliveredEventReplayed e => [new EventLocation(e.EventId, e.Number, row.SequenceNumber, row.SequenceNumber)],
             _ => [],
         });
+
+    private List<RecordRange> FollowUpsFrom(long record) =>
+        FollowUpScan.GetRanges(_start, _all with { First = Math.Max(record, _all.First) });
 
     /// <summary>Finds the newest outcome or replay for each key in <paramref name="missing"/>, and removes that key.</summary>
     private async Task ScanAsync<TKey>(
@@ -207,7 +186,8 @@ internal sealed class EventLookup
     {
         var (trails, isQueued) = (new EventTrails(keepsPayloads: true), false);
         var bytes = Quote(location.EventId);
-        foreach (var range in ranges.OrderBy(r => r.First))
+        var unread = new PriorityQueue<RecordRange, long>(ranges.Select(r => (r, r.First)));
+        while (unread.TryDequeue(out var range, out _))
         {
             var rest = range with { First = Math.Max(from, range.First) };
             await foreach (var window in _scan.WindowsAsync(rest, descending: false, cancellation))
@@ -224,7 +204,14 @@ internal sealed class EventLookup
                 {
                     await ReadAsync(window);
                     windowsAfterGap += windowsAfterGap > 0 || window.Last - window.First >= JournalReader.Window ? 1 : 0;
-                    isQueued &= windowsAfterGap <= MaxWindowsAfterGap + 1;
+                    if (isQueued && windowsAfterGap > MaxWindowsAfterGap + 1)
+                    {
+                        // If the event is still queued after all, its latest attempts are among the newest records.
+                        var newest = _all with { First = _all.Last - JournalReader.Window + 1 };
+                        unread.Enqueue(newest, newest.First);
+                        isQueued = false;
+                    }
+
                     if (!isQueued)
                     {
                         break;

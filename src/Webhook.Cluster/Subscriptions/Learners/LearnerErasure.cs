@@ -207,16 +207,9 @@ internal sealed class LearnerErasure(
             return false;
         }
 
-        // The subscription lists its replays and late deliveries, except those of former generations and of version 0.5.0.
-        var (_, latest) = await journal.GetBoundsAsync(id, 1, cancellation);
-        var untracked = new RecordRange(1, Math.Max(start.Sequence, start.FollowUpsFrom ?? latest));
-        foreach (var range in EventLookup.GetFollowUps(start, latest).Prepend(untracked))
+        foreach (var range in await new FollowUpScan(journal, id, start).GetRangesAsync(found.LastRead + 1, cancellation))
         {
-            var query = new JournalQuery(id, Math.Max(range.First, found.LastRead + 1), range.Last)
-            {
-                Where = LearnerRecords.PayloadCopies,
-                IsSparse = true,
-            };
+            var query = new JournalQuery(id, range.First, range.Last) { Where = LearnerRecords.PayloadCopies, IsSparse = true };
             await foreach (var row in journal.ReadAsync(query, cancellation))
             {
                 try

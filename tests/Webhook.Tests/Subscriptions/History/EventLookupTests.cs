@@ -51,7 +51,7 @@ public sealed class EventLookupTests : IDisposable
     }
 
     [Fact]
-    public async Task An_old_event_is_shown_with_all_its_replays_without_reading_the_records_between()
+    public async Task An_old_event_is_shown_with_all_its_replays_without_reading_the_records_between_or_after()
     {
         using var journal = await OpenAsync(DatabaseProvider.Sqlite);
         var e = journal.Accept(1)[0];
@@ -63,9 +63,9 @@ public sealed class EventLookupTests : IDisposable
         journal.Replay(e);
         journal.Deliver(journal.Held);
         var lastDelivery = journal.State.Sequence;
-        Pad(journal, JournalReader.Window);
+        var after = Pad(journal, 1_000);
         await journal.FlushAsync();
-        foreach (var (first, last) in new[] { before, between })
+        foreach (var (first, last) in new[] { before, between, after })
         {
             // These records mention the event, and throw if they are read.
             await _database.WriteAsync(c => JournalReader.RecordsOf(c, Id).Where(r => r.SequenceNumber > first + 500 && r.SequenceNumber <= last)
@@ -78,7 +78,7 @@ public sealed class EventLookupTests : IDisposable
         Assert.Equal("e1 #1", await ReadAsync(journal, "#1"));
 
         // A page of the list that ends at the first delivery omits it, because the event was replayed later.
-        var start = new GenerationStart(1) { FollowUps = journal.State.FollowUps };
+        var start = SubscriptionViews.StartOf(journal.State);
         var page = await new EventHistory(new JournalReader(_database))
             .DeliveredAsync(Id, start, new EventFilter(EventFilter.Delivered), between.First, limit: 1, CancellationToken.None);
         Assert.Empty(page.Events);
@@ -111,10 +111,50 @@ public sealed class EventLookupTests : IDisposable
         await journal.FlushAsync();
         foreach (var upgradedAt in new long?[] { null, journal.State.Sequence })
         {
-            var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt };
+            var start = new GenerationStart(1) { FollowUpsFrom = upgradedAt, Latest = journal.State.Sequence };
             var lookup = await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
             Assert.False((await ReadTrailAsync(lookup, "#1")).Payload.IsEmpty);
         }
+    }
+
+    [Fact]
+    public async Task A_replay_that_is_recorded_during_a_lookup_is_shown()
+    {
+        using var journal = await OpenAsync(DatabaseProvider.Sqlite);
+        var e = journal.Accept(1)[0];
+        journal.Deliver(e);
+        Pad(journal, 200);
+        var lookup = await LookupAsync(journal);
+        journal.Replay(e);
+        journal.Deliver(journal.Held);
+        await journal.FlushAsync();
+
+        await lookup.CatchUpAsync(CancellationToken.None);
+
+        Assert.Equal(2, (await ReadTrailAsync(lookup, "#1")).Attempts.Count);
+    }
+
+    [Fact]
+    [SystemTest]
+    public async Task An_event_that_stays_queued_long_after_a_gap_is_shown_with_its_latest_attempt()
+    {
+        using var journal = await OpenAsync(DatabaseProvider.Sqlite);
+        var e = journal.Accept(1)[0];
+        var last = 5 * JournalReader.Window;
+        for (var record = 2 * JournalReader.Window; record < last; record++)
+        {
+            journal.Store(record, CommitBarrier.Create(journal.Now));
+        }
+
+        var attempt = new AttemptRecord(e.EventId, e.PayloadRecord, journal.Now, 0, Outcome.Failed, 500, "", "", TimedOut: false);
+        journal.Store(last, new AttemptFailed(attempt, FailureConsequence.None, null, journal.Now));
+        await journal.FlushAsync();
+        var start = SubscriptionViews.StartOf(journal.State) with { Latest = last };
+        var lookup = await EventLookup.CreateAsync(new JournalReader(_database), Id, start, TimeSpan.MaxValue, default);
+
+        var trail = await lookup.ReadTrailAsync(new(e.EventId, 1, e.PayloadRecord, e.PayloadRecord), isHeld: true, default);
+
+        Assert.Single(trail!.Attempts);
     }
 
     [Fact]
@@ -190,7 +230,7 @@ public sealed class EventLookupTests : IDisposable
     private async Task<EventLookup> LookupAsync(SimulatedJournal journal)
     {
         await journal.FlushAsync();
-        var start = new GenerationStart(journal.State.CreationRecord) { FollowUps = journal.State.FollowUps, FollowUpsFrom = journal.State.FollowUpsFrom };
+        var start = SubscriptionViews.StartOf(journal.State);
         return await new EventHistory(new JournalReader(_database)).LookupAsync(Id, start, CancellationToken.None);
     }
 

@@ -33,4 +33,20 @@ public sealed class FollowUpScanTests
 
         Assert.Equal(expected, string.Join(' ', records.Where(record => removed.Contains($"e{record}", null, record: 1))));
     }
+
+    [Fact]
+    public void Any_record_of_a_former_generation_can_be_a_follow_up()
+    {
+        var now = SimulatedJournal.Start;
+        var settings = new SubscriptionSettings("https://example.com/hook", null, 1, null, null, null);
+        SubscriptionEvent[] records =
+        [
+            new SubscriptionCreated(1, settings, now), new EventsErased(["e1"], now), new SubscriptionCreated(2, settings, now),
+            CommitBarrier.Create(now), new EventsErased(["e2"], now), CommitBarrier.Create(now),
+        ];
+        var start = SubscriptionViews.StartOf(records.Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply));
+
+        Assert.Equal([new RecordRange(1, 3), new RecordRange(5, 5)], FollowUpScan.GetRanges(start, new RecordRange(1, 6)));
+        Assert.Equal([new RecordRange(2, 2)], FollowUpScan.GetRanges(start, new RecordRange(2, 2)));
+    }
 }

@@ -41,21 +41,30 @@ internal sealed class FollowUpScan(JournalReader journal, string id, GenerationS
     }
 
     /// <summary>Returns disjoint ranges that cover every follow-up since record <paramref name="from"/>, oldest first.</summary>
-    public async Task<List<RecordRange>> GetRangesAsync(long from, CancellationToken cancellation)
-    {
-        var highest = await journal.GetHighestAsync(id, cancellation);
-        return [.. Candidates(highest).Select(r => r with { First = Math.Max(r.First, from) }).Where(r => r.First <= r.Last)];
-    }
+    public async Task<List<RecordRange>> GetRangesAsync(long from, CancellationToken cancellation) =>
+        GetRanges(start, new RecordRange(from, await journal.GetHighestAsync(id, cancellation)));
 
-    private IEnumerable<RecordRange> Candidates(long highest)
+    /// <summary>
+    /// Returns the parts of <paramref name="within"/> that can have follow-ups, disjoint and oldest first: those that
+    /// <paramref name="start"/> lists, and all records that it does not account for. These are the records of former generations
+    /// and older versions, and those written after the subscription replied.
+    /// </summary>
+    public static List<RecordRange> GetRanges(GenerationStart start, RecordRange within) =>
+    [
+        .. Candidates(start)
+            .Select(range => new RecordRange(Math.Max(range.First, within.First), Math.Min(range.Last, within.Last)))
+            .Where(range => range.First <= range.Last),
+    ];
+
+    private static IEnumerable<RecordRange> Candidates(GenerationStart start)
     {
         // compat: 0.5
         // Older versions do not track follow-ups, so any of their records may be one.
         if (start is not { FollowUpsFrom: { } trackedFrom, Latest: { } latest })
         {
-            return [new RecordRange(1, highest)];
+            return [new RecordRange(1, long.MaxValue)];
         }
 
-        return [new RecordRange(1, trackedFrom - 1), .. start.FollowUps ?? [], new RecordRange(latest + 1, highest)];
+        return [new RecordRange(1, trackedFrom - 1), .. start.FollowUps ?? [], new RecordRange(latest + 1, long.MaxValue)];
     }
 }

@@ -25,7 +25,7 @@ internal sealed class JournalScan(JournalReader journal, string subscriptionId, 
     public async IAsyncEnumerable<RecordRange> WindowsAsync(
         RecordRange range, bool descending, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var size = range.Last - range.First < JournalReader.Window ? JournalReader.Window : FirstWindow;
+        var size = FirstWindow;
         while (range.First <= range.Last)
         {
             if (size == JournalReader.Window

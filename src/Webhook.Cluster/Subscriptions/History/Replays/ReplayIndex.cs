@@ -41,7 +41,7 @@ internal sealed class ReplayIndex(JournalReader journal)
             range.Last = Math.Max(range.Last, latest);
         }
 
-        var followUps = EventLookup.GetFollowUps(generation, latest);
+        var followUps = FollowUpScan.GetRanges(generation, new RecordRange(from, latest));
         // Scan backwards and save progress after each window, so that the next call can resume after a cancellation.
         foreach (var (start, end) in new RecordRange(from, first - 1).Split(JournalReader.Window, descending: true))
         {

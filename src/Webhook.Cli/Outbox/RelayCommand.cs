@@ -47,7 +47,8 @@ internal static class RelayCommand
         {
             var url = parsed.GetRequiredValue(CommandLine.Url);
             var cluster = new LessonEventSenderOptions { Url = url.AbsoluteUri, ApiKey = CommandLine.GetApiKey(parsed) };
-            return host.RunRelayAsync(new(OutboxConnection.From(parsed), parsed.GetValue(keep), cluster, parsed.GetValue(Listen)));
+            return host.RunRelayAsync(
+                new(OutboxConnection.From(parsed), parsed.GetValue(keep), cluster, parsed.GetValue(Listen)));
         }));
         return relay;
     }

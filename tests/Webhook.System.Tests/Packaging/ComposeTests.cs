@@ -71,7 +71,8 @@ public sealed class ComposeTests
 
     [Fact]
     public void Sample_service_commands_are_valid() =>
-        Assert.All(new[] { "endpoint", "sender" }, name => Assert.Empty(CommandLine.Create(new NodeHost()).Parse(File.Services[name].Command).Errors));
+        Assert.All(new[] { "endpoint", "sender" }, name =>
+            Assert.Empty(CommandLine.Create(new NodeHost()).Parse(File.Services[name].Command).Errors));
 
     [Fact]
     public void Referenced_services_and_volumes_exist()

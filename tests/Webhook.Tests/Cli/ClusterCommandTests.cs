@@ -57,7 +57,8 @@ public sealed class ClusterCommandTests
     [InlineData("cluster down a:1 -a b:2", "address")]
     [InlineData("cluster-sharding region-stats -r other", SubscriptionMessageExtractor.TypeName)]
     public void Missing_or_conflicting_address_and_unknown_region_are_usage_errors(string command, string keyWord) =>
-        Assert.Contains(keyWord, UsageErrors.Format(CommandLine.Create(new NodeHost()).Parse(command)).First(), StringComparison.Ordinal);
+        Assert.Contains(
+            keyWord, UsageErrors.Format(CommandLine.Create(new NodeHost()).Parse(command)).First(), StringComparison.Ordinal);
 
     [Fact]
     public async Task Down_unreachable_downs_every_unreachable_member_and_no_other()

@@ -40,7 +40,8 @@ public sealed class NarrowTerminalTests
     {
         var next = new string('x', 128);
         var page = JsonSerializer.SerializeToElement(new { subscriptions = Array.Empty<object>(), next });
-        Assert.Contains($"Next page: --after {next}", Print(width: 80, () => SubscriptionOutput.PrintList(page)), StringComparison.Ordinal);
+        Assert.Contains(
+            $"Next page: --after {next}", Print(width: 80, () => SubscriptionOutput.PrintList(page)), StringComparison.Ordinal);
     }
 
     [Theory]

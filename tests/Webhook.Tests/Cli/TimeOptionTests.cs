@@ -41,7 +41,8 @@ public sealed class TimeOptionTests
     [Fact]
     public void Every_since_and_until_option_takes_a_duration()
     {
-        var options = CommandTree.Visible(CommandLine.Create(new NodeHost())).SelectMany(command => command.Options).Where(option => option.Name is "--since" or "--until").ToList();
+        var options = CommandTree.Visible(CommandLine.Create(new NodeHost())).SelectMany(command => command.Options)
+            .Where(option => option.Name is "--since" or "--until").ToList();
         Assert.NotEmpty(options);
         Assert.All(options, option => Assert.NotNull(TimeField.Read(new RootCommand { option }.Parse([option.Name, "2h"]).GetValue((Option<string?>)option))));
     }

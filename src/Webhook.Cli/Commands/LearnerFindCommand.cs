@@ -117,14 +117,17 @@ internal static class LearnerFindCommand
             var options = found.Subscription is null ? "--subscription or --since" : "--since";
             Note($"The search is not finished. For a faster search, set {options}. Continue with --after {next}");
         }
-
-        if (found.Warning is { } warning)
+        else if (found is { Unanswered.Count: 0, Events.Count: > 0 })
         {
-            Note(warning);
+            Note(found.Warning ?? "If a result is not listed, --output json has the possible causes in other_causes.");
         }
-
-        if (found is { Next: null, Unanswered.Count: 0, Events.Count: 0 })
+        else if (found.Unanswered.Count == 0)
         {
+            if (found.Warning is { } warning)
+            {
+                Note(warning);
+            }
+
             Note("For possible causes, see \"A learner's result is missing\" in docs/troubleshooting.md.");
         }
     }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Web;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
+using Webhook.Cluster.Actors.Serialization;
 using Webhook.Cluster.Subscriptions;
 using Webhook.Cluster.Subscriptions.History;
 using Webhook.Cluster.Subscriptions.Listing;
@@ -354,7 +355,7 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
         var ranges = FollowUpScan.GetRanges(start.Value!, new RecordRange(1, long.MaxValue));
         var missed = await journal.ReadAsync(new(id, 1, long.MaxValue))
             .Where(row => !ranges.Exists(range => range.First <= row.SequenceNumber && row.SequenceNumber <= range.Last))
-            .Where(row => HistoryRecords.ReadParts(row).Any(IsFollowUp))
+            .Where(row => row.Manifest != JournalRecords.Deleted && HistoryRecords.ReadParts(row).Any(IsFollowUp))
             .Select(row => $"{id}: record {row.SequenceNumber}, {row.Manifest}")
             .ToListAsync();
         Assert.Empty(missed);

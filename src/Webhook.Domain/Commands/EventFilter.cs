@@ -30,7 +30,7 @@ public sealed record EventFilter(string State, string? Search = null, DateTimeOf
     /// <summary>The valid values of <see cref="State"/>.</summary>
     public static readonly IReadOnlyList<string> States = [Undelivered, Deferred, Parked, Delivered, Filtered, All];
 
-    /// <summary>Any time but the default is slower, because the search must read all later deliveries.</summary>
+    /// <summary>A search by completion is slow, because it must read all later deliveries.</summary>
     public EventTime By { get; init; }
 
     /// <summary>Parses the name of an <see cref="EventTime"/> in any letter case. Returns null if it is unknown.</summary>

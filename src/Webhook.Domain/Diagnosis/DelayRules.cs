@@ -17,7 +17,8 @@ internal static class DelayRules
     /// <summary>Describes an event's delay. Returns null if the event was on time and no outage held it up.</summary>
     public static EventDelay? Describe(EventTimeline timeline, IReadOnlyList<PastOutage> outages, TimeSpan retryInterval)
     {
-        List<string> sentences = [.. DescribeTimes(timeline), .. DescribeCauses(timeline, outages, retryInterval)];
+        var causes = FindCauses(timeline, outages, retryInterval);
+        List<string> sentences = [.. DescribeTimes(timeline), .. causes.Select(cause => cause.Text)];
         var isLaterReplay = timeline.ReplayDeliveredAt - timeline.AcceptedAt >= MinDelay;
         if (sentences.Count > 0 || isLaterReplay || timeline.HasPendingReplay)
         {
@@ -30,7 +31,11 @@ internal static class DelayRules
         }
 
         var delay = Summarize(timeline) ?? CreateDelay(timeline);
-        return delay with { Explanation = string.Join(' ', sentences) };
+        return delay with
+        {
+            Explanation = string.Join(' ', sentences),
+            Details = string.Join(' ', DescribeDetails(timeline, delay, causes)),
+        };
     }
 
     /// <summary>The part of <see cref="Describe"/> that needs only the times. Returns null if a list needs no label.</summary>
@@ -66,14 +71,38 @@ internal static class DelayRules
     private static bool IsLate(EventTimeline timeline) =>
         (timeline.DeliveredAt ?? timeline.UndeliveredAt) - timeline.AcceptedAt >= MinDelay;
 
+    private static string? DescribeArrival(EventTimeline timeline) =>
+        timeline.AcceptedAt - timeline.CompletedAt is { } wait && wait >= MinDelay
+            ? $"The event arrived from the sender {TimeText.Format(wait)} after the lesson was completed"
+            : null;
+
+    private static IEnumerable<string> DescribeDetails(EventTimeline timeline, EventDelay delay, List<Cause> causes)
+    {
+        if (delay.Summary is null && DescribeArrival(timeline) is { } arrival)
+        {
+            yield return $"{arrival}.";
+        }
+
+        // The only cause of a late delivery lasted as long as the summary says.
+        var isWholeDelay = causes.Count == 1 && delay is { Late: true, Summary: not null };
+        foreach (var cause in causes)
+        {
+            yield return isWholeDelay ? cause.WithoutDuration ?? cause.Text : cause.Text;
+        }
+
+        if (timeline.DeliveredAt is { } first && (timeline.ReplayDeliveredAt is not null || timeline.HasPendingReplay))
+        {
+            yield return $"The event was first delivered on {TimeText.Utc(first)}, and then replayed.";
+        }
+    }
+
     private static IEnumerable<string> DescribeTimes(EventTimeline timeline)
     {
         var accepted = timeline.AcceptedAt;
-        if (timeline.CompletedAt is { } completed && accepted - completed >= MinDelay)
+        if (DescribeArrival(timeline) is { } arrival)
         {
-            yield return $"The event arrived from the sender {TimeText.Format(accepted - completed)} after the lesson was "
-                + $"completed ({TimeText.Utc(completed)}). The sender may have been held up, or may have sent a past result on "
-                + "purpose.";
+            yield return $"{arrival} ({TimeText.Utc(timeline.CompletedAt!.Value)}). The sender may have been held up, or may "
+                + "have sent a past result on purpose.";
         }
 
         if (!IsLate(timeline))
@@ -112,65 +141,79 @@ internal static class DelayRules
         }
     }
 
-    /// <summary>Describes the parts of the time between acceptance and delivery, longest first.</summary>
-    private static IEnumerable<string> DescribeCauses(
-        EventTimeline timeline, IReadOnlyList<PastOutage> outages, TimeSpan retryInterval)
+    /// <summary>Finds the parts of the time between acceptance and delivery, longest first.</summary>
+    private static List<Cause> FindCauses(EventTimeline timeline, IReadOnlyList<PastOutage> outages, TimeSpan retryInterval)
     {
         var end = timeline.DeliveredAt ?? DateTimeOffset.MaxValue;
-        var queued = timeline.Queued.Where(period => period.Since <= end).ToList();
-        var causes = new List<(TimeSpan Duration, string Text)>();
+        var queued = timeline.Queued.Where(period => period.Since <= end)
+            .Select(period => period.Until > end ? period with { Until = end } : period)
+            .ToList();
+        var causes = new List<Cause>();
+        if (timeline.ParkedUntil is { } replayed && replayed <= end)
+        {
+            var text = $"The event was parked until it was replayed on {TimeText.Utc(replayed)}.";
+            causes.Add(new(replayed - timeline.AcceptedAt, text));
+        }
 
-        var waits = outages.Select(outage => (Outage: outage, Wait: Sum(queued.Select(p => outage.Overlap(p.Since, p.Until)))))
+        var waits = outages.Select(outage => (Outage: outage, Wait: Sum(queued.Select(p => GetWait(outage, p, retryInterval)))))
             .Where(wait => wait.Wait >= MinOutageWait)
             .ToList();
         if (waits.Count > 0)
         {
             var total = Sum(waits.Select(wait => wait.Wait));
-            causes.Add((total, OutageText.DescribeWait(total, waits.Count, waits.MaxBy(wait => wait.Wait).Outage)));
+            causes.Add(Waited(total, OutageText.DescribeWait(waits.Count, waits.MaxBy(wait => wait.Wait).Outage)));
         }
 
-        var mayLackOutages = OutageText.MayLackOutagesSince(outages, timeline.AcceptedAt);
+        var limit = OutageText.MayLackOutagesSince(outages, timeline.AcceptedAt) ? OutageText.DescribeLimit(outages) : null;
         if (timeline.DeliveredAt is null || !IsLate(timeline))
         {
             // An undelivered event's state says what it is waiting for.
-            var texts = causes.Select(cause => cause.Text);
-            return mayLackOutages && IsLate(timeline) ? texts.Append(OutageText.DescribeLimit(outages)) : texts;
+            return limit is not null && IsLate(timeline) ? [.. causes, new(TimeSpan.Zero, limit)] : causes;
         }
 
         var retries = Sum(GetRetryPeriods(timeline, queued, retryInterval).Select(period => TimeOutside(outages, period)));
         if (retries >= MinRetryWait)
         {
-            causes.Add((retries, $"The event waited {TimeText.Format(retries)} for retries after failed or refused attempts."));
+            causes.Add(Waited(retries, "for retries after failed or refused attempts"));
         }
 
         var parked = Sum(queued.Zip(queued.Skip(1), (before, after) => after.Since - before.Until));
         if (parked > TimeSpan.Zero)
         {
-            causes.Add((parked, $"The event was parked for {TimeText.Format(parked)}, until it was replayed."));
+            var text = $"The event was parked for {TimeText.Format(parked)}, until it was replayed.";
+            causes.Add(new(parked, text, "The event was parked until it was replayed."));
         }
 
         var explained = Sum(causes.Select(cause => cause.Duration));
         var rest = end - timeline.AcceptedAt - explained;
         if (rest >= MinDelay)
         {
-            causes.Add((rest, DescribeUnknown(rest, explained, mayLackOutages ? OutageText.DescribeLimit(outages) : null)));
+            causes.Add(new(rest, $"The cause of {DescribePart(rest, explained)} is unknown. {limit}".TrimEnd()));
         }
 
-        return causes.OrderByDescending(cause => cause.Duration).Select(cause => cause.Text);
+        return [.. causes.OrderByDescending(cause => cause.Duration)];
     }
 
-    private static string DescribeUnknown(TimeSpan unknown, TimeSpan explained, string? outageLimit)
+    /// <summary>
+    /// Refusals park an event only after a retry, and after another event's delivery. So even without its records, an event has
+    /// waited for an outage that started before its first retry.
+    /// </summary>
+    private static TimeSpan GetWait(PastOutage outage, QueuedPeriod period, TimeSpan retryInterval) =>
+        period.MayHideParking && outage.StartedAt - period.Since > retryInterval
+            ? TimeSpan.Zero
+            : outage.Overlap(period.Since, period.Until);
+
+    private static Cause Waited(TimeSpan duration, string reason) =>
+        new(duration, $"The event waited {TimeText.Format(duration)} {reason}.", $"The event waited {reason}.");
+
+    private static string DescribePart(TimeSpan unknown, TimeSpan explained)
     {
-        var part = "this delay";
-        if (explained > TimeSpan.Zero)
+        if (explained == TimeSpan.Zero)
         {
-            part = unknown > explained ? "most of this delay" : $"{TimeText.Format(unknown)} of this delay";
+            return "this delay";
         }
 
-        return $"The cause of {part} is unknown"
-            + (outageLimit is null
-                ? ": there may have been a backlog, or a pause, which the platform's audit log shows."
-                : $", but may be an earlier outage. {outageLimit}");
+        return unknown > explained ? "most of this delay" : $"{TimeText.Format(unknown)} of this delay";
     }
 
     /// <summary>An unsuccessful attempt explains at most one retry interval, because a pause may have followed.</summary>
@@ -187,4 +230,6 @@ internal static class DelayRules
         period.Until - period.Since - Sum(outages.Select(outage => outage.Overlap(period.Since, period.Until)));
 
     private static TimeSpan Sum(IEnumerable<TimeSpan> spans) => TimeSpan.FromTicks(spans.Sum(span => span.Ticks));
+
+    private sealed record Cause(TimeSpan Duration, string Text, string? WithoutDuration = null);
 }

@@ -5,8 +5,8 @@ namespace Webhook.Domain;
 /// <summary>How long a result took to reach the endpoint, and why. The wording may change.</summary>
 /// <param name="Late">
 /// True if five minutes or more passed between the event's acceptance and its first delivery, or have passed without a delivery.
-/// The time before the acceptance does not count, because senders also send past results on purpose. Null if that is unknown,
-/// as for a replayed event in a list, which shows only the latest delivery.
+/// The time before the acceptance does not count, because senders also send past results on purpose. Null if the event was
+/// filtered, or if its first delivery is not known.
 /// </param>
 public sealed record EventDelay(bool? Late)
 {
@@ -17,4 +17,7 @@ public sealed record EventDelay(bool? Late)
     /// <summary>The whole delay, and its causes as far as they are recorded. Omitted in a subscription's event list.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Explanation { get; init; }
+
+    /// <summary>What the explanation adds on a page that shows the summary and the event's times; empty if nothing.</summary>
+    internal string Details { get; init; } = "";
 }

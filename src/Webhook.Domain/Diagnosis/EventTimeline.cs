@@ -5,7 +5,7 @@ namespace Webhook.Domain;
 /// <param name="AcceptedAt">When the event was first accepted.</param>
 internal sealed record EventTimeline(DateTimeOffset? CompletedAt, DateTimeOffset AcceptedAt)
 {
-    /// <summary>The first delivery; null if there is none, if the event was filtered, or if only a replay is recorded.</summary>
+    /// <summary>The first delivery; null if there is none, if the event was filtered, or if it is no longer known.</summary>
     public DateTimeOffset? DeliveredAt { get; init; }
 
     /// <summary>The latest delivery, if it replayed a delivered or filtered event.</summary>
@@ -17,6 +17,9 @@ internal sealed record EventTimeline(DateTimeOffset? CompletedAt, DateTimeOffset
     /// <summary>Whether a replay of a delivered or filtered event is queued or parked.</summary>
     public bool HasPendingReplay { get; init; }
 
+    /// <summary>When a replay ended a time as a parked event whose start is no longer recorded.</summary>
+    public DateTimeOffset? ParkedUntil { get; init; }
+
     /// <summary>Oldest first. Before its first delivery, the event was parked between these periods.</summary>
     public IReadOnlyList<QueuedPeriod> Queued { get; init; } = [];
 
@@ -25,4 +28,8 @@ internal sealed record EventTimeline(DateTimeOffset? CompletedAt, DateTimeOffset
 }
 
 /// <summary>A time in the queue: from an event's acceptance or replay, until it was delivered or parked.</summary>
-internal readonly record struct QueuedPeriod(DateTimeOffset Since, DateTimeOffset Until);
+internal readonly record struct QueuedPeriod(DateTimeOffset Since, DateTimeOffset Until)
+{
+    /// <summary>Whether records have expired that may have parked and replayed the event within this period.</summary>
+    public bool MayHideParking { get; init; }
+}

@@ -36,12 +36,11 @@ internal static class OutageText
     public static string DescribeLimit(IReadOnlyList<PastOutage> outages) =>
         $"Only the last {outages.Count} outages are recorded, back to {TimeText.Utc(outages.Min(outage => outage.StartedAt))}.";
 
-    /// <summary>Describes an event's total <paramref name="wait"/> during <paramref name="count"/> outages.</summary>
-    public static string DescribeWait(TimeSpan wait, int count, PastOutage longest) =>
+    /// <summary>Completes "The event waited", for <paramref name="count"/> outages.</summary>
+    public static string DescribeWait(int count, PastOutage longest) =>
         count == 1
-            ? $"The event waited {TimeText.Format(wait)} while delivery was interrupted ({Identify(longest)})."
-            : $"The event waited {TimeText.Format(wait)} in total while delivery was interrupted {count} times "
-                + $"(longest: {Identify(longest)}).";
+            ? $"while delivery was interrupted ({Identify(longest)})"
+            : $"while delivery was interrupted {count} times (longest: {Identify(longest)})";
 
     /// <summary>Leaves out the advice that can follow an error's first sentence.</summary>
     private static string Identify(PastOutage outage) =>

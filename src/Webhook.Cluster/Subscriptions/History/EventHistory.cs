@@ -173,6 +173,11 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         SearchAsync(
             () => new FailureScan(journal, id, start, SearchTimeout).ReadAsync(since, before, limit, cancellation), cancellation);
 
+    /// <summary>Runs an <see cref="EarlierOutcomeScan"/>.</summary>
+    internal Task<Dictionary<long, EventSummary>> FindEarlierOutcomesAsync(
+        string subscriptionId, GenerationStart start, IEnumerable<Queueing> events, CancellationToken cancellation) =>
+        new EarlierOutcomeScan(journal, subscriptionId, start.Sequence).FindAsync(events, cancellation);
+
     /// <summary>Starts a lookup of individual events. Use it for one request only.</summary>
     internal Task<EventLookup> LookupAsync(string subscriptionId, GenerationStart start, CancellationToken cancellation) =>
         EventLookup.CreateAsync(journal, subscriptionId, start, SearchTimeout, cancellation);
@@ -257,7 +262,7 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     private async Task<EventList> FindDeliveredAsync(
         string subscriptionId, GenerationStart start, EventFilter filter, long to, int limit, CancellationToken cancellation)
     {
-        var events = new List<EventView>();
+        var events = new List<ListedEvent>();
         var startedAt = Stopwatch.GetTimestamp();
         if (filter is { Until: { } until, By: EventTime.Delivered })
         {
@@ -267,44 +272,55 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         // Records that do not match tend to come in runs (after a large replay, for example), so later pages are full size.
         var paging = new Paging(filter.Search is null ? Math.Min(limit, PageSize) : PageSize, PageSize);
         var query = new JournalQuery(subscriptionId, start.Sequence, to, Outcomes) { Descending = true, Paging = paging };
+        var byAcceptance = await AcceptanceScan.CreateAsync(journal, subscriptionId, start, filter, cancellation);
+        var parts = byAcceptance is null ? [query] : await byAcceptance.NarrowAsync(query, cancellation);
         var read = 0;
-        await foreach (var (page, isFull) in journal.PagesAsync(query, cancellation))
+        await foreach (var (page, isFull) in parts.ToAsyncEnumerable().SelectMany(part => journal.PagesAsync(part, cancellation)))
         {
             var matches = filter.State == EventFilter.Filtered
                 ? []
-                : await MatchAsync(subscriptionId, page, filter, cancellation);
+                : await MatchAsync(subscriptionId, page, filter, byAcceptance, cancellation);
             if (filter.State != EventFilter.Delivered)
             {
-                matches = [.. MatchFiltered(page, filter).Concat(matches).OrderByDescending(e => e.Place)];
+                var filtered = MatchFiltered(page, filter).Select(view => new ListedEvent(view));
+                matches = [.. filtered.Concat(matches).OrderByDescending(e => e.View.Place)];
             }
 
             if (matches.Count > 0)
             {
                 var replayed = await _replays.SinceAsync(subscriptionId, page[^1].SequenceNumber, start, cancellation);
-                foreach (var record in matches.Where(e => replayed.Find(e.EventId, e.Number) < e.Place).GroupBy(e => e.Place))
+                var current = matches.Where(e => replayed.Find(e.View.EventId, e.View.Number) < e.View.Place);
+                foreach (var record in current.GroupBy(e => e.View.Place))
                 {
                     events.AddRange(record);
                     if (events.Count >= limit)
                     {
-                        return new EventList(events, record.Key);
+                        return new EventList(await AddDelaysAsync(), record.Key);
                     }
                 }
             }
 
             var recordedAt = ReadParts(page[^1])[0].At;
-            if (!isFull || recordedAt + JournalReader.ClockMargin < filter.Since)
+            if (recordedAt + JournalReader.ClockMargin < filter.Since)
             {
                 break;
             }
 
             read += page.Count;
-            if (read >= maxScannedRecords || Stopwatch.GetElapsedTime(startedAt) > SearchTimeout)
+            if (isFull && (read >= maxScannedRecords || Stopwatch.GetElapsedTime(startedAt) > SearchTimeout))
             {
-                return new EventList(events, page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
+                return new EventList(await AddDelaysAsync(), page[^1].SequenceNumber) { SearchedBackTo = recordedAt };
             }
         }
 
-        return new EventList(events, null);
+        return new EventList(await AddDelaysAsync(), null);
+
+        async Task<List<EventView>> AddDelaysAsync()
+        {
+            var unproven = events.Select(e => e.Unproven).OfType<Queueing>();
+            var earlier = await FindEarlierOutcomesAsync(subscriptionId, start, unproven, cancellation);
+            return events.ConvertAll(e => e.WithDelay(earlier.GetValueOrDefault(e.View.Number)));
+        }
     }
 
     /// <summary>Returns the filtered events in a page that match <paramref name="filter"/>, newest first.</summary>
@@ -326,14 +342,16 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     }
 
     /// <summary>Returns the deliveries in a page that match <paramref name="filter"/>, newest first.</summary>
-    private async Task<List<EventView>> MatchAsync(
-        string subscriptionId, IReadOnlyList<JournalRow> page, EventFilter filter, CancellationToken cancellation)
+    private async Task<List<ListedEvent>> MatchAsync(
+        string subscriptionId, IReadOnlyList<JournalRow> page, EventFilter filter, AcceptanceScan? byAcceptance,
+        CancellationToken cancellation)
     {
         var deliveries = page.SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.SequenceNumber, Delivery: d)))
             .Where(d => filter.MayIncludeDelivery(d.Delivery.Attempt.EndedAt))
+            .Where(d => byAcceptance is null || byAcceptance.MayInclude(d.Delivery))
             .ToList();
         var accepted = await AcceptancesAsync(subscriptionId, page, deliveries.Select(d => d.Delivery), cancellation);
-        var matches = new List<EventView>();
+        var matches = new List<ListedEvent>();
         var search = new SearchQuery(filter.Search);
         foreach (var (record, (attempt, _)) in deliveries)
         {
@@ -342,16 +360,19 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             if (filter.Includes(acceptance?.CompletedAt, acceptance?.At ?? attempt.EndedAt, attempt.EndedAt)
                 && search.Matches(attempt.EventId, attempt.Number, fields))
             {
-                matches.Add(
-                    new EventView(
-                        attempt.EventId, EventFilter.Delivered, acceptance?.At, attempt.EndedAt, acceptance?.Bytes, 0, null,
-                        record)
-                    {
-                        Learner = fields.Learner?.ForList(),
-                        Lesson = fields.Lesson?.ForList(),
-                        Number = attempt.Number,
-                        Delay = acceptance?.GetDelay(attempt.EndedAt),
-                    });
+                var view = new EventView(
+                    attempt.EventId, EventFilter.Delivered, acceptance?.At, attempt.EndedAt, acceptance?.Bytes, 0, null, record)
+                {
+                    Learner = fields.Learner?.ForList(),
+                    Lesson = fields.Lesson?.ForList(),
+                    Number = attempt.Number,
+                };
+                matches.Add(new ListedEvent(view)
+                {
+                    CompletedAt = acceptance?.CompletedAt,
+                    PayloadRecord = attempt.PayloadRecord,
+                    QueuedBy = acceptance?.Manifest,
+                });
             }
         }
 
@@ -375,10 +396,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
             {
                 found[key] = Acceptance.From(late);
             }
-            else
-            {
-                wanted.Add(key);
-            }
+
+            wanted.Add(key);
         }
 
         // Check the current page first, because it contains most acceptance records.
@@ -400,10 +419,14 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
                 var parts = ReadParts(row);
                 foreach (var eventId in events[row.SequenceNumber])
                 {
-                    if (FindPayload(parts, eventId) is { } accepted)
+                    var key = (row.SequenceNumber, eventId);
+                    if (found.TryGetValue(key, out var copy))
                     {
-                        var isReplay = parts.OfType<DeliveredEventReplayed>().Any(replay => replay.EventId == eventId);
-                        found[(row.SequenceNumber, eventId)] = Acceptance.From(accepted) with { IsReplay = isReplay };
+                        found[key] = copy with { Manifest = row.Manifest };
+                    }
+                    else if (FindPayload(parts, eventId) is { } accepted)
+                    {
+                        found[key] = Acceptance.From(accepted) with { Manifest = row.Manifest };
                     }
                 }
             }
@@ -422,23 +445,11 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
     /// <summary>What the event list shows about an event. <c>At</c> is null if only the time of a replay is known.</summary>
     private sealed record Acceptance(DateTimeOffset? At, int Bytes, EventFields Fields, DateTimeOffset? CompletedAt)
     {
-        /// <summary>Whether a delivered or filtered event was replayed. A late delivery's payload copy does not say.</summary>
-        public bool IsReplay { get; init; }
+        /// <summary>See <see cref="ListedEvent.QueuedBy"/>.</summary>
+        public string? Manifest { get; init; }
 
         public static Acceptance From(EventAccepted accepted) => new(
             accepted.At == default ? null : accepted.At, accepted.Payload.Length, EventFields.FromPayload(accepted.Payload),
             EventFields.ReadCompletedAt(accepted.Payload));
-
-        public EventDelay? GetDelay(DateTimeOffset deliveredAt)
-        {
-            if (At is not { } acceptedAt)
-            {
-                return null;
-            }
-
-            var timeline = new EventTimeline(CompletedAt, acceptedAt);
-            return DelayRules.Summarize(
-                IsReplay ? timeline with { ReplayDeliveredAt = deliveredAt } : timeline with { DeliveredAt = deliveredAt });
-        }
     }
 }

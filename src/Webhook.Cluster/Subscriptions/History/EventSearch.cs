@@ -96,10 +96,9 @@ public sealed class EventSearch(
             return subscription.Rejection;
         }
 
-        var (view, payload, trail, isIncomplete, found) = reply.Value;
+        var (view, payload, trail, timeline, isIncomplete, found) = reply.Value;
         var json = JsonElement.Parse(payload.Span);
         var (curl, powerShell) = BuildCommands(subscription.Value, found, view.EventId, view.Number, json.GetRawText());
-        var timeline = GetTimeline(view, payload, trail);
         return new EventDetail(
             view.EventId, view.State, view.AcceptedAt!.Value, view.DeliveredAt, view.Refusals, view.NextDueAt, json,
             trail?.Attempts ?? [], curl)
@@ -120,13 +119,22 @@ public sealed class EventSearch(
         events.AddRange(section);
     }
 
-    private EventTimeline GetTimeline(EventView view, ReadOnlyMemory<byte> payload, EventTrail? trail)
+    private async Task<EventTimeline> GetTimelineAsync(
+        string id, GenerationStart start, EventView view, ReadOnlyMemory<byte> payload, EventTrail? trail,
+        CancellationToken cancellation)
     {
         var completedAt = EventFields.ReadCompletedAt(payload);
         var acceptedAt = view.AcceptedAt!.Value;
-        // Only a queued or parked event can lack a trail.
-        return trail?.GetTimeline(view.State, completedAt, acceptedAt, clock.GetUtcNow())
-            ?? new EventTimeline(completedAt, acceptedAt) { UndeliveredAt = clock.GetUtcNow() };
+        if (trail is null)
+        {
+            // Only a queued or parked event can lack a trail.
+            return new EventTimeline(completedAt, acceptedAt) { UndeliveredAt = clock.GetUtcNow() };
+        }
+
+        // A parked event's replay has no sequence number.
+        Queueing[] unproven = trail.Unproven is { } queueing ? [queueing with { Number = view.Number }] : [];
+        var earlier = await history.FindEarlierOutcomesAsync(id, start, unproven, cancellation);
+        return trail.GetTimeline(view.State, completedAt, acceptedAt, clock.GetUtcNow(), earlier.GetValueOrDefault(view.Number));
     }
 
     private async Task<Result<StoredEvent>> ReadEventAsync(string id, string reference, CancellationToken cancellation)
@@ -179,7 +187,8 @@ public sealed class EventSearch(
         var trail = await lookup.ReadTrailAsync(location, held is not null, cancellation);
         if (held is not null && !found.Payload.IsEmpty)
         {
-            return new StoredEvent(held, found.Payload, trail, lookup.StoppedEarly, found);
+            var soFar = await GetTimelineAsync(id, start, held, found.Payload, trail, cancellation);
+            return new StoredEvent(held, found.Payload, trail, soFar, lookup.StoppedEarly, found);
         }
 
         if (trail is not { Payload: { IsEmpty: false } payload }
@@ -197,8 +206,9 @@ public sealed class EventSearch(
             Learner = fields.Learner?.ForList(),
             Lesson = fields.Lesson?.ForList(),
         };
-        view = view with { Delay = DelayRules.Summarize(GetTimeline(view, payload, trail)) };
-        return new StoredEvent(view, payload, trail, lookup.StoppedEarly, found);
+        var timeline = await GetTimelineAsync(id, start, view, payload, trail, cancellation);
+        view = view with { Delay = DelayRules.Summarize(timeline) };
+        return new StoredEvent(view, payload, trail, timeline, lookup.StoppedEarly, found);
 
         async Task<EventLocation?> FindAsync() =>
             (await EventHistory.FindAsync(lookup, [reference], cancellation)).GetValueOrDefault(reference);
@@ -303,5 +313,6 @@ public sealed class EventSearch(
         };
 
     private sealed record StoredEvent(
-        EventView View, ReadOnlyMemory<byte> Payload, EventTrail? Trail, bool IsIncomplete, EventFound Found);
+        EventView View, ReadOnlyMemory<byte> Payload, EventTrail? Trail, EventTimeline Timeline, bool IsIncomplete,
+        EventFound Found);
 }

@@ -9,9 +9,7 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
     private readonly List<AttemptRecord> _attempts = [];
     private readonly DateTimeOffset _firstWrittenAt = first.WrittenAt;
     private readonly List<QueuedPeriod> _endedPeriods = [];
-
-    /// <summary>Whether the trail starts with a delivered or filtered event's replay. Other replays have no number.</summary>
-    private readonly bool _startsWithReplay = first is { Step: HistoryStep.Replayed, Event.Number: > 0 };
+    private readonly HistoryStep _firstStep = first.Step;
     private EventSummary _summary = first.Event;
 
     /// <summary>Null while the event is not queued. The minimum stands for its acceptance, whose record can expire.</summary>
@@ -19,6 +17,10 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         first.Step == HistoryStep.Replayed || first.Event.IsFiltered ? null : DateTimeOffset.MinValue;
 
     private DateTimeOffset? _firstDeliveredAt;
+    private DateTimeOffset? _parkedUntil = first.WasParked ? first.WrittenAt : null;
+
+    /// <summary>The record that had queued the event when the trail starts.</summary>
+    private long? _firstQueuedBy;
 
     public string EventId { get; } = first.EventId;
 
@@ -57,30 +59,47 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
     /// </summary>
     public string? Outcome => _summary.Outcome ?? (IsRemoved ? EventStates.Dropped : null);
 
-    /// <summary>Collects what <see cref="DelayRules"/> needs, given the event's current <paramref name="state"/>.</summary>
-    public EventTimeline GetTimeline(string state, DateTimeOffset? completedAt, DateTimeOffset acceptedAt, DateTimeOffset now)
+    /// <summary>Set if the trail starts after the acceptance, so that it may lack the event's first delivery.</summary>
+    public Queueing? Unproven => _firstStep is HistoryStep.Accepted or HistoryStep.Summarized or HistoryStep.Held
+        ? null
+        : new Queueing(Number, At, _firstQueuedBy ?? 0);
+
+    /// <summary>
+    /// Collects what <see cref="DelayRules"/> needs, given the event's current <paramref name="state"/>, and what an
+    /// <see cref="EarlierOutcomeScan"/> has found for <see cref="Unproven"/>.
+    /// </summary>
+    public EventTimeline GetTimeline(
+        string state, DateTimeOffset? completedAt, DateTimeOffset acceptedAt, DateTimeOffset now, EventSummary? earlier = null)
     {
+        var isFiltered = _summary.IsFiltered || earlier is { IsFiltered: true };
+        var isFromAcceptance = !isFiltered && (Unproven is null || earlier is not null);
+        var isOnlyReplayed = isFiltered || (!isFromAcceptance && _firstStep == HistoryStep.Replayed);
+        var firstDeliveredAt = earlier?.DeliveredAt ?? _firstDeliveredAt;
+        var isHeld = state is EventFilter.Undelivered or EventFilter.Parked;
+        var hasPendingReplay = isHeld && (isOnlyReplayed || firstDeliveredAt is not null);
+        // A summary repeats a delivery's time, but only in milliseconds.
+        var wasDeliveredAgain = DeliveredAt - firstDeliveredAt >= TimeSpan.FromMilliseconds(1);
+
         var periods = _endedPeriods.ToList();
         if (state == EventFilter.Undelivered && _queuedSince is { } since)
         {
             periods.Add(new(since, now));
         }
 
-        var isOnlyReplayed = _startsWithReplay || _summary.IsFiltered;
-        var delivered = isOnlyReplayed ? null : _firstDeliveredAt;
-        var isHeld = state is EventFilter.Undelivered or EventFilter.Parked;
-        var hasPendingReplay = isHeld && (isOnlyReplayed || delivered is not null);
-        // A summary repeats a delivery's time, but only in milliseconds.
-        var wasDeliveredAgain = DeliveredAt - _firstDeliveredAt >= TimeSpan.FromMilliseconds(1);
+        periods.RemoveAll(period => !isFromAcceptance && period.Since < acceptedAt);
         return new EventTimeline(completedAt, acceptedAt)
         {
-            DeliveredAt = delivered,
+            DeliveredAt = isFromAcceptance ? firstDeliveredAt : null,
             ReplayDeliveredAt = isOnlyReplayed || wasDeliveredAgain ? DeliveredAt : null,
             UndeliveredAt = isHeld && !hasPendingReplay ? now : null,
             HasPendingReplay = hasPendingReplay,
-            Queued = periods.ConvertAll(period => period.Since < acceptedAt ? period with { Since = acceptedAt } : period),
+            ParkedUntil = _parkedUntil,
+            Queued = periods.ConvertAll(period => period.Since < acceptedAt ? FromAcceptance(period) : period),
             Attempts = _attempts,
         };
+
+        QueuedPeriod FromAcceptance(QueuedPeriod period) =>
+            period with { Since = acceptedAt, MayHideParking = _firstStep != HistoryStep.Accepted };
     }
 
     /// <summary>Returns false if the entry changes nothing.</summary>
@@ -108,6 +127,7 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
         }
 
         AcceptedAt ??= entry.AcceptedAt;
+        _firstQueuedBy ??= entry.Attempt?.PayloadRecord ?? record;
         TrackQueueing(entry);
         if (!entry.Payload.IsEmpty)
         {
@@ -131,7 +151,13 @@ internal sealed class EventTrail(HistoryEntry first, bool keepsPayload)
 
     private void TrackQueueing(HistoryEntry entry)
     {
-        if (entry.Step == HistoryStep.Replayed)
+        if (entry.WasParked && _queuedSince is not null)
+        {
+            // The record that parked the event has expired.
+            _parkedUntil = entry.WrittenAt;
+            _queuedSince = entry.WrittenAt;
+        }
+        else if (entry.Step == HistoryStep.Replayed)
         {
             _queuedSince ??= entry.WrittenAt;
         }

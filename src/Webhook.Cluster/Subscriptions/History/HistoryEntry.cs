@@ -23,6 +23,9 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
 
     public AttemptRecord? Attempt { get; init; }
 
+    /// <summary>Whether the step replays a parked event.</summary>
+    public bool WasParked { get; init; }
+
     /// <summary>Where the step leaves the event; null if the event stays where it was.</summary>
     public EventPlace? Place { get; init; }
 
@@ -39,7 +42,8 @@ internal sealed record HistoryEntry(HistoryStep Step, EventSummary Event, DateTi
         ],
         EventAccepted e => [Queued(HistoryStep.Accepted, new(e.Number, e.EventId), e.At, e.At, e.Payload)],
         DeliveredEventReplayed e => [Queued(HistoryStep.Replayed, new(e.Number, e.EventId), e.At, e.AcceptedAt, e.Payload)],
-        ParkedEventReplayed e => [Queued(HistoryStep.Replayed, new(0, e.EventId), e.At, e.AcceptedAt, e.Payload)],
+        ParkedEventReplayed e =>
+            [Queued(HistoryStep.Replayed, new(0, e.EventId), e.At, e.AcceptedAt, e.Payload) with { WasParked = true }],
         EventsDelivered e => e.Deliveries.Select(delivery => Delivered(delivery, e.At)),
         EventRefused e => [Attempted(e.Attempt, e.At, e.Deferral is null ? EventPlace.Parked : null)],
         TransformationFailed e => [Attempted(e.Attempt, e.At, EventPlace.Parked)],

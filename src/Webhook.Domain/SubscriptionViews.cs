@@ -158,6 +158,7 @@ public static class SubscriptionViews
         {
             FailingSince = state.FailingSince,
             Outages = state.Outages?.EndedWithin(policy.Statement, now),
+            OutageSince = state.Outages?.OngoingSince,
             HeadersSet = settings.Headers?.Names.ToList(),
             Transformation = settings.Transformation,
             Filter = settings.Filter,

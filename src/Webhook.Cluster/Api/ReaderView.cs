@@ -22,6 +22,7 @@ internal static class ReaderView
                 Problems = view.Problems,
                 FailingSince = view.FailingSince,
                 Outages = view.Outages,
+                OutageSince = view.OutageSince,
                 HeadersSet = view.HeadersSet,
                 Transformation = view.Transformation,
                 Filter = view.Filter,

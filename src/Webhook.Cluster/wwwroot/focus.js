@@ -60,6 +60,7 @@
 window.focusError = (formId, text) => {
   const place = [...document.querySelectorAll(`#${formId} :is(.mud-input-control, [role=alert])`)]
     .find(element => element.textContent.includes(text));
+  place?.closest('details')?.setAttribute('open', '');
   (place?.querySelector('input, textarea') ?? place)?.focus({ preventScroll: true });
   place?.scrollIntoView({ block: 'center' });
   return !!place;

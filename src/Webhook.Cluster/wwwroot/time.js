@@ -13,10 +13,7 @@ const short = (at, inMinutes) => {
 };
 
 // The date in the browser's time zone, as a date field has it: 2026-01-31.
-window.localDate = instant => {
-  const at = new Date(instant);
-  return new Date(Date.UTC(at.getFullYear(), at.getMonth(), at.getDate())).toISOString().slice(0, 10);
-};
+const localDate = at => new Date(Date.UTC(at.getFullYear(), at.getMonth(), at.getDate())).toISOString().slice(0, 10);
 
 // The last `count` days and tomorrow, in the browser's time zone. `now` is the server's time, because the browser's may be wrong.
 window.recentDays = (now, count) => Array.from({ length: count + 1 }, (_, index) => {

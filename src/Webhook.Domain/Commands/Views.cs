@@ -53,6 +53,10 @@ public sealed record SubscriptionView(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<PastOutage>? Outages { get; init; }
 
+    /// <summary>The start of the outage that has not ended yet, in UTC. Omitted if there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? OutageSince { get; init; }
+
     /// <summary>The names of the custom headers sent with each request. Omitted if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? HeadersSet { get; init; }

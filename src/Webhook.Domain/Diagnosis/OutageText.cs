@@ -1,32 +1,42 @@
 namespace Webhook.Domain;
 
 /// <summary>
-/// Describes past outages. These sentences never say that the endpoint was down: it may have been repaired long before the next
+/// Describes outages. These sentences never say that the endpoint was down: it may have been repaired long before the next
 /// event, or may have refused only one event.
 /// </summary>
 internal static class OutageText
 {
     private static readonly TimeSpan RecentPeriod = TimeSpan.FromDays(7);
 
-    /// <summary>Describes the longest outage of the last week, so that a short one does not hide it; else the latest.</summary>
-    /// <param name="outages">At least one outage, newest first.</param>
+    /// <summary>A label for the outages of the last seven days, or else for the latest outage.</summary>
+    /// <param name="outages">At least one outage that has ended, newest first.</param>
+    /// <param name="ongoingSince">The start of the current outage; null if there is none.</param>
     /// <param name="now">The current time.</param>
-    public static string DescribeRecent(IReadOnlyList<PastOutage> outages, DateTimeOffset now)
+    public static string DescribeRecent(IReadOnlyList<PastOutage> outages, DateTimeOffset? ongoingSince, DateTimeOffset now)
     {
-        var recent = outages.Where(outage => now - outage.EndedAt < RecentPeriod).ToList();
-        var longest = recent.MaxBy(outage => outage.EndedAt - outage.StartedAt) ?? outages[0];
-        var description = $"{TimeText.Format(longest.EndedAt - longest.StartedAt)} ({Identify(longest)})";
-        if (recent.Count <= 1)
+        var recent = outages.Where(outage => now - outage.EndedAt < RecentPeriod)
+            .Select(outage => outage.EndedAt - outage.StartedAt)
+            .ToList();
+        if (ongoingSince is { } since)
         {
-            return $"Delivery was interrupted for {description}.";
+            recent.Add(now - since);
         }
 
-        var period = TimeText.Format(RecentPeriod);
-        return MayLackOutagesSince(outages, now - RecentPeriod)
-            ? $"Delivery was interrupted at least {recent.Count} times in the last {period}. {DescribeLimit(outages)} The "
-                + $"longest of them lasted {description}, but an earlier outage may have been longer."
-            : $"Delivery was interrupted {recent.Count} times in the last {period}. The longest recorded outage lasted "
-                + $"{description}.";
+        if (recent.Count == 0)
+        {
+            var last = outages[0];
+            return $"Last outage {TimeText.Format(last.EndedAt, now)}, lasting {TimeText.Format(last.EndedAt - last.StartedAt)}";
+        }
+
+        var longest = TimeText.Format(recent.Max()) + (recent.Max() == now - ongoingSince ? " so far" : "");
+        if (MayLackOutagesSince(outages, now - RecentPeriod))
+        {
+            return $"At least {recent.Count} outages this week, longest recorded {longest}";
+        }
+
+        return recent.Count == 1
+            ? $"1 outage this week, lasting {longest}"
+            : $"{recent.Count} outages this week, longest {longest}";
     }
 
     /// <summary>Whether later outages may have displaced an outage after <paramref name="time"/>.</summary>

@@ -19,6 +19,9 @@ public sealed record OutageHistory(IReadOnlyList<PastOutage> Ended, OpenOutage? 
         return recent.Count == 0 ? null : recent;
     }
 
+    /// <summary>The start of the current outage; null if there is none, or if it would not be kept yet.</summary>
+    internal DateTimeOffset? OngoingSince => Open is { ReachedRetry: true } or { Suspended: true } ? Open.StartedAt : null;
+
     /// <summary>Starts, continues or ends an outage in a state to which <paramref name="record"/> has been applied.</summary>
     internal static SubscriptionState Track(SubscriptionState next, SubscriptionEvent record)
     {
@@ -40,7 +43,7 @@ public sealed record OutageHistory(IReadOnlyList<PastOutage> Ended, OpenOutage? 
         }
 
         // An attempt that was in flight when the queue was emptied starts no outage.
-        if (next.Outages?.Open is { ReachedRetry: true } or { Suspended: true })
+        if (next.Outages?.OngoingSince is not null)
         {
             ended = [open.End(record.At), .. ended.Take(MaxEnded - 1)];
         }

@@ -114,7 +114,7 @@ public sealed record DeliveryStatus(
         {
             ProblemKind.Suspended => Diagnose(entry, view, failure) with
             {
-                Next = $"{(view.Retry is { Of: > 0 } retry ? $"All {1 + retry.Of} attempts failed" : "The attempt failed")}. "
+                Next = (view.Retry is { Of: > 0 } ? "All retries failed. " : "")
                     + EventReasons.Next(EventFilter.Undelivered, view, policy),
             },
             ProblemKind.Failing =>

@@ -19,8 +19,10 @@ public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chro
         await Window.SaysAsync("Ready for the first event");
 
         await Window.OpenDialogAsync("Settings");
+        await Window.UnfoldAsync("Trusted CA");
         await UploadAsync("Upload CA certificate", "root.crt", Encoding.ASCII.GetBytes(root.Pem));
         await Window.SaysAsync("root.crt will be used");
+        await Window.UnfoldAsync("Client certificate");
         await UploadAsync("Upload client certificate", "gateway.pfx", client.ToPkcs12("right"));
         await Window.Labelled("File password").FillAsync("wrong");
         await Window.By(AriaRole.Button, "Unlock").ClickAsync();

@@ -54,11 +54,13 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Customers.UntilAsync("linked-4", v => v.GetProperty("delivered").GetInt64() == 1, "there is a real event");
         await OpenAsync(await Customers.LinkAsync("linked-4"));
         await Window.OpenDialogAsync("Settings");
+        await Window.UnfoldAsync("Custom headers");
         await Window.By(AriaRole.Button, "Add header").ClickAsync();
         await Window.Labelled("Header name").FillAsync("X-Api-Key");
         await Window.Labelled("Header value").FillAsync("of-this-test");
         await Window.By(AriaRole.Button, "Create secret").ClickAsync();
         await Expect(Window.By(AriaRole.Region, "New signing secret")).ToContainTextAsync("whsec_");
+        await Window.UnfoldAsync("Payload transformation");
         await Window.Labelled("Transformation").FillAsync("{who: user.name");
         await Window.SaysAsync("Unexpected end of expression");
         await Window.Labelled("Preview with").SelectOptionAsync("lesson-1");
@@ -73,6 +75,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         Assert.Equal("X-Api-Key", Assert.Single(view.GetProperty("headers_set").EnumerateArray()).GetString());
 
         await Window.OpenDialogAsync("Settings");
+        await Expect(Window.Page.Locator(".settings details[open]")).ToHaveCountAsync(2);
         await Window.Labelled("Callback URL").PressAsync("Escape");
         await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         await Window.OpenDialogAsync("Settings");

@@ -30,8 +30,12 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.SaysAsync("so it is parked");
         var attempts = Window.By(AriaRole.Table, "Attempts");
         await Expect(attempts.Locator("pre")).ToContainTextAsync("no such lesson here");
+        await Expect(attempts.Locator(".attempt")).ToHaveCountAsync(2);
+        await TabToAsync(Window.Page.GetByRole(AriaRole.Button, new() { Name = "Show all" }));
+        await Window.Page.Keyboard.PressAsync("Enter");
         var first = attempts.GetByRole(AriaRole.Button, new() { Name = "#1", Exact = true });
-        await TabToAsync(first);
+        await first.WaitForAsync();
+        await Window.Page.Keyboard.PressAsync("Shift+Tab");
         await Window.Page.Keyboard.PressAsync("Enter");
         await Expect(first).ToHaveAttributeAsync("aria-expanded", "true");
         await Expect(attempts.Locator("tr").Last).ToContainTextAsync("no such lesson here");
@@ -114,9 +118,9 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Customers.UntilAsync("events-late", v => v.GetProperty("delivered").GetInt64() == 2, "both are delivered");
         await OpenAsync("events-late");
 
-        await Window.Page.Locator(".daily a").Last.ClickAsync();
-        await Window.SaysAsync("accepted on these dates");
-        await Expect(Window.Page).ToHaveURLAsync(new Regex(@"from=(\d{4}-\d\d-\d\d)&to=\1&by=accepted"));
+        await Window.Page.Locator(".daily button").Last.ClickAsync();
+        await Expect(Window.Page).ToHaveURLAsync(new Regex(@"from=(\d{4}-\d\d-\d\d)&to=\1$"));
+        await Window.Page.Locator(".dropdown.set").WaitForAsync();
         await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 800);
 
         // The sample lesson was completed in 2015.
@@ -126,7 +130,7 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.OpenDialogAsync("Show event lesson-2");
         await Expect(Window.Page.Locator(".event-times dd")).ToHaveTextAsync(
             [new Regex("2015"), new Regex(@"^\d+ \w+, "), new Regex(@"^\d+ \w+, ")]);
-        await Window.SaysAsync("after the lesson was completed");
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("after completion");
         Window.AssertQuiet();
     }
 
@@ -140,18 +144,23 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await Window.Page.GetByText("Any date").ClickAsync();
         await Window.Labelled("End date").FillAsync("2001-01-01");
         await Window.SaysAsync("No events in this date range");
-        await Window.SaysAsync("by their delivery date");
+        await Expect(Window.By(AriaRole.Link, "Acceptance")).ToHaveAttributeAsync("aria-current", "true");
         await Window.ShootAsync("events-by-date");
         await Window.Labelled("End date").FillAsync("2016-01-01");
         await Expect(Window.Page).ToHaveURLAsync(new Regex("to=2016"));
-        await Expect(Window.By(AriaRole.Link, "Filter by completion date")).ToHaveAttributeAsync("href", new Regex("to=2016"));
-        await Window.By(AriaRole.Link, "Filter by completion date").ClickAsync();
+        await Expect(Window.By(AriaRole.Link, "Completion")).ToHaveAttributeAsync("href", new Regex("to=2016"));
+        await Window.By(AriaRole.Link, "Completion").ClickAsync();
         await Window.OpenDialogAsync("Show event lesson-1");
         var link = await Window.ClipboardAfterAsync(async () =>
         {
             await Window.By(AriaRole.Button, "Copy link").ClickAsync();
             await Window.SaysAsync("Copied.");
         });
+
+        await Window.LeaveDialogAsync("Close");
+        await Window.Page.Locator(".dropdown summary").ClickAsync();
+        await Window.By(AriaRole.Link, "Clear").ClickAsync();
+        await Window.SaysAsync("Any date");
 
         // The id decides if the number belongs to another event or to none.
         foreach (var number in new[] { 1, 2, 99 })

@@ -8,7 +8,7 @@ namespace Webhook.Tests.Browser;
 public sealed class ExpiredReplayTests(Chromium chromium) : IClassFixture<Chromium>
 {
     [Fact]
-    public async Task The_replay_dialog_and_its_result_say_how_many_events_have_expired()
+    public async Task Expired_events_lead_their_bar_to_the_statements_and_are_counted_by_a_replay()
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         await using var node = await ApiNode.StartAsync();
@@ -20,6 +20,9 @@ public sealed class ExpiredReplayTests(Chromium chromium) : IClassFixture<Chromi
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.GoAsync("/subscriptions/customer-1");
         await window.SaysAsync("No recent events");
+        await window.Page.Locator(".daily button").Last.ClickAsync();
+        await window.By(AriaRole.Group, "Statements").WaitForAsync();
+        await window.OpenTabAsync("Events");
         await DeliverAsync("new-1");
         await window.OpenDialogAsync("Replay time range …");
         await window.SaysAsync("2 events in this range cannot be replayed");

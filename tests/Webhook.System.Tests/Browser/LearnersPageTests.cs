@@ -32,12 +32,12 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.SaysAsync("No subscription has this id", seconds: 60);
         await Window.Labelled("Subscription ID").FillAsync(" learners-1 ");
         await SearchAsync(ines.Email!);
-        await Window.SaysAsync("other than learners-1 were not searched", seconds: 60);
+        await Window.SaysAsync("Searched learners-1 for", seconds: 60);
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveCountAsync(2);
         await Window.ShootAsync("learners-one-subscription");
         await Window.Labelled("Subscription ID").ClearAsync();
         await SearchAsync("Ines Okafor <INES@learners.example.com>");
-        await Expect(Window.Page.GetByText("other than learners-1 were not searched")).ToBeHiddenAsync();
+        await Expect(Window.Page.GetByText("Searched learners-1 for")).ToBeHiddenAsync();
         await Window.SaysAsync("no such lesson here", seconds: 60);
         await Window.SaysAsync("ID learners-7");
         await Expect(Window.Page.GetByText("never sent")).ToBeHiddenAsync();
@@ -56,6 +56,9 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.Page).ToHaveURLAsync(new Regex("/learners-1$"));
         await Window.Page.GoBackAsync();
         await Window.By(AriaRole.Link, "lesson-1").WaitForAsync();
+        await Window.Page.SetViewportSizeAsync(720, 900);
+        var name = Window.Page.Locator(".learner-events").GetByText("Ines Okafor");
+        Assert.InRange(await name.EvaluateAsync<int>("name => name.getClientRects().length"), 1, 2);
         await Window.Page.SetViewportSizeAsync(BrowserWindow.Hand, 900);
         await Window.AssertNoSidewaysScrollAsync();
         await Window.ShootAsync("learners-found-phone");

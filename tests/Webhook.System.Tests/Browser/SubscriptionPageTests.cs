@@ -39,7 +39,8 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         Endpoint.Answer = Customers.AnswerOf;
         await Window.By(AriaRole.Button, "Retry now").ClickAsync();
         await Customers.WaitForPhaseAsync(Window, "page-1", "Suspended");
-        await Window.SaysAsync("All 4 attempts failed");
+        await Window.SaysAsync("All retries failed");
+        await Expect(Window.By(AriaRole.Table, "Recent outages")).ToContainTextAsync("Ongoing");
 
         await Window.By(AriaRole.Button, "Send test").ClickAsync();
         await Window.SaysAsync("Test failed");
@@ -48,7 +49,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.WaitForPhaseAsync(Window, "page-1", "Idle");
         await Expect(Window.Page.Locator(".outcome-delivered")).ToHaveCountAsync(1);
         await Window.SaysAsync("1 in the last 14 days");
-        await Expect(Window.Page.Locator(".status.tone-good")).ToContainTextAsync(new Regex("interrupted for .*HTTP 500"));
+        await Expect(Window.Page.Locator(".status.tone-good")).ToContainTextAsync("1 outage this week");
         await Window.OpenDialogAsync("Show event lesson-1");
         await Window.SaysAsync("while delivery was interrupted (HTTP 500");
         await Window.LeaveDialogAsync("Close");

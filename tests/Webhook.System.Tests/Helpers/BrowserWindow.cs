@@ -52,6 +52,8 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>The part that a person on a page looks for by its label.</summary>
     public ILocator Labelled(string label) => Page.GetByLabel(label, new PageGetByLabelOptions { Exact = true });
 
+    public Task UnfoldAsync(string title) => Page.Locator("summary").GetByText(title, new() { Exact = true }).ClickAsync();
+
     /// <summary>Waits until the page says this somewhere.</summary>
     public Task SaysAsync(string text, int seconds = 20) =>
         Assertions.Expect(Page.GetByText(text).First).ToBeVisibleAsync(new LocatorAssertionsToBeVisibleOptions { Timeout = 1_000 * seconds });

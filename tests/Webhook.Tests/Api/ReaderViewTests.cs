@@ -38,6 +38,7 @@ public sealed class ReaderViewTests
             Problems = [new SubscriptionProblem(ProblemKind.Parked, "5 events could not be delivered.")],
             FilterResults = FilterResults.None,
             FailingSince = at,
+            OutageSince = at,
             Outages = [new PastOutage(at, at, true, "HTTP 404 Not Found.")],
             HeadersSet = ["X-Tenant"],
             Transformation = "user",

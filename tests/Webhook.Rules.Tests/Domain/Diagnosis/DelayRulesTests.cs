@@ -60,7 +60,7 @@ public sealed class DelayRulesTests
 
         var delay = Describe(DeliveredAfter(4 * Hour), outages)!;
 
-        Assert.Matches("waited 3 hours in total .* 2 times.*60 min .*unknown", delay.Explanation);
+        Assert.Matches("waited 3 hours .* 2 times.*60 min .*unknown", delay.Explanation);
     }
 
     [Fact]
@@ -75,8 +75,8 @@ public sealed class DelayRulesTests
         var queued = new EventTimeline(Friday, Friday) { UndeliveredAt = Friday + (20 * Hour) };
         Assert.Matches("last 10 outages", Describe(queued, outages)!.Explanation);
 
-        Assert.Matches("last 10 outages.*longer", OutageText.DescribeRecent(outages, Friday + (20 * Hour)));
-        Assert.DoesNotMatch("longer", OutageText.DescribeRecent(outages[1..], Friday + (20 * Hour)));
+        Assert.Matches("At least 10", OutageText.DescribeRecent(outages, null, Friday + (20 * Hour)));
+        Assert.DoesNotMatch("At least", OutageText.DescribeRecent(outages[1..], null, Friday + (20 * Hour)));
     }
 
     [Fact]
@@ -135,8 +135,25 @@ public sealed class DelayRulesTests
     {
         PastOutage[] outages = [Outage(Friday + (70 * Hour), 5 * Minute), Outage(Friday, 66 * Hour)];
 
-        Assert.Matches("2 times.*3 days", OutageText.DescribeRecent(outages, Friday + (71 * Hour)));
-        Assert.Matches("for 5 min", OutageText.DescribeRecent(outages, Friday.AddDays(30)));
+        Assert.Matches("2 outages.*3 days", OutageText.DescribeRecent(outages, null, Friday + (71 * Hour)));
+        Assert.Matches("Last.*5 min", OutageText.DescribeRecent(outages, null, Friday.AddDays(30)));
+    }
+
+    [Fact]
+    public void An_ongoing_outage_counts()
+    {
+        PastOutage[] ended = [Outage(Friday - Hour, 10 * Minute)];
+
+        Assert.Matches("2 outages.*3 days so far", OutageText.DescribeRecent(ended, Friday, Friday.AddDays(3)));
+    }
+
+    [Fact]
+    public void The_details_give_the_cause_without_repeating_the_delay()
+    {
+        var details = Describe(DeliveredAfter(66 * Hour), Outage(Friday - Hour, 67 * Hour))!.Details;
+
+        Assert.Matches("HTTP 401", details);
+        Assert.DoesNotMatch("days|took", details);
     }
 
     [Theory]

@@ -36,10 +36,12 @@ public class OutageHistoryTests
             subscription.Restart();
             subscription.Minutes(53);
             Assert.Null(subscription.View.Outages);
+            Assert.Equal(Epoch, subscription.View.OutageSince);
 
             Endings[ending](subscription);
             subscription.Minutes(10);
             subscription.Restart();
+            Assert.Null(subscription.View.OutageSince);
             Assert.Equal([new PastOutage(Epoch, Epoch.AddHours(1), Suspended: true, error)], subscription.View.Outages);
         }
     }

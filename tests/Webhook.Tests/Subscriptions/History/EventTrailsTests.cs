@@ -59,7 +59,7 @@ public sealed class EventTrailsTests
 
         Assert.Matches("waited 10 hours .*interrupted .*401", Wait(Accepted(1), DeliveredAt(30)));
         Assert.Matches("10 hours", Wait(Accepted(1)));
-        Assert.Matches("10 hours", Wait(DeliveredAt(30)));
+        Assert.Null(Wait(DeliveredAt(30)));
         Assert.Matches(" 5 hours", Wait(Accepted(15)));
         Assert.Matches(" 3 hours", Wait(filtered, ReplayedAt(17), DeliveredAt(20)));
         Assert.Matches(" 3 hours", Wait(ReplayedAt(17), DeliveredAt(20)));
@@ -73,6 +73,26 @@ public sealed class EventTrailsTests
         string? Wait(params SubscriptionEvent[] records) =>
             DelayRules.Describe(Timeline(records), [outage], TimeSpan.FromMinutes(5))?.Explanation!.Split(". ")
                 .SingleOrDefault(sentence => sentence.Contains("interrupted", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_parked_event_whose_refusals_have_expired_is_not_blamed_on_a_later_outage()
+    {
+        var later = new PastOutage(At.AddHours(10), At.AddHours(20), Suspended: true, "HTTP 401 Unauthorized.");
+        var summary = new EventsSummarized([new EventSummary(1, "x").Accepted(At, Payload)], At);
+        var unparked = new ParkedEventReplayed("x", At.AddHours(25), Payload);
+        foreach (var acceptance in new SubscriptionEvent[] { Accepted(1), summary })
+        {
+            Assert.Matches("parked", Explain(later, acceptance, unparked, DeliveredAt(25)));
+            Assert.DoesNotMatch("401|unknown", Explain(later, acceptance, unparked, DeliveredAt(25)));
+        }
+
+        // The replay's record has expired too.
+        Assert.DoesNotMatch("401|pause|backlog", Explain(later, summary, DeliveredAt(25)));
+        Assert.Matches("401", Explain(later with { StartedAt = At.AddSeconds(1) }, summary, DeliveredAt(25)));
+
+        static string? Explain(PastOutage outage, params SubscriptionEvent[] records) =>
+            DelayRules.Describe(Timeline(records), [outage], TimeSpan.FromMinutes(5))?.Explanation;
     }
 
     [Fact]

@@ -82,7 +82,9 @@ internal sealed class EarlierOutcomeScan(JournalReader journal, string id, long 
     private async Task<long> FindStartAsync(Queueing e, CancellationToken cancellation)
     {
         _bytes += BytesPerSearch;
-        var before = await journal.FindLastBeforeAsync(id, new(creationRecord, e.Record), e.AcceptedAt, cancellation);
+        // A record's timestamp can be slightly earlier than its event's.
+        var since = e.AcceptedAt.AddSeconds(-1);
+        var before = await journal.FindLastBeforeAsync(id, new(creationRecord, e.Record), since, cancellation);
         var query = new JournalQuery(id, creationRecord, before, DeliveriesAndSummaries) { Descending = true };
         var previous = await journal.FirstAsync(query, cancellation);
         return previous is not null && JournalRecords.Summaries.Contains(previous.Manifest)

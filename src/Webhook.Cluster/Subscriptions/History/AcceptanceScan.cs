@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using Webhook.Cluster.Actors.Serialization;
 using Webhook.Domain;
 using Webhook.Domain.Commands;
@@ -22,6 +23,12 @@ internal sealed class AcceptanceScan(
     /// <summary>Pages are large, because hours of other deliveries can come first.</summary>
     private static readonly Paging Paging = Paging.BySize with { First = 50, Max = 500 };
 
+    /// <summary>Less than the reader's margin for clock skew, because every payload within this margin is read.</summary>
+    private static readonly TimeSpan AcceptanceMargin = TimeSpan.FromMinutes(5);
+
+    /// <summary>How <see cref="AttemptRecord.PayloadRecord"/> is stored.</summary>
+    private static ReadOnlySpan<byte> PayloadRecordKey => "\"payload_at\":"u8;
+
     /// <summary>Returns null unless the filter has an end for the acceptance time.</summary>
     public static async Task<AcceptanceScan?> CreateAsync(
         JournalReader journal, string id, GenerationStart start, EventFilter filter, CancellationToken cancellation)
@@ -31,21 +38,35 @@ internal sealed class AcceptanceScan(
             return null;
         }
 
-        var last = await journal.FindLastUntilAsync(id, start.Sequence, until, cancellation);
+        var (lowest, highest) = await journal.GetBoundsAsync(id, start.Sequence, cancellation);
+        var last = await journal.FindLastBeforeAsync(id, new(lowest, highest), until + AcceptanceMargin, cancellation);
         var followUps = await new FollowUpScan(journal, id, start).GetRangesAsync(last + 1, cancellation);
         return new AcceptanceScan(journal, until, last, followUps);
     }
 
     /// <summary>Whether a delivery's event can have been accepted in time, before its payload has been read.</summary>
-    public bool MayInclude(EventDelivered delivery)
+    public bool MayInclude(EventDelivered delivery) =>
+        delivery.Late is { } late ? late.AcceptedAt < until : MayHaveQueued(delivery.Attempt.PayloadRecord);
+
+    /// <summary>Rules out most records by their bytes, which is much faster than deserializing them.</summary>
+    public bool MayInclude(JournalRow row)
     {
-        if (delivery.Late is { } late)
+        ReadOnlySpan<byte> rest = row.Message;
+        if (row.Manifest != JournalRecords.EventsDelivered || MayHaveQueued(row.SequenceNumber))
         {
-            return late.AcceptedAt < until;
+            return true;
         }
 
-        var record = delivery.Attempt.PayloadRecord;
-        return record <= lastAcceptance || followUps.Any(range => range.First <= record && record <= range.Last);
+        while (rest.IndexOf(PayloadRecordKey) is >= 0 and var at)
+        {
+            rest = rest[(at + PayloadRecordKey.Length)..];
+            if (!Utf8Parser.TryParse(rest, out long record, out _) || MayHaveQueued(record))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Splits a descending query into the parts that can have such an outcome, newest first.</summary>
@@ -80,6 +101,9 @@ internal sealed class AcceptanceScan(
             }
         }
     }
+
+    private bool MayHaveQueued(long record) =>
+        record <= lastAcceptance || followUps.Any(range => range.First <= record && record <= range.Last);
 
     /// <summary>Returns the time of a range's last replay; null if the range has replayed no wanted event.</summary>
     private async Task<DateTimeOffset?> FindLastReplayAsync(string id, RecordRange range, CancellationToken cancellation)

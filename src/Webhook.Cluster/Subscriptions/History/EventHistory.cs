@@ -346,7 +346,8 @@ public sealed class EventHistory(JournalReader journal, int maxScannedRecords = 
         string subscriptionId, IReadOnlyList<JournalRow> page, EventFilter filter, AcceptanceScan? byAcceptance,
         CancellationToken cancellation)
     {
-        var deliveries = page.SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.SequenceNumber, Delivery: d)))
+        var deliveries = page.Where(row => byAcceptance is null || byAcceptance.MayInclude(row))
+            .SelectMany(row => ReadDeliveries(row).Reverse().Select(d => (row.SequenceNumber, Delivery: d)))
             .Where(d => filter.MayIncludeDelivery(d.Delivery.Attempt.EndedAt))
             .Where(d => byAcceptance is null || byAcceptance.MayInclude(d.Delivery))
             .ToList();

@@ -17,7 +17,6 @@ using Webhook.Persistence;
 namespace Webhook.Tests.Cli.Recovery;
 
 /// <summary>Recovers copies of one backup. Each subscription is named after what happened to it since.</summary>
-[HasSystemTests]
 public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFixture<RecovererTests.Incident>, IDisposable
 {
     private const string OldUrl = "https://example.com/old";
@@ -30,7 +29,6 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    [SystemTest]
     public async Task Every_change_is_repeated_and_only_doubtful_subscriptions_are_paused_wherever_earlier_runs_were_interrupted()
     {
         await using var node = await RestoreAsync();
@@ -55,7 +53,6 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
-    [SystemTest]
     public async Task Without_an_audit_log_that_reaches_the_backup_a_changed_URL_stays_paused_wherever_earlier_runs_were_interrupted()
     {
         await using var node = await RestoreAsync();
@@ -69,7 +66,6 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
-    [SystemTest]
     public async Task Without_an_export_every_subscription_that_the_audit_log_shows_as_changed_is_paused()
     {
         await using var node = await RestoreAsync();
@@ -83,7 +79,6 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
-    [SystemTest]
     public async Task An_export_without_secrets_pauses_the_subscriptions_whose_secrets_are_new()
     {
         await using var node = await RestoreAsync();
@@ -95,7 +90,6 @@ public sealed class RecovererTests(RecovererTests.Incident incident) : IClassFix
     }
 
     [Fact]
-    [SystemTest]
     public async Task A_mistyped_learner_is_not_counted_and_the_subscription_that_holds_their_event_is_paused()
     {
         await using var node = await RestoreAsync();

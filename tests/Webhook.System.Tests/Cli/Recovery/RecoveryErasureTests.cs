@@ -5,11 +5,9 @@ using Webhook.Persistence;
 
 namespace Webhook.Tests.Cli.Recovery;
 
-[HasSystemTests]
 public sealed class RecoveryErasureTests
 {
     [Fact]
-    [SystemTest]
     public async Task Learners_are_erased_only_where_they_were_found_and_their_rejections_everywhere()
     {
         await using var node = await StoredNode.CreateAsync(DatabaseProvider.Sqlite);

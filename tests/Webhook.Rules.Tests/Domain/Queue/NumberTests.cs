@@ -1,4 +1,3 @@
-using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;

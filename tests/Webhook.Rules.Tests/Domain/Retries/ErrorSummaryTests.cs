@@ -1,5 +1,4 @@
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 using Webhook.Domain.Events;
 
 namespace Webhook.Tests.Domain;

@@ -1,5 +1,4 @@
 using Webhook.Domain;
-using Webhook.Domain.Commands;
 using static Webhook.Tests.Domain.TestSubscription;
 
 namespace Webhook.Tests.Domain;

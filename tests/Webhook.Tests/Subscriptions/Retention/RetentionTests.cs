@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
+using Webhook.Cluster.Actors;
 using Webhook.Harness.Nodes;
 using Webhook.Persistence;
 

@@ -52,7 +52,7 @@ internal static class OutageText
             ? $"while delivery was interrupted ({Identify(longest)})"
             : $"while delivery was interrupted {count} times (longest: {Identify(longest)})";
 
-    /// <summary>Leaves out the advice that can follow an error's first sentence.</summary>
+    /// <summary>Earlier attempts may have failed differently. Leaves out the advice after the error's first sentence.</summary>
     private static string Identify(PastOutage outage) =>
-        $"{outage.Error.Split(". ")[0].TrimEnd('.')}, from {TimeText.Utc(outage.StartedAt)}";
+        $"from {TimeText.Utc(outage.StartedAt)}; last error: {outage.Error.Split(". ")[0].TrimEnd('.')}";
 }

@@ -51,7 +51,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.SaysAsync("1 in the last 14 days");
         await Expect(Window.Page.Locator(".status.tone-good")).ToContainTextAsync("1 outage this week");
         await Window.OpenDialogAsync("Show event lesson-1");
-        await Window.SaysAsync("while delivery was interrupted (HTTP 500");
+        await Window.SaysAsync("; last error: HTTP 500");
         await Window.LeaveDialogAsync("Close");
         await Window.By(AriaRole.Button, "Send test").ClickAsync();
         await Window.SaysAsync("Test delivered: HTTP 200");

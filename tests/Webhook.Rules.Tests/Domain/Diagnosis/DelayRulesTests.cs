@@ -23,7 +23,7 @@ public sealed class DelayRulesTests
 
         Assert.True(delay.Late);
         Assert.Equal("3 days late", delay.Summary);
-        Assert.Matches("waited 3 days .*HTTP 401", delay.Explanation);
+        Assert.Matches("waited 3 days .*last error: HTTP 401", delay.Explanation);
         Assert.DoesNotMatch("paused|sender", delay.Explanation);
     }
 

@@ -57,7 +57,9 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
 
         async Task OffersAsync(params string[] harmless)
         {
-            foreach (var button in await Window.Page.GetByRole(AriaRole.Button).AllAsync())
+            // The chart's bars only lead to a list.
+            var buttons = Window.Page.GetByRole(AriaRole.Button).And(Window.Page.Locator(":not(.daily button)"));
+            foreach (var button in await buttons.AllAsync())
             {
                 var name = await button.GetAttributeAsync("aria-label") ?? await button.InnerTextAsync();
                 Assert.True(Array.Exists(harmless, known => name.StartsWith(known, StringComparison.Ordinal)), $"{Window.Page.Url} offers “{name}”");

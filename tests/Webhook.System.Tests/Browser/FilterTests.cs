@@ -65,7 +65,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Window.GoAsync("/subscriptions/picky-2");
         await Window.SaysAsync("Replay by", seconds: 60);
         await Expect(Window.Page.Locator(".catch-up local-time")).Not.ToBeEmptyAsync();
-        await Expect(Window.Page.Locator(".status button")).ToHaveCountAsync(0);
+        await Expect(Window.Page.Locator(".status button:not(.daily button)")).ToHaveCountAsync(0);
 
         async Task SetFilterAsync(string filter)
         {

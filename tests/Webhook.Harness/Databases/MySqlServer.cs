@@ -172,7 +172,8 @@ public sealed class MySqlServer : IReplicatedServer
     /// <summary>Creates the data folder, and returns the command that starts a server on it.</summary>
     private async Task<string[]> InitializeAsync()
     {
-        string[] data = ["--no-defaults", $"--datadir={DataFolder}"];
+        // A starting server deletes all temporary tables in its tmpdir, including those of other servers.
+        string[] data = ["--no-defaults", $"--datadir={DataFolder}", $"--tmpdir={_folder}"];
         if (Binaries is not { } binaries)
         {
             await ToolRun.OfAsync([.. ServiceUser.Launcher, "mariadb-install-db", .. data, "--auth-root-authentication-method=normal", "--skip-test-db"]);

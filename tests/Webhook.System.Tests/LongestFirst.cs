@@ -26,22 +26,24 @@ internal sealed class LongestFirst(
     /// </summary>
     private static readonly string[] UnderTraffic = [nameof(Released.RollingUpdateTests), nameof(SharedCluster), nameof(Chaos.ChaosRunTests)];
 
-    /// <summary>Before the rest, while little else runs in this process: the released nodes are still being built then.</summary>
+    /// <summary>These run first, while little else runs in this process.</summary>
     private static readonly string[] Undisturbed = [nameof(Clustering.SplitBrainTests)];
 
     /// <summary>Each waits for long: as the last ones they would leave the processors idle.</summary>
     private static readonly string[] Longest =
     [
-        nameof(Browsers), nameof(Clustering.DatabaseFailoverTests), nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Actors.ShardingMonitorTests),
+        nameof(Browsers), nameof(Clustering.DatabaseFailoverTests),
+        nameof(Clustering.BootstrapTests), nameof(Clustering.LoneNodeTests), nameof(Actors.ShardingMonitorTests),
         nameof(Messages.BurstTests), nameof(Security.RedactionTests), nameof(Subscriptions.History.StatementPropertyTests),
-        nameof(Outbox.ClusterDataLossTests), nameof(Documentation.AgedInstallationTests),
+        nameof(Released.ReleasedDatabaseTests), nameof(Outbox.ClusterDataLossTests), nameof(Documentation.AgedInstallationTests),
         nameof(Mail.MailSweepTests), nameof(Crashes), nameof(Subscriptions.Retention.RetentionTests), nameof(Clustering.PoolerTests),
         nameof(Clustering.NoDatabaseTests), nameof(Documentation.MoveFromSqliteTests), nameof(Outbox.RelayTests),
         nameof(Clustering.EvictionTests), nameof(Clustering.SilentFaultTests), nameof(Persistence.SilentHostTests),
         nameof(Telemetry.NodeLogTests),
         nameof(Browser.PageClosingTests), nameof(Packaging.ToolPackageTests), nameof(Mail.MailServerTests),
         nameof(Api.ClusterApiTests), nameof(Cli.ClusterDemoTests),
-        nameof(Released.ReleasedDatabaseTests), nameof(Dashboard.Docs.SampleReceiverTests),
+        nameof(Documentation.RestorePageTests), nameof(Documentation.MigrationSampleTests),
+        nameof(Hosting.PrerequisitesTests), nameof(Persistence.DatabaseTlsTests), nameof(Dashboard.Docs.SampleReceiverTests),
         nameof(Persistence.MySqlTests),
         nameof(Actors.LostRecordsTests), nameof(Fuzzing.SurfaceTests), nameof(Outbox.ServiceCrashTests),
         nameof(Persistence.PostgreSqlJournalTests), nameof(Persistence.RecoveryPrefetcherTests),

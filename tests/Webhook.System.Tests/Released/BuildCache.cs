@@ -13,7 +13,8 @@ internal static class BuildCache
     /// <summary>Builds only what is needed to run. Warnings of newer tools about old code are ignored.</summary>
     private const string Properties =
         "Configuration=Release;UseAppHost=false;DebugType=none;EmbedAllSources=false;GenerateDocumentationFile=false;"
-        + "ProduceReferenceAssembly=false;CompressionEnabled=false;RunAnalyzers=false;NuGetAudit=false;TreatWarningsAsErrors=false";
+        + "ProduceReferenceAssembly=false;CompressionEnabled=false;RunAnalyzers=false;NuGetAudit=false;"
+        + "TreatWarningsAsErrors=false";
 
     private const string WorkPrefix = "building-";
 
@@ -55,7 +56,7 @@ internal static class BuildCache
         return folder;
     }
 
-    /// <summary>Builds in a private folder and then renames the result, so <paramref name="folder"/> is complete if it exists.</summary>
+    /// <summary>Builds in a private folder and renames it, so <paramref name="folder"/> is complete if it exists.</summary>
     private static async Task BuildAsync(Func<string, Task<string[]>> prepare, string folder)
     {
         var work = Directory.CreateDirectory(Path.Combine(Cache, $"{WorkPrefix}{Guid.NewGuid():N}")).FullName;
@@ -84,7 +85,8 @@ internal static class BuildCache
 
     private static void DeleteInterruptedBuilds()
     {
-        foreach (var work in new DirectoryInfo(Cache).GetDirectories($"{WorkPrefix}*").Where(work => work.LastWriteTimeUtc < DateTime.UtcNow.AddDays(-1)))
+        var builds = new DirectoryInfo(Cache).GetDirectories($"{WorkPrefix}*");
+        foreach (var work in builds.Where(work => work.LastWriteTimeUtc < DateTime.UtcNow.AddDays(-1)))
         {
             try
             {

@@ -43,34 +43,48 @@ internal static class RollingUpdate
                 // Each node is asked for subscriptions that live on the other.
                 foreach (var node in nodes)
                 {
-                    var phases = await Task.WhenAll(ids.Append(Paused).Select(async id => (await node.ReadSubscriptionAsync(id)).GetProperty("phase").GetString()));
+                    var phases = await Task.WhenAll(ids.Append(Paused)
+                        .Select(async id => (await node.ReadSubscriptionAsync(id)).GetProperty("phase").GetString()));
                     Assert.Equal("Paused", phases[^1]);
                 }
 
                 if (i == 0 && Version.Parse(version) < new Version(0, 8))
                 {
                     // The older node would silently ignore these settings.
-                    Assert.All(await PutNewSettingsAsync(nodes[0]), response => Assert.Contains("on every node", response, StringComparison.Ordinal));
+                    Assert.All(
+                        await PutNewSettingsAsync(nodes[0]),
+                        response => Assert.Contains("on every node", response, StringComparison.Ordinal));
                 }
             }
 
-            Assert.All(await PutNewSettingsAsync(nodes[0]), response => Assert.Contains("callback_url", response, StringComparison.Ordinal));
+            Assert.All(
+                await PutNewSettingsAsync(nodes[0]),
+                response => Assert.Contains("callback_url", response, StringComparison.Ordinal));
 
             await MoreAsync();
             await enough.CancelAsync();
             await traffic;
             Assert.DoesNotContain(receipts, r => r.Value is not ("Accepted" or "Duplicate"));
             await Eventually.TrueAsync(
-                () => receipts.Keys.All(r => endpoint.Has(r.Id, r.EventId)), () => $"all {receipts.Count} events arrived, {endpoint.Distinct} did; {Output()}", seconds: 90);
+                () => receipts.Keys.All(r => endpoint.Has(r.Id, r.EventId)),
+                () => $"all {receipts.Count} events arrived, {endpoint.Distinct} did; {Output()}", seconds: 90);
 
             // From the first that a new node sent, each event has a number of its own, and keeps it.
-            var numbers = endpoint.All.Where(r => r.Headers.ContainsKey("webhook-sequence")).Select(r => (r.Subscription, Number: r.Headers["webhook-sequence"], r.WebhookId)).Distinct().ToList();
-            Assert.Equal(ids.Order(StringComparer.Ordinal), numbers.Where(r => r.Number == "1").Select(r => r.Subscription).Order(StringComparer.Ordinal));
-            Assert.Equal((numbers.Count, numbers.Count), (numbers.DistinctBy(r => (r.Subscription, r.Number)).Count(), numbers.DistinctBy(r => (r.Subscription, r.WebhookId)).Count()));
+            var numbers = endpoint.All
+                .Where(r => r.Headers.ContainsKey("webhook-sequence"))
+                .Select(r => (r.Subscription, Number: r.Headers["webhook-sequence"], r.WebhookId))
+                .Distinct()
+                .ToList();
+            Assert.Equal(
+                ids.Order(StringComparer.Ordinal),
+                numbers.Where(r => r.Number == "1").Select(r => r.Subscription).Order(StringComparer.Ordinal));
+            Assert.Distinct(numbers.Select(r => (r.Subscription, r.Number)));
+            Assert.Distinct(numbers.Select(r => (r.Subscription, r.WebhookId)));
 
             Assert.False(endpoint.Has(Paused, "event-0"));
             await nodes[0].CommandAsync(Paused, "resume");
-            await Eventually.TrueAsync(() => endpoint.Has(Paused, "event-0"), "what a released node accepted before the update arrives after it");
+            await Eventually.TrueAsync(
+                () => endpoint.Has(Paused, "event-0"), "what a released node accepted before the update arrives after it");
 
             async Task SendOnAsync(string id, int place)
             {
@@ -84,7 +98,9 @@ internal static class RollingUpdate
             async Task MoreAsync()
             {
                 var target = receipts.Count + 100;
-                await Eventually.TrueAsync(() => receipts.Count >= target || traffic.IsCompleted, () => $"a hundred more receipts; {Output()}", seconds: 180);
+                await Eventually.TrueAsync(
+                    () => receipts.Count >= target || traffic.IsCompleted,
+                    () => $"a hundred more receipts; {Output()}", seconds: 180);
             }
         }
         finally
@@ -101,7 +117,8 @@ internal static class RollingUpdate
         var certificate = TestCertificate.Create("Customer", isCa: true);
         object[] changes =
         [
-            new { filter = "`true`" }, new { trusted_ca = certificate.Pem }, new { client_certificate = certificate.Pem, client_key = certificate.Key },
+            new { filter = "`true`" }, new { trusted_ca = certificate.Pem },
+            new { client_certificate = certificate.Pem, client_key = certificate.Key },
         ];
         return Task.WhenAll(changes.Select(async change =>
         {

@@ -12,8 +12,8 @@ public sealed class OlderMemberTests(SharedPostgres postgres) : IClassFixture<Sh
         string[] settings = ["--Webhook:Cluster:Discovery=Database", "--Webhook:Delivery:Enabled=false"];
         await using var off = new LocalNode(new NodeSetup { Database = database, Settings = settings });
         await off.StartAsync();
-        using var old = new NodeProcess(
-            new NodeSetup { Database = database, SeedNodes = [off.ContactPoint], Program = await ReleasedNode.ProgramOfAsync("0.5.0") });
+        var program = await ReleasedNode.ProgramOfAsync("0.5.0");
+        using var old = new NodeProcess(new NodeSetup { Database = database, SeedNodes = [off.ContactPoint], Program = program });
         await old.StartAsync(untilReady: false);
         await old.ExitedAsync(TimeSpan.FromMinutes(2));
         Assert.Contains("Marking it as down", off.Output, StringComparison.Ordinal);

@@ -58,6 +58,13 @@ public sealed class ClusterRecordTests : TestKit
         GoldenFile.Check(ClusterRecords.Table, "cluster", new AcceptEvent("_operations", "customer-1:7:suspended", Payload) { HappenedAt = At }, "news");
 
     [Fact]
+    public void A_resent_event_is_still_a_resend_on_another_node()
+    {
+        var bytes = ClusterRecords.Table.Write(new AcceptEvent(Id, "event-1", Payload) { IsResend = true });
+        Assert.True(Assert.IsType<AcceptEvent>(ClusterRecords.Table.Read(bytes, "ca1")).IsResend);
+    }
+
+    [Fact]
     public void A_resume_carries_whether_a_customer_requested_it()
     {
         var resume = new ResumeSubscription(Id) { ByCustomer = true };

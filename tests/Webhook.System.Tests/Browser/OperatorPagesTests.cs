@@ -112,7 +112,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
         async Task ChooseAsync(string item)
         {
-            await Window.By(AriaRole.Button, "More").ClickAsync();
+            await Window.OpenMenuAsync("More");
             await Window.Page.GetByText(item).ClickAsync();
         }
     }
@@ -143,7 +143,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         await Window.GoAsync("/cluster");
         foreach (var verb in new[] { "Leave", "Down" })
         {
-            await Window.By(AriaRole.Button, $"Actions for {Cluster.Nodes[2].ContactPoint}").ClickAsync();
+            await Window.OpenMenuAsync($"Actions for {Cluster.Nodes[2].ContactPoint}");
             await Window.Page.GetByText($"{verb} …").ClickAsync();
             await Window.AssertAccessibleAsync();
             await Window.LeaveDialogAsync("Cancel");
@@ -160,7 +160,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
     [Fact]
     public async Task The_chosen_theme_persists_and_signing_out_ends_the_session()
     {
-        await Window.By(AriaRole.Button, "Theme").ClickAsync();
+        await Window.OpenMenuAsync("Theme");
         await Window.Page.GetByText("Dark", new() { Exact = true }).ClickAsync();
         // Wait for the round trip; navigating earlier would lose the choice.
         await Expect(Window.Page.Locator("html")).ToHaveAttributeAsync("data-theme", "dark");
@@ -176,7 +176,7 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
 
     private async Task ChangeAllAsync(string verb)
     {
-        await Window.By(AriaRole.Button, "Bulk actions").ClickAsync();
+        await Window.OpenMenuAsync("Bulk actions");
         await Window.Page.GetByText($"{verb} all …").ClickAsync();
         await Window.By(AriaRole.Button, $"{verb} 2 subscriptions").ClickAsync();
         await Window.SaysAsync("Finished. 2 of 2");

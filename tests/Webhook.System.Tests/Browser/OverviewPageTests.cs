@@ -67,7 +67,7 @@ public sealed class OverviewPageTests(DashboardCluster cluster, Chromium chromiu
         var rows = window.Page.Locator(".node");
         await Expect(rows).ToHaveCountAsync(3);
         await Expect(rows.Filter(new LocatorFilterOptions { HasText = "oldest" })).ToHaveCountAsync(1);
-        await window.By(AriaRole.Button, $"Actions for {cluster.Nodes[0].ContactPoint}").ClickAsync();
+        await window.OpenMenuAsync($"Actions for {cluster.Nodes[0].ContactPoint}");
         await window.Page.GetByText("Down …").ClickAsync();
         await window.By(AriaRole.Button, "Down").ClickAsync();
         await window.SaysAsync("cannot mark itself as down");

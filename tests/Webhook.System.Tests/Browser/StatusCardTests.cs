@@ -37,7 +37,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await window.By(AriaRole.Button, "Mark all as resolved …").WaitForAsync();
         await Expect(window.Page.Locator(".status")).Not.ToContainTextAsync("UTC");
 
-        await window.By(AriaRole.Button, "More").ClickAsync();
+        await window.OpenMenuAsync("More");
         await Expect(window.Page.Locator(".mud-menu-item")).ToContainTextAsync(
             ["View queue", "View rejections", "Replace trusted CA", "Check my endpoint", "Pause", "portal link", "Cancel"]);
         await window.Page.Locator(".mud-menu-item", new() { HasText = "Replace trusted CA" }).ClickAsync();
@@ -46,7 +46,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await window.LeaveDialogAsync("Save");
         await window.SaysAsync("Changes saved");
 
-        await window.By(AriaRole.Button, "More").ClickAsync();
+        await window.OpenMenuAsync("More");
         await window.Page.Locator(".mud-menu-item", new() { HasText = "Pause" }).ClickAsync();
         await window.LeaveDialogAsync("Pause");
         await window.By(AriaRole.Heading, "Delivery is paused").WaitForAsync();

@@ -74,6 +74,14 @@ public sealed class BrowserWindow : IAsyncDisposable
         await Assertions.Expect(tab).ToHaveAttributeAsync("aria-current", "page", new LocatorAssertionsToHaveAttributeOptions { Timeout = 20_000 });
     }
 
+    /// <summary>A menu stays open until its last action has ended. Until then, a click on its button would close it.</summary>
+    public async Task OpenMenuAsync(string name)
+    {
+        var button = By(AriaRole.Button, name);
+        await Assertions.Expect(button).ToHaveAttributeAsync("aria-expanded", "false");
+        await button.ClickAsync();
+    }
+
     /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
     public async Task OpenDialogAsync(string button)
     {

@@ -56,7 +56,8 @@ public sealed class ClusterApiTests(SharedNode shared) : IClassFixture<SharedNod
     public async Task Killed_member_is_unreachable_cannot_leave_and_is_removed_when_downed()
     {
         using var folder = new TempFolder();
-        await using var first = await ApiNode.StartAsync(folder);
+        // By default, the killed member would be evicted a few seconds after it becomes unreachable.
+        await using var first = await ApiNode.StartAsync(folder, "--Webhook:Cluster:StableAfter=00:02:00");
         using var second = new NodeProcess($"--Webhook:Cluster:SeedNodes:0={first.Address}", $"--Webhook:Persistence:ConnectionString=Data Source={folder.File}");
         await second.StartAsync();
         await Eventually.TrueAsync(async () => await RegionsAsync(first) == 2, "both nodes hold a region");

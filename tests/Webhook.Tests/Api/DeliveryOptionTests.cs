@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Time.Testing;
 using Webhook.Delivery;
 using Webhook.Messages;
 
@@ -61,7 +62,7 @@ public sealed class DeliveryOptionTests
     {
         using var released = new ManualResetEventSlim();
         await using var endpoint = await ScriptedEndpoint.StartAsync(_ => Held(released));
-        await using var node = await ApiNode.StartAsync($"--Webhook:Delivery:{cap}=2");
+        await using var node = await ApiNode.StartAsync(folder: null, FreezeLimiterClock, $"--Webhook:Delivery:{cap}=2");
         await node.OkAsync(HttpMethod.Put, $"/v1/subscriptions/{Id}", JsonSerializer.Serialize(new { callback_url = endpoint.Url, max_in_flight = 8 }));
         await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/pause");
         for (var i = 0; i < Events; i++)
@@ -71,12 +72,10 @@ public sealed class DeliveryOptionTests
             await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/events", Encoding.UTF8.GetString(LessonPayload.Render(lesson)), lesson.EventId);
         }
 
-        // Send all events together, because more requests start once these count as slow.
         var limiter = node.Services.GetRequiredService<DeliveryLimiter>();
-        var resumed = node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/resume");
+        await node.OkAsync(HttpMethod.Post, $"/v1/subscriptions/{Id}/resume");
         await Eventually.TrueAsync(
             () => (limiter.InFlight, limiter.Waiting) == (2, Events - 2), $"two are in flight and the others wait; {limiter.InFlight} and {limiter.Waiting} are");
-        await resumed;
         released.Set();
         await endpoint.CountAsync(Events);
     }
@@ -85,5 +84,18 @@ public sealed class DeliveryOptionTests
     {
         released.Wait(TimeSpan.FromSeconds(30));
         return StatusCodes.Status200OK;
+    }
+
+    /// <summary>With a running clock, held requests count as slow after half a second, and more requests start.</summary>
+    private static void FreezeLimiterClock(IServiceCollection services)
+    {
+        var create = services.Single(service => service.ServiceType == typeof(DeliveryLimiter)).ImplementationFactory!;
+        services.AddSingleton(provider => (DeliveryLimiter)create(new FrozenClockServices(provider)));
+    }
+
+    private sealed class FrozenClockServices(IServiceProvider services) : IServiceProvider
+    {
+        public object? GetService(Type serviceType) =>
+            serviceType == typeof(TimeProvider) ? new FakeTimeProvider() : services.GetService(serviceType);
     }
 }

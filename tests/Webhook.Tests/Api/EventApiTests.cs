@@ -155,8 +155,11 @@ public sealed class EventApiTests(SharedNode shared) : IClassFixture<SharedNode>
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync(r => r.WebhookId == "event-1" ? 422 : 200);
         await _node.OkAsync(HttpMethod.Put, "/v1/subscriptions/park-1", JsonSerializer.Serialize(new { callback_url = endpoint.Url, authorization = "Bearer hush-2" }));
+        // Queue both events first: on its own, the refused event would suspend the subscription within three seconds.
+        await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/park-1/pause");
         await _node.SendAsync("park-1", "event-1");
         await _node.SendAsync("park-1", "event-2");
+        await _node.OkAsync(HttpMethod.Post, "/v1/subscriptions/park-1/resume");
         await _node.AwaitAsync("park-1", v => v.GetProperty("parked").GetInt32() == 1, "the event is parked");
         var parked = Assert.Single((await _node.GetAsync("/v1/subscriptions/park-1/events?state=parked")).GetProperty("events").EnumerateArray());
         Assert.Equal(("event-1", 4), (parked.GetProperty("event_id").GetString(), parked.GetProperty("refusals").GetInt32()));

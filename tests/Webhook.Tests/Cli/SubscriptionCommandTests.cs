@@ -23,6 +23,7 @@ public sealed class SubscriptionCommandTests : IDisposable
 
         // The endpoint accepts this event, so the refused event is eventually parked.
         await OkAsync(node, "event", "send", file, "--subscription", "customer-1", "--id", "event-2");
+        await node.AwaitAsync("customer-1", view => view.GetProperty("parked").GetInt32() == 1, "the refused event is parked");
 
         var shown = "";
         await Eventually.TrueAsync(async () => (shown = await OkAsync(node, "subscription", "show", "customer-1")).Contains("Refused", StringComparison.Ordinal), "the refusal is shown", seconds: 60);

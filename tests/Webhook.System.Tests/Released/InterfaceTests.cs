@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.CommandLine;
 using System.Diagnostics.Metrics;
 using System.Security.Cryptography;
@@ -60,8 +61,8 @@ public sealed class InterfaceTests(SharedNode shared) : IClassFixture<SharedNode
     [EachReleased]
     public void Every_released_metric_is_still_measured(string version)
     {
-        // Those of the shared node.
-        var today = new HashSet<string>();
+        // Those of the shared node. Nodes that other tests are starting publish theirs on other threads.
+        var today = new ConcurrentBag<string>();
         using (var listener = new MeterListener { InstrumentPublished = (instrument, _) => today.Add(PrometheusLineOf(instrument)) })
         {
             listener.Start();

@@ -333,7 +333,8 @@ public sealed class ReleasedDatabaseTests(SharedPostgres postgres) : IDisposable
     /// <summary>Today's answer may say more, and says the same.</summary>
     private static async Task AssertViewAsync(ApiNode node, string id, JsonElement listed)
     {
-        var view = await node.GetAsync($"/v1/subscriptions/{id}");
+        // The status is incomplete if the query for rejections times out.
+        var view = await node.AwaitAsync(id, v => !v.TryGetProperty("rejections_unchecked", out _), "the status is complete");
         Assert.All(listed.EnumerateObject(), field =>
         {
             var isNull = !view.TryGetProperty(field.Name, out var today) || today.ValueKind == JsonValueKind.Null;

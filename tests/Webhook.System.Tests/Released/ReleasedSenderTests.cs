@@ -18,10 +18,11 @@ public sealed class ReleasedSenderTests
 
         // Many at once go as batches.
         var receipts = await Task.WhenAll(Enumerable.Range(1, 200).Select(i => sender.SendAsync("customer-1", $"event-{i}")));
-        Assert.All(receipts, receipt => Assert.Equal("Accepted", receipt));
+        // After a second, the sender retries each event alone, and that receipt can overtake the batch's receipts.
+        Assert.All(receipts, receipt => Assert.True(receipt is "Accepted" or "Duplicate", receipt));
         Assert.Equal("Duplicate", await sender.SendAsync("customer-1", "event-1"));
         Assert.Equal(nameof(RejectReason.NoSubscription), await sender.SendAsync("nobody", "event-1"));
-        await endpoint.CountAsync(201);
+        await Eventually.TrueAsync(() => endpoint.Distinct == 201, "every event arrives");
         Assert.All(endpoint.All, post => Assert.Equal(LessonPayload.Render(Lessons.Sample("customer-1", post.WebhookId)), post.Body));
     }
 }

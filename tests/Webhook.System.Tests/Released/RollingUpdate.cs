@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using System.Net.Http.Json;
 using Webhook.Harness.Nodes;
 
@@ -122,8 +123,17 @@ internal static class RollingUpdate
         ];
         return Task.WhenAll(changes.Select(async change =>
         {
-            using var response = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{Paused}", change);
-            return await response.Content.ReadAsStringAsync();
+            // A node has just joined, so the subscription may be moving to it.
+            var body = "";
+            await Eventually.TrueAsync(
+                async () =>
+                {
+                    using var response = await node.Api.PutAsJsonAsync($"/v1/subscriptions/{Paused}", change);
+                    body = await response.Content.ReadAsStringAsync();
+                    return response.StatusCode != HttpStatusCode.ServiceUnavailable;
+                },
+                () => $"the subscription is available: {body}");
+            return body;
         }));
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Claims;
@@ -77,14 +78,19 @@ public sealed class ApiLimitTests
     public void Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix()
     {
         using var limiter = ApiLimits.Create();
-        for (var i = 0; i < ApiLimits.AnonymousBurst; i++)
-        {
-            limiter.AttemptAcquire(Stranger($"2001:db8:1:2::{i:x}")).Dispose();
-        }
+        var watch = Stopwatch.StartNew();
+        var admitted = Enumerable.Range(0, 10_000).TakeWhile(i => IsAdmitted($"2001:db8:1:2:{i % 16:x}fff::{i:x}")).Count();
+        Assert.True(IsAdmitted("2001:db8:1:3::1"));
 
-        using var same = limiter.AttemptAcquire(Stranger("2001:db8:1:2:ffff::1"));
-        using var other = limiter.AttemptAcquire(Stranger("2001:db8:1:3::1"));
-        Assert.Equal((false, true), (same.IsAcquired, other.IsAcquired));
+        // The bucket refills on the real clock while it is being emptied.
+        var refilled = (int)Math.Ceiling(watch.Elapsed.TotalSeconds) * ApiLimits.AnonymousRequestsPerSecond;
+        Assert.InRange(admitted, ApiLimits.AnonymousBurst, ApiLimits.AnonymousBurst + refilled);
+
+        bool IsAdmitted(string address)
+        {
+            using var lease = limiter.AttemptAcquire(Stranger(address));
+            return lease.IsAcquired;
+        }
     }
 
     [Fact]

@@ -39,7 +39,9 @@ public sealed class SubscriptionDirectoryTests : IDisposable
             await first.Task;
             return [.. ids.Where(id => id.EndsWith('0'))];
         });
-        var lookups = Enumerable.Range(0, 900).Select(i => directory.ExistsAsync($"{i % 300}", CancellationToken.None).AsTask()).ToList();
+        // On a busy machine, 900 continuations can take many seconds in xUnit's synchronization context.
+        var lookups = await Task.Run(
+            () => Enumerable.Range(0, 900).Select(i => directory.ExistsAsync($"{i % 300}", default).AsTask()).ToList());
         var several = directory.FindAsync(["10", "11", "20"]);
         first.SetResult();
         Assert.Equal(Enumerable.Range(0, 900).Select(i => i % 10 == 0), await Task.WhenAll(lookups).WaitAsync(Timeout));

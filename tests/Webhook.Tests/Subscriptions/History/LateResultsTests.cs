@@ -67,7 +67,11 @@ public sealed class LateResultsTests
         PassHours(100);
         await journal.FlushAsync();
 
-        var history = new EventHistory(new JournalReader(database, pageSize: 4), maxScannedRecords: 50);
+        var history = new EventHistory(new JournalReader(database, pageSize: 4), maxScannedRecords: 50)
+        {
+            // Only the record limit may end a page, however slow the machine is.
+            SearchTimeout = TimeSpan.MaxValue,
+        };
         var filter = new EventFilter(EventFilter.All, Until: SimulatedJournal.Start.AddMinutes(1)) { By = EventTime.Accepted };
         var start = SubscriptionViews.StartOf(journal.State);
         var first = await history.DeliveredAsync("a", start, filter, null, 1, CancellationToken.None);

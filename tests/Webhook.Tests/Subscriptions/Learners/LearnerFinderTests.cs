@@ -42,6 +42,8 @@ public sealed class LearnerFinderTests(SharedNode shared) : IClassFixture<Shared
                 return (await node.GetAsync("/v1/subscriptions/acme")).GetProperty("parked").GetInt32() == 2;
             },
             "both are parked", seconds: 60);
+        // Probes overtake older events, so the corrected event may still be queued.
+        await UntilAsync("undelivered", 0);
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/pause");
         await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/acme/replay", """{"events":["bad-2"]}""");
         await node.OkAsync(HttpMethod.Delete, "/v1/subscriptions/acme/events/bad-2");

@@ -41,12 +41,22 @@ public sealed class SubscriptionListWriterTests
     [Fact]
     public async Task Rows_are_kept_during_an_outage_without_overwriting_newer_rows()
     {
-        var fails = 1;
-        using var writer = Writer(rows => Interlocked.Decrement(ref fails) >= 0 ? Task.FromException(new IOException("The disk is full.")) : Write(rows));
+        var failures = 0;
+        using var writer = Writer(rows =>
+        {
+            // The outage lasts until the newer row arrives.
+            if (rows.Any(r => r.SequenceNumber == 2))
+            {
+                return Write(rows);
+            }
+
+            Interlocked.Increment(ref failures);
+            return Task.FromException(new IOException("The disk is full."));
+        });
         writer.Update(Row("a", 1, 1, "Idle"));
         writer.Update(Row("b", 1, 1, "Idle"));
         await writer.StartAsync(CancellationToken.None);
-        await Eventually.TrueAsync(() => Volatile.Read(ref fails) < 1, "failed once");
+        await Eventually.TrueAsync(() => Volatile.Read(ref failures) > 0, "failed once");
         Assert.NotEqual(TimeSpan.Zero, writer.Lag);
         writer.Update(Row("a", 1, 2, "Waiting"));
         await Eventually.TrueAsync(() => writer.Lag == TimeSpan.Zero, "written after all");

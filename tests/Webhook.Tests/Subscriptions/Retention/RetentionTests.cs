@@ -38,7 +38,9 @@ public sealed class RetentionTests : IDisposable
 
             await SendAsync(node, "quiet", "one");
             // Events that arrive together share records.
-            await Task.WhenAll(Enumerable.Range(0, 200).Select(i => SendAsync(node, "shared", i == 100 ? "stuck" : $"many-{i}")));
+            await Task.WhenAll(Enumerable.Range(0, 199).Select(i => SendAsync(node, "shared", i == 100 ? "stuck" : $"many-{i}")));
+            // Parking needs a delivery after the refusal, and the stuck event may have arrived last.
+            await SendAsync(node, "shared", "many-199");
             await node.AwaitAsync("shared", v => v.GetProperty("parked").GetInt32() == 1 && v.GetProperty("undelivered").GetInt32() == 0, "one is parked and the others delivered");
             await node.OkAsync(HttpMethod.Post, "/v1/subscriptions/cancelled/pause");
             await SendAsync(node, "cancelled", "left");

@@ -87,7 +87,7 @@ public sealed class StatementTests : IAsyncLifetime, IDisposable
     {
         await SendAsync("-1", "ann");
         await _node.AwaitAsync(Id, v => v.GetProperty("delivered").GetInt32() == 1, "it is delivered");
-        var month = DateTimeOffset.UtcNow;
+        var month = (await _node.GetAsync($"/v1/subscriptions/{Id}/events/-1")).GetProperty("accepted_at").GetDateTimeOffset();
         using var page = await _node.Http.GetAsync(new Uri($"/subscriptions/{Id}/statement/{month.Year}/{month.Month}", UriKind.Relative));
         var bytes = await page.Content.ReadAsByteArrayAsync();
         Assert.Equal(Encoding.UTF8.GetPreamble(), bytes[..3]);

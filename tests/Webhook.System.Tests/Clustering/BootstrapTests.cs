@@ -15,7 +15,10 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
     {
         var shared = await postgres.NewDatabaseAsync();
         using var seen = new CancellationTokenSource();
-        var seeing = SeeOlderAsync(shared, $"akka.tcp://webhook@{Silent}", seen.Token);
+        var written = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var seeing = SeeOlderAsync(shared, $"akka.tcp://webhook@{Silent}", written, seen.Token);
+        // A node that started before the first heartbeat would be right to bootstrap.
+        await await Task.WhenAny(written.Task, seeing);
         var setup = new NodeSetup { Database = shared };
         await using var node = new LocalNode(setup with { SeedNodes = [setup.ContactPoint, "127.0.0.1:2"] });
         var starting = node.StartAsync();
@@ -60,7 +63,8 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
     }
 
     /// <summary>Writes heartbeats as a member of version 0.3 does.</summary>
-    private static async Task SeeOlderAsync(NodeDatabase shared, string address, CancellationToken until)
+    private static async Task SeeOlderAsync(
+        NodeDatabase shared, string address, TaskCompletionSource written, CancellationToken until)
     {
         var database = Open(shared);
         await using var connection = database.Connect();
@@ -69,6 +73,7 @@ public sealed class BootstrapTests(SharedPostgres postgres) : IClassFixture<Shar
         {
             await connection.ExecuteAsync(
                 $"INSERT INTO webhook_members (address, seen_at) VALUES ('{address}', extract(epoch from now()) * 1000) ON CONFLICT (address) DO UPDATE SET seen_at = excluded.seen_at", CancellationToken.None);
+            written.TrySetResult();
             await Task.Delay(TimeSpan.FromSeconds(1), until).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 

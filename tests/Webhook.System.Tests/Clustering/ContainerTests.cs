@@ -17,6 +17,10 @@ public sealed class ContainerTests(SharedPostgres postgres) : IClassFixture<Shar
         using (var process = await FindProcess1Async(node))
         {
             process.Send(Signal.Stop);
+            var status = $"/proc/{process.Id}/status";
+            await Eventually.TrueAsync(
+                async () => (await File.ReadAllTextAsync(status)).Contains("(stopped)", StringComparison.Ordinal),
+                "the pause has begun");
             // The length of the pause is what the node reacts to.
             await Task.Delay(TimeSpan.FromSeconds(11));
             process.Send(Signal.Continue);

@@ -83,7 +83,12 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
         await using var cluster = await ThreeNodes.TakeAsync(trio, endpointDelay: TimeSpan.FromSeconds(3));
         var ids = await cluster.SubscribeAsync(Subscriptions);
         var leaving = await cluster.BusiestAsync(ids);
-        await Task.WhenAll(ids.Select(id => leaving.HandOverUntilAcceptedAsync(id, "event-0")));
+        // The hand-off lasts only while a POST is in flight, so one is sent last and held until the port has been checked.
+        var held = (await cluster.HeldByAsync(leaving, ids)).FirstOrDefault(ids[^1]);
+        using var released = new ManualResetEventSlim();
+        cluster.Endpoint.Answer = post => post.Subscription != held || released.Wait(TimeSpan.FromMinutes(1)) ? 200 : 500;
+        await Task.WhenAll(ids.Where(id => id != held).Select(id => leaving.HandOverUntilAcceptedAsync(id, "event-0")));
+        await leaving.HandOverUntilAcceptedAsync(held, "event-0");
         leaving.Terminate();
         await Eventually.TrueAsync(async () => (await leaving.Api.GetAsync("/healthz/ready")).StatusCode == HttpStatusCode.ServiceUnavailable, "503");
         using (var turnedAway = await leaving.HandOverAsync(ids[0], "event-1"))
@@ -92,6 +97,7 @@ public sealed class NodeLossTests(NodeTrio trio, ITestOutputHelper output)
             Assert.NotNull(turnedAway.Headers.RetryAfter);
         }
 
+        released.Set();
         using (var repeated = await cluster.Nodes.First(n => n != leaving).HandOverAsync(ids[0], "event-1"))
         {
             Assert.Equal(HttpStatusCode.Accepted, repeated.StatusCode);

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 using Webhook.Harness.Nodes;
 
@@ -12,8 +13,15 @@ public sealed partial class RelayedEventsTests(NodeTrio trio)
         await using var cluster = await ThreeNodes.TakeAsync(trio);
         var ids = await cluster.SubscribeAsync(30);
         Assert.True((await cluster.HeldByAsync(trio.Oldest, ids)).Count < ids.Count, "other nodes hold some of them");
-        var view = await NodeTrio.LookAsync(trio.Oldest);
-        Assert.All(view.GetProperty("regions").EnumerateArray(), r => Assert.NotEqual(0, r.GetProperty("entities").GetInt32()));
+        JsonElement regions = default;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                regions = (await NodeTrio.LookAsync(trio.Oldest)).GetProperty("regions");
+                return regions.ValueKind == JsonValueKind.Array;
+            },
+            "every region replies in time");
+        Assert.All(regions.EnumerateArray(), r => Assert.NotEqual(0, r.GetProperty("entities").GetInt32()));
         var before = await RelayedAsync(cluster.Nodes);
         await using var load = Load.Start(cluster, ids);
         await Eventually.TrueAsync(async () => await RelayedAsync(cluster.Nodes) > before, "events are relayed");

@@ -21,7 +21,9 @@ public sealed class RestoreTests : IDisposable
     {
         await using var server = await PostgresServer.StartNewAsync();
         await using var endpoint = await ScriptedEndpoint.StartAsync();
-        await using var node = new LocalNode(new NodeSetup { Database = server.Database, Settings = ["--Webhook:Delivery:Interval=00:00:05"] });
+        // The retries must outlast a slow backup, or the waiting subscription would be suspended.
+        string[] settings = ["--Webhook:Delivery:Interval=00:00:05", "--Webhook:Delivery:Retries=20"];
+        await using var node = new LocalNode(new NodeSetup { Database = server.Database, Settings = settings });
         await node.StartAsync();
         await using var sender = LessonEventSender.Connect(new LessonEventSenderOptions { ContactPoints = [node.ContactPoint] });
         await HoldTwoEventsAsync(node, endpoint, sender);

@@ -95,7 +95,19 @@ public sealed class SharedDatabaseTests(SharedPostgres postgres) : IClassFixture
     }
 
     private static Task StaysOutAsync(INode node, string reason) => Eventually.TrueAsync(
-        async () => node.Output.Contains(reason, StringComparison.Ordinal) && (await ReadinessAsync(node)).Contains(reason, StringComparison.Ordinal),
+        async () =>
+        {
+            try
+            {
+                return node.Output.Contains(reason, StringComparison.Ordinal)
+                    && (await ReadinessAsync(node)).Contains(reason, StringComparison.Ordinal);
+            }
+            catch (HttpRequestException)
+            {
+                // The node starts to join before it listens for HTTP.
+                return false;
+            }
+        },
         () => $"the log and the health check mention {reason}; {node.Output}",
         seconds: 60);
 

@@ -154,7 +154,15 @@ public sealed class SplitBrainTests(SplitBrainTests.Cases cases) : IClassFixture
             if (!ClusterOf(node).IsTerminated)
             {
                 var transport = ((IRemoteActorRefProvider)((ExtendedActorSystem)node).Provider).Transport;
-                await transport.ManagementCommand(new SetThrottle(ClusterOf(peer).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode));
+                var command = new SetThrottle(ClusterOf(peer).SelfAddress, ThrottleTransportAdapter.Direction.Both, mode);
+                try
+                {
+                    await transport.ManagementCommand(command);
+                }
+                catch (Exception) when (ClusterOf(node).IsTerminated)
+                {
+                    // The node exited before it could reply.
+                }
             }
         }
     }

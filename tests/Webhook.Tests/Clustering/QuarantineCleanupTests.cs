@@ -79,5 +79,5 @@ public sealed class QuarantineCleanupTests : TestKit
 
     [Fact]
     public void Missing_private_field_is_a_warning() =>
-        EventFilter.Warning(contains: "workaround").ExpectOne(() => QuarantineCleanup.Install(Sys, "_renamed"));
+        EventFilter.Warning(contains: "workaround").ExpectOne(Patience, () => QuarantineCleanup.Install(Sys, "_renamed"));
 }

@@ -33,7 +33,9 @@ public sealed class ThreeNodeDeliveryTests : IAsyncLifetime, IDisposable
         var owners = new Dictionary<string, string>();
         foreach (var id in Enumerable.Range(0, 12).Select(i => $"customer-{i}"))
         {
-            await _nodes[0].CreateSubscriptionAsync(id, endpoint.UrlOf(id), authorization: Authorization);
+            // A member gets shards only once its region has registered, which a request through that member waits for.
+            var member = _nodes[owners.Count % _nodes.Count];
+            await member.CreateSubscriptionAsync(id, endpoint.UrlOf(id), authorization: Authorization);
             await SendAsync(id, "event-1");
             owners[id] = await ReadAsync(id, "node");
         }

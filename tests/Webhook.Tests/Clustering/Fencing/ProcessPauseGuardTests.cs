@@ -60,10 +60,10 @@ public sealed class ProcessPauseGuardTests : IDisposable
         guard.ThrowIfPaused();
     }
 
-    /// <summary>The system clock, with simulated jumps.</summary>
+    /// <summary>A clock that moves only by jumps, so that a real stall adds nothing to a pause.</summary>
     private sealed class JumpingTime : TimeProvider
     {
-        private long _ahead;
+        private long _now;
         private int _reads;
 
         /// <summary>The read after which the clock jumps, and by how much.</summary>
@@ -71,7 +71,7 @@ public sealed class ProcessPauseGuardTests : IDisposable
 
         public override long GetTimestamp()
         {
-            var now = base.GetTimestamp() + Volatile.Read(ref _ahead);
+            var now = Volatile.Read(ref _now);
             if (Interlocked.Increment(ref _reads) == AfterReads.Reads)
             {
                 Jump(AfterReads.By);
@@ -80,6 +80,6 @@ public sealed class ProcessPauseGuardTests : IDisposable
             return now;
         }
 
-        public void Jump(TimeSpan by) => Interlocked.Add(ref _ahead, (long)(by.TotalSeconds * TimestampFrequency));
+        public void Jump(TimeSpan by) => Interlocked.Add(ref _now, (long)(by.TotalSeconds * TimestampFrequency));
     }
 }

@@ -42,7 +42,15 @@ public sealed class FailPointTests
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         using var node = new NodeProcess("--Webhook:Cluster:PassivateAfter=00:00:03");
         await node.StartAsync($"{FailPoint.BeforePassivationStop}:1");
-        await node.CreateSubscriptionAsync(Id, endpoint.UrlOf(Id));
+        try
+        {
+            await node.CreateSubscriptionAsync(Id, endpoint.UrlOf(Id));
+        }
+        catch (HttpRequestException)
+        {
+            // A slow node reaches the fail point before it responds. The receipts below prove that the subscription was stored.
+        }
+
         // Long enough that a slow receipt is not overtaken by a repetition, which would turn Accepted into Duplicate.
         await using var sender = Connect(node, firstWait: TimeSpan.FromSeconds(10));
         // A sender that was slow to connect finds the node dead already, so its end is not waited for before the node's.

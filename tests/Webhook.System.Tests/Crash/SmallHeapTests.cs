@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using Webhook.Harness.Nodes;
 using Webhook.Messages;
@@ -14,7 +15,10 @@ public sealed class SmallHeapTests
     [Fact]
     public async Task A_node_with_little_memory_works_on_while_more_events_wait_than_it_may_hold_and_delivers_all_after_a_restart()
     {
-        await using var endpoint = await ScriptedEndpoint.StartAsync(_ => 503);
+        // On a busy machine, sending can outlast 20 retries. Delay the later retries, so that no subscription is suspended.
+        var sending = new Stopwatch();
+        await using var endpoint = await ScriptedEndpoint.StartAsync(
+            _ => new Reply(503, RetryAfter: sending.Elapsed > TimeSpan.FromMinutes(1) ? "20" : null));
         using var node = new NodeProcess(new NodeSetup
         {
             Settings = ["--Webhook:Delivery:Interval=00:00:05", "--Webhook:Delivery:Retries=20"],
@@ -24,6 +28,7 @@ public sealed class SmallHeapTests
         await node.StartAsync();
         var accepted = new ConcurrentBag<string>();
         var answers = new ConcurrentDictionary<HttpStatusCode, int>();
+        sending.Start();
         await Parallel.ForAsync(0, Subscriptions, async (subscription, _) =>
         {
             await node.CreateSubscriptionAsync($"customer-{subscription}", endpoint.Url);
@@ -53,7 +58,7 @@ public sealed class SmallHeapTests
         await Eventually.TrueAsync(
             () => accepted.All(arrived.ContainsKey),
             () => $"all {accepted.Count} events arrive; {arrived.Count} did; the node printed:\n{node.Output}",
-            TimeSpan.FromSeconds(60));
+            seconds: 60);
     }
 
     private static async Task<HttpStatusCode> SendAsync(NodeProcess node, string subscriptionId, string eventId)

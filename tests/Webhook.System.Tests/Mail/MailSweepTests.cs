@@ -94,6 +94,8 @@ public sealed class MailSweepTests(SharedPostgres postgres) : IDisposable, IClas
         Assert.Empty(await server.MailsAsync());
         await SweepAsync(node, 11 * Minute);
         await SweepAsync(node, 13 * Minute);
+        // Exim stores each email in a separate process, so the reminder could otherwise overtake the first email.
+        Assert.Single(await server.MailsAsync());
         await SweepAsync(node, TimeSpan.FromDays(1.1));
         Assert.Collection(
             await server.MailsAsync(),

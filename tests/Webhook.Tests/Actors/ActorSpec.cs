@@ -24,15 +24,23 @@ public abstract class ActorSpec : TestKit
     private static readonly Config Virtual = ConfigurationFactory.ParseString("""
         akka.scheduler.implementation = "Akka.TestKit.TestScheduler, Akka.TestKit"
         akka.loglevel = WARNING
+        # AwaitCondition polls only ten times within this timeout, so use AwaitAssert.
+        akka.test.single-expect-default = 30s
+        akka.test.filter-leeway = 30s
+        akka.test.startup-timeout = 30s
         akka.persistence.journal.plugin = "akka.persistence.journal.test"
         akka.persistence.journal.test.class = "Akka.Persistence.TestKit.TestJournal, Akka.Persistence.TestKit"
         akka.persistence.journal.test.plugin-dispatcher = "akka.actor.default-dispatcher"
+        # This timeout runs in virtual time, which a test may advance during a recovery.
+        akka.persistence.journal.test.recovery-event-timeout = 720h
         akka.persistence.snapshot-store.plugin = "akka.persistence.snapshot-store.test"
         akka.persistence.snapshot-store.test.class = "Akka.Persistence.TestKit.TestSnapshotStore, Akka.Persistence.TestKit"
         akka.persistence.snapshot-store.test.plugin-dispatcher = "akka.actor.default-dispatcher"
         """);
 
     private const int AdmittedEvents = 500;
+
+    private bool _hasRequestedPassivation;
 
     protected ActorSpec()
         : base(Virtual)
@@ -85,6 +93,13 @@ public abstract class ActorSpec : TestKit
 
     protected IActorRef StartActor(string id = Id)
     {
+        // A slow actor repeats its request during ExpectSleep, and ChildActorOf would take that for its reply.
+        while (_hasRequestedPassivation && Parent.HasMessages)
+        {
+            Parent.ExpectMsg<Passivate>();
+        }
+
+        _hasRequestedPassivation = false;
         var actor = Parent.ChildActorOf(SubscriptionActor.Props(id, Services));
         Watch(actor);
         return actor;
@@ -184,6 +199,7 @@ public abstract class ActorSpec : TestKit
             asked = Parent.ExpectMsg<Passivate>(TimeSpan.FromMilliseconds(100));
         });
         Assert.Equal(0, Posts.Unseen);
+        _hasRequestedPassivation = true;
         return asked!;
     }
 

@@ -94,7 +94,7 @@ public sealed class DatabaseCheckTests : ActorSpec
         Accept(actor, 1);
         Services.Stopped.Rounds.Begin();
         actor.Tell(DatabaseLostRecords.Instance);
-        AwaitCondition(() => !Services.Stopped.IsRepairing);
+        AwaitAssert(() => Assert.False(Services.Stopped.IsRepairing));
 
         Stop(actor);
 

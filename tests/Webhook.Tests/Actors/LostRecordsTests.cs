@@ -1,4 +1,5 @@
 using System.Net;
+using Akka.Actor;
 using LinqToDB;
 using LinqToDB.Async;
 using LinqToDB.Data;
@@ -64,10 +65,13 @@ public sealed class LostRecordsTests
     {
         await using var endpoint = await ScriptedEndpoint.StartAsync();
         var database = await NewDatabaseAsync(DatabaseProvider.Sqlite);
-        await using var node = await StartAsync(database, "--Webhook:Cluster:PassivateAfter=00:00:01");
+        await using var node = await StartAsync(database, "--Webhook:Cluster:PassivateAfter=01:00:00");
         await HoldTwoEventsAsync(node, endpoint);
         // All of them: the creation too.
         await LoseAsync(database, _ => true);
+        // A real timeout could passivate the actor before the records are lost.
+        node.System.ActorSelection($"/system/sharding/{SubscriptionMessageExtractor.TypeName}/*/{Id}")
+            .Tell(ReceiveTimeout.Instance, ActorRefs.NoSender);
 
         await using var connection = Open(database).Connect();
         await Eventually.TrueAsync(() => RecordsOf(connection).AnyAsync(), "the records are back");

@@ -71,7 +71,7 @@ public sealed class MemoryTests : ActorSpec
 
         actor = StartActor();
         actor.Tell(Event(1), TestActor);
-        AwaitCondition(() => !((ActorRefWithCell)actor).Underlying.HasMessages);
+        AwaitAssert(() => Assert.False(((ActorRefWithCell)actor).Underlying.HasMessages));
         recovering.Release();
         ExpectMsg<Accepted>();
     }

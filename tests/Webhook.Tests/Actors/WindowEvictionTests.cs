@@ -37,6 +37,8 @@ public sealed class WindowEvictionTests : ActorSpec
         Fill(1);
         AwaitAssert(() =>
         {
+            // Keeps the clock from running ahead of a slow actor.
+            AwaitMailbox(actor);
             Time.Advance(TimeSpan.FromSeconds(2));
             Assert.True(Parent.HasMessages);
         });
@@ -84,7 +86,7 @@ public sealed class WindowEvictionTests : ActorSpec
             return check.Task;
         };
         Fill(1);
-        AwaitCondition(() => decision is not null);
+        AwaitAssert(() => Assert.NotNull(decision));
 
         Accept(actor, 2);
         check.SetResult(decision!);
@@ -100,7 +102,7 @@ public sealed class WindowEvictionTests : ActorSpec
         var actor = StartWaiting();
         var dueAt = Time.Now + Interval;
         Fill(1.1);
-        AwaitCondition(() => !IsLoaded);
+        AwaitAssert(() => Assert.False(IsLoaded));
 
         actor.Tell(Event(1), TestActor);
         ExpectMsg<Duplicate>();
@@ -164,7 +166,7 @@ public sealed class WindowEvictionTests : ActorSpec
         };
 
         Fill(1.2);
-        AwaitCondition(() => isChecked);
+        AwaitAssert(() => Assert.True(isChecked));
         AwaitEvicted(actor);
 
         Time.AdvanceTo(dueAt - TimeSpan.FromSeconds(1));
@@ -184,7 +186,7 @@ public sealed class WindowEvictionTests : ActorSpec
         Fill(1.3);
         StartActor();
 
-        AwaitCondition(() => Services.Stopped.States.Count == 0);
+        AwaitAssert(() => Assert.Empty(Services.Stopped.States));
     }
 
     [Fact]
@@ -237,7 +239,7 @@ public sealed class WindowEvictionTests : ActorSpec
     /// <summary>Also waits for the next instance, which sets the timer for the retry.</summary>
     private void AwaitEvicted(IActorRef actor)
     {
-        AwaitCondition(() => !IsLoaded);
+        AwaitAssert(() => Assert.False(IsLoaded));
         AwaitMailbox(actor);
     }
 }

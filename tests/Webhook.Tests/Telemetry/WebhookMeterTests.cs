@@ -127,6 +127,8 @@ public sealed class WebhookMeterTests : ActorSpec
         {
             Posts.Next().Answer(422);
             AwaitAssert(() => Assert.Equal(refusal + 1, Measured.Count("webhook.attempts", "refused")));
+            // The actor counts the attempt before it counts the parked event or sets the retry timer.
+            AwaitMailbox(actor);
             Assert.Equal(refusal < Services.Policy.Retries ? 0 : 1, Measured.Count("webhook.events.parked"));
             if (refusal == 0)
             {

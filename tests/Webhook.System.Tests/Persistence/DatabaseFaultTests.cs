@@ -63,8 +63,14 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
     {
         await ExecuteAsync($"GRANT CREATE ON SCHEMA public TO {_role}");
         var database = Database.Open(DatabaseProvider.PostgreSql, $"{_own};Command Timeout=3");
-        await DatabaseSchema.CreateAsync(database, []);
-        PostgreSqlConnections.ClearPool(database.Options.ConnectionOptions.ConnectionString!);
+        await DatabaseSchema.CreateAsync(Database.Open(DatabaseProvider.PostgreSql, $"{_own};Pooling=false"), []);
+        // Open both connections first. The server can refuse all concurrent logins, which would leave only one slot open.
+        using var pools = PostgresPools.Keep();
+        foreach (var connection in await Task.WhenAll(database.OpenAsync(), database.OpenAsync()))
+        {
+            await connection.DisposeAsync();
+        }
+
         await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 2");
         var journal = new JournalTable(database);
         // Demand twenty connections concurrently, for longer than the command timeout.

@@ -224,6 +224,8 @@ public sealed class MySqlTests(MySqlTests.OwnServer mariaDb) : IAsyncLifetime, I
         const string InsertSnapshots = "INSERT INTO snapshot (persistence_id, sequence_number, created, snapshot) VALUES ";
         await connection.ExecuteAsync(InsertSnapshots + "('a', 1, 0, ''), ('a', 2, 0, '')");
         await using var frozen = database.Connect();
+        // A node's session settings would let the server end this transaction after a few seconds.
+        await frozen.ExecuteAsync("SET wait_timeout = 600 /*M! , idle_transaction_timeout = 0 */");
         await using var transaction = await frozen.BeginTransactionAsync();
         await frozen.ExecuteAsync(InsertSnapshots + "('b', 1, 0, '')");
         await frozen.ExecuteAsync("INSERT INTO webhook_members (address, seen_at) VALUES ('frozen', 0)");

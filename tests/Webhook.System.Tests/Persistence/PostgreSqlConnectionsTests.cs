@@ -51,8 +51,10 @@ public sealed class PostgreSqlConnectionsTests(SharedPostgres postgres) : IAsync
         Assert.Empty(await ExistingIds.FindAsync(Open(), ["unknown"], CancellationToken.None));
         await SetAsync("default_transaction_read_only = on");
         var standby = Open("Command Timeout=1");
-        Assert.Equal(["known"], await ExistingIds.FindAsync(standby, ["known"], CancellationToken.None));
-        var refusal = await Assert.ThrowsAsync<PostgresException>(() => ExistingIds.FindAsync(standby, ["known", "unknown"], CancellationToken.None));
+        await ShortCommandTimeout.UntilResponseAsync(
+            async () => Assert.Equal(["known"], await ExistingIds.FindAsync(standby, ["known"], CancellationToken.None)));
+        var refusal = await Assert.ThrowsAsync<PostgresException>(() => ShortCommandTimeout.UntilResponseAsync(
+            () => ExistingIds.FindAsync(standby, ["known", "unknown"], CancellationToken.None)));
         Assert.Contains("read-only", DatabaseFault.Describe(refusal), StringComparison.Ordinal);
     }
 

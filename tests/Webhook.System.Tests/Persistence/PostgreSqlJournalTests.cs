@@ -121,7 +121,18 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
     [Fact]
     public async Task Stalled_write_times_out_and_the_next_incarnation_waits_for_its_outcome()
     {
-        await using var node = await TestNode.StartAsync(_database, "akka.persistence.journal.sql.circuit-breaker.call-timeout = 1s");
+        // Every journal times out all of its node's writes. A second journal applies the short timeout only while the write is
+        // stalled, so that the recoveries and writes that must succeed keep the default.
+        await using var node = await TestNode.StartAsync(_database, $$"""
+            hurried-journal {
+                class = "{{typeof(PostgreSqlJournal).AssemblyQualifiedName}}"
+                provider-name = "{{DatabaseProvider.PostgreSql}}"
+                auto-initialize = off
+                parallelism = 1
+                buffer-size = 1
+                circuit-breaker.call-timeout = 1s
+            }
+            """);
         Assert.Equal(1, await node.AddAsync("held", 1));
         await using var connection = await _database.OpenPostgreSqlAsync();
         await using var transaction = await connection.BeginTransactionAsync();
@@ -131,9 +142,11 @@ public sealed class PostgreSqlJournalTests(SharedPostgres postgres) : IAsyncLife
         }
 
         var held = (node.System, "held");
+        var hurried = Akka.Persistence.Persistence.Instance.Apply(node.System).JournalFor("hurried-journal");
         node.Region.Tell(new TestNode.Add("held", 1));
         await Eventually.TrueAsync(() => TestNode.Failed.ContainsKey(held), "the actor is told that its record may not have been written");
         Assert.IsType<TimeoutException>(TestNode.Failed[held]);
+        await hurried.GracefulStop(TimeSpan.FromSeconds(30));
         // If the next incarnation recovered before that write completed, both would write the second record.
         await Eventually.TrueAsync(() => TestNode.Lives[held] == 2, "the next incarnation starts");
         var next = node.AddAsync("held", 1);

@@ -68,7 +68,7 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     public async Task No_write_succeeds_without_the_synchronous_standby_whatever_the_server_defaults_to()
     {
         var keys = new DatabaseKeyRepository(Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=1")), _ => null);
-        keys.ReadAll();
+        await ShortCommandTimeout.UntilResponseAsync(() => Task.FromResult(keys.ReadAll()));
         await SetAsync("synchronous_standby_names", "nobody");
         // A busy server takes a moment to apply that setting.
         var last = 0;
@@ -86,9 +86,12 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
         await SetAsync("client_min_messages", "error");
         var hurried = Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=1"));
         await Task.WhenAll(
-            AssertUnconfirmedAsync(new JournalTable(hurried).InsertAsync([Row("a", 1)])),
-            AssertUnconfirmedAsync(hurried.WriteAsync(connection => connection.ExecuteAsync("DELETE FROM journal WHERE persistence_id = 'probe'"))),
-            AssertUnconfirmedAsync(Task.Run(() => keys.Add("key-1", new XElement("key")))));
+            AssertUnconfirmedAsync(ShortCommandTimeout.UntilResponseAsync(
+                () => new JournalTable(hurried).InsertAsync([Row("a", 1)]))),
+            AssertUnconfirmedAsync(ShortCommandTimeout.UntilResponseAsync(() => hurried.WriteAsync(
+                connection => connection.ExecuteAsync("DELETE FROM journal WHERE persistence_id = 'probe'")))),
+            AssertUnconfirmedAsync(ShortCommandTimeout.UntilResponseAsync(
+                () => Task.Run(() => keys.Add("key-1", new XElement("key"))))));
 
         static async Task AssertUnconfirmedAsync(Task write) => Assert.Contains(
             "standby", DatabaseFault.Describe(await Assert.ThrowsAsync<UnconfirmedCommitException>(() => write)), StringComparison.Ordinal);
@@ -141,8 +144,12 @@ public sealed class PostgreSqlStatementsTests : IAsyncLifetime
     {
         var hurried = Open(NodeDatabase.PostgreSql($"{_server.ConnectionString};Command Timeout=2"));
         await _server.SetReadOnlyAsync(true);
-        var watch = System.Diagnostics.Stopwatch.StartNew();
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => new JournalTable(hurried).InsertAsync([Row("a", 1)]));
+        var watch = new System.Diagnostics.Stopwatch();
+        var refused = await Assert.ThrowsAsync<PostgresException>(() => ShortCommandTimeout.UntilResponseAsync(() =>
+        {
+            watch.Restart();
+            return new JournalTable(hurried).InsertAsync([Row("a", 1)]);
+        }));
         Assert.Equal(PostgresErrorCodes.ReadOnlySqlTransaction, refused.SqlState);
         Assert.InRange(watch.Elapsed.TotalSeconds, 0.5, 10);
     }

@@ -33,6 +33,11 @@ public sealed class SwitchOverTests : IAsyncLifetime
         await DatabaseSchema.CreateAsync(database, []);
         var journal = new JournalTable(database);
         await journal.InsertAsync([Row(1)]);
+        // A graceful shutdown sends the remaining commits only to a standby that has already connected.
+        await Eventually.TrueAsync(
+            () => database.ReadAsync(primary => primary.ExecuteAsync<bool>(
+                "SELECT EXISTS (SELECT FROM pg_stat_replication WHERE state = 'streaming')")),
+            "the standby is streaming");
 
         await _first.StopAsync();
         var waiting = journal.InsertAsync([Row(2)]);
@@ -44,7 +49,8 @@ public sealed class SwitchOverTests : IAsyncLifetime
         Assert.Equal([1L, 2, 3], await connection.QueryToListAsync<long>("SELECT sequence_number FROM journal ORDER BY 1"));
 
         // A connection string with only the new standby gets an error that explains the fix.
-        var refused = await Assert.ThrowsAsync<PostgresException>(() => new JournalTable(Open(new($"{first};Command Timeout=1"))).InsertAsync([Row(4)]));
+        var refused = await Assert.ThrowsAsync<PostgresException>(() => ShortCommandTimeout.UntilResponseAsync(
+            () => new JournalTable(Open(new($"{first};Command Timeout=1"))).InsertAsync([Row(4)])));
         Assert.Contains("connect to the primary", DatabaseFault.Describe(refused), StringComparison.Ordinal);
     }
 

@@ -43,8 +43,8 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         Assert.Equal([1L, 2], await ReadAsync(database));
 
         await _second.KillAsync();
-        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 3)));
-        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => ReadAsync(database)));
+        await AssertFencedAsync(() => InsertAsync(database, 3));
+        await AssertFencedAsync(() => ReadAsync(database));
         await _second.StartAsync();
         await InsertAsync(database, 3);
         Assert.Equal([1L, 2, 3], await ReadAsync(database));
@@ -60,7 +60,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         await InsertAsync(database, 1);
 
         await _first.SwapDataAsync(_second);
-        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 2)));
+        await AssertFencedAsync(() => InsertAsync(database, 2));
         Assert.Empty(await ReadAsync(Open(_first.ConnectionString)));
     }
 
@@ -73,7 +73,7 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         await InsertAsync(database, 1);
 
         await _first.SwapDataAsync(_second);
-        AssertFenced(await Assert.ThrowsAnyAsync<DbException>(() => InsertAsync(database, 2)));
+        await AssertFencedAsync(() => InsertAsync(database, 2));
         var observer = Open(_first.ConnectionString);
         await Eventually.TrueAsync(async () => await observer.ReadAsync(connection => connection.ExecuteAsync<long>(query)) == 0, "the connections are closed");
     }
@@ -90,7 +90,11 @@ public sealed class TimelineGuardTests : IAsyncLifetime
         Assert.Contains("pg_control_system", Assert.Single(log), StringComparison.Ordinal);
     }
 
-    private static void AssertFenced(Exception failure) => Assert.Contains("fence", DatabaseFault.Describe(failure), StringComparison.Ordinal);
+    private static async Task AssertFencedAsync(Func<Task> statement)
+    {
+        var failure = await Assert.ThrowsAnyAsync<DbException>(() => ShortCommandTimeout.UntilResponseAsync(statement));
+        Assert.Contains("fence", DatabaseFault.Describe(failure), StringComparison.Ordinal);
+    }
 
     private static Database Open(string connectionString) => Database.Open(DatabaseProvider.PostgreSql, connectionString);
 

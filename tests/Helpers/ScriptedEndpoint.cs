@@ -8,6 +8,7 @@ namespace Webhook.Tests;
 internal sealed class ScriptedEndpoint : LoopbackServer
 {
     private readonly ConcurrentQueue<Received> _received = new();
+    private readonly Lock _recording = new();
 
     /// <summary>How often each event was answered with 2xx.</summary>
     private readonly ConcurrentDictionary<(string Subscription, string EventId), int> _delivered = new();
@@ -31,12 +32,17 @@ internal sealed class ScriptedEndpoint : LoopbackServer
                 await Task.Delay(Timeout.Infinite, context.RequestAborted);
             }
 
-            if (reply.IsDelivery)
+            // A test that has seen a delivery counted must also find it in All.
+            lock (_recording)
             {
-                _delivered.AddOrUpdate((subscription, received.WebhookId), 1, (_, times) => times + 1);
+                if (reply.IsDelivery)
+                {
+                    _delivered.AddOrUpdate((subscription, received.WebhookId), 1, (_, times) => times + 1);
+                }
+
+                _received.Enqueue(received with { IsDelivered = reply.IsDelivery });
             }
 
-            _received.Enqueue(received with { IsDelivered = reply.IsDelivery });
             context.Response.StatusCode = reply.Status;
             context.Response.Headers.RetryAfter = reply.RetryAfter;
             if (reply.Text.Length > 0)
@@ -49,7 +55,16 @@ internal sealed class ScriptedEndpoint : LoopbackServer
     public Func<Received, Reply> Answer { get; set; }
 
     /// <summary>Every POST that was answered, in the order of the answers.</summary>
-    public IReadOnlyList<Received> All => [.. _received];
+    public IReadOnlyList<Received> All
+    {
+        get
+        {
+            lock (_recording)
+            {
+                return [.. _received];
+            }
+        }
+    }
 
     /// <summary>For a test with one subscription, or where all may share a path.</summary>
     public string Url => UrlOf("hook");
@@ -58,7 +73,7 @@ internal sealed class ScriptedEndpoint : LoopbackServer
     public int Distinct => _delivered.Count;
 
     /// <summary>How many deliveries were repeated ones.</summary>
-    public int Duplicates => _delivered.Values.Sum() - _delivered.Count;
+    public int Duplicates => _delivered.Values.Sum(times => times - 1);
 
     /// <summary>Starts an endpoint; by default it answers 200 at once.</summary>
     public static Task<ScriptedEndpoint> StartAsync(Func<Received, Reply>? answer = null, TimeSpan delay = default) =>
@@ -76,7 +91,7 @@ internal sealed class ScriptedEndpoint : LoopbackServer
 
     /// <summary>The events of a subscription in the order of their first delivery.</summary>
     public IReadOnlyList<string> OrderOf(string subscription) =>
-        [.. _received.Where(r => r.IsDelivered && r.Subscription == subscription).Select(r => r.WebhookId).Distinct()];
+        [.. All.Where(r => r.IsDelivered && r.Subscription == subscription).Select(r => r.WebhookId).Distinct()];
 }
 
 /// <summary>One POST.</summary>

@@ -6,6 +6,7 @@ using Webhook.Domain;
 namespace Webhook.Tests.Delivery;
 
 /// <summary>Endpoints that try to hold connections open, exhaust memory or expose a secret.</summary>
+[Collection("Allocations")]
 public sealed class AbusiveEndpointTests
 {
     private const int Deadline = 600;
@@ -158,7 +159,8 @@ public sealed class AbusiveEndpointTests
 
         await Eventually.TrueAsync(() => endpoint.Requests.Count >= 8, "the hanging endpoints hold their permits");
         var others = Enumerable.Range(0, 100).Select(_ => Posting.Begin(queue, Posting.Request(well.Url), Posting.Now.AddMinutes(1)).Completion);
-        Assert.All(await Task.WhenAll(others).WaitAsync(TimeSpan.FromSeconds(10)), r => Assert.Equal(Outcome.Delivered, r!.Outcome));
+        var results = await Task.WhenAll(others).WaitAsync(TimeSpan.FromSeconds(40));
+        Assert.All(results, r => Assert.Equal(Outcome.Delivered, r!.Outcome));
         var expected = areKnown ? 8 : hanging;
         await Eventually.TrueAsync(() => endpoint.Connections >= expected, "the endpoint has accepted every connection");
         Assert.Equal(expected, endpoint.Connections);

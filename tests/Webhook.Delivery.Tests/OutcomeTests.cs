@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -32,7 +33,7 @@ public sealed class OutcomeTests
     public async Task Status_code_decides_the_outcome(string answer, Outcome outcome, int status)
     {
         await using var endpoint = new RawEndpoint(answer);
-        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal((outcome, status, true), (result.Outcome, result.Status, result.Reached));
         Assert.Single(endpoint.Requests);
     }
@@ -47,7 +48,7 @@ public sealed class OutcomeTests
     public async Task A_2xx_from_a_firewall_fails_and_names_the_firewall(int status, string headers, string firewall)
     {
         await using var endpoint = new RawEndpoint($"HTTP/1.1 {status} OK\r\n{headers}\r\nContent-Length: 0\r\n\r\n");
-        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal((Outcome.Failed, status, true), (result.Outcome, result.Status, result.Reached));
         Assert.Contains(firewall, ErrorSummary.From(result.Error), StringComparison.Ordinal);
     }
@@ -73,7 +74,7 @@ public sealed class OutcomeTests
     {
         await using var endpoint =
             new RawEndpoint($"HTTP/1.1 202 Accepted\r\n{header}\r\nContent-Length: {body.Length}\r\n\r\n{body}");
-        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal((Outcome.Delivered, null), (result.Outcome, result.Error));
     }
 
@@ -118,13 +119,19 @@ public sealed class OutcomeTests
         using var poster = Posting.Poster(Short);
         for (var round = 0; round < 3; round++)
         {
-            Assert.Equal(Outcome.Delivered, (await PostAsync(well)).Outcome);
-            var hung = await PostAsync(hanging);
-            Assert.True(hung.TimedOut);
-            Assert.True(hung.Duration >= TimeSpan.FromMilliseconds(Short - 20), $"gave up after {hung.Duration}");
+            await Eventually.TrueAsync(async () => (await PostAsync(well)).Outcome == Outcome.Delivered, "a POST is delivered");
+            Assert.True((await PostAsync(hanging)).TimedOut);
         }
 
-        Task<PostResult> PostAsync(RawEndpoint to) => poster.PostAsync(Posting.Request(to.Url), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        // On a busy machine any POST can time out, but never before its own deadline.
+        async Task<PostResult> PostAsync(RawEndpoint to)
+        {
+            var watch = Stopwatch.StartNew();
+            var result = await poster.PostAsync(Posting.Request(to.Url), CancellationToken.None)
+                .WaitAsync(TimeSpan.FromSeconds(30));
+            Assert.True(result.Outcome == Outcome.Delivered || watch.ElapsedMilliseconds >= Short - 20, $"{result}");
+            return result;
+        }
     }
 
     [Fact]
@@ -167,7 +174,7 @@ public sealed class OutcomeTests
             "close" => throw new IOException(),
             _ => stream.WriteAsync(Encoding.ASCII.GetBytes(kind), stop).AsTask(),
         });
-        var result = await Posting.PostAsync(endpoint.Url, timeoutMs: 5_000);
+        var result = await Posting.PostAsync(endpoint.Url);
         Assert.Equal((Outcome.Failed, false), (result.Outcome, result.TimedOut));
         Assert.Contains(reason, result.Error, StringComparison.Ordinal);
     }

@@ -1,5 +1,4 @@
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using Microsoft.Extensions.Time.Testing;
 using Webhook.Delivery;
 using Webhook.Domain;
 
@@ -98,10 +97,12 @@ public sealed class PostQueueTests
     [Fact]
     public async Task POST_in_backoff_can_be_withdrawn_and_tests_never_back_off()
     {
-        var clock = new FakeTimeProvider();
+        var clock = new CountingClock();
         using var queue = new PostQueue(new ScriptedPoster(Lacking(ErrorKind.NodeFault)), new DeliveryLimiter(1, 1, clock), clock);
         var post = Posting.Begin(queue, Request, Posting.Now);
-        await Eventually.TrueAsync(async () => await FaultOfAsync(queue) is not null && post.Post.Withdraw(), "it is withdrawn");
+        await Eventually.TrueAsync(() => PausesOf(clock) == 1, "the POST is backing off");
+        Assert.NotNull(await FaultOfAsync(queue));
+        Assert.True(post.Post.Withdraw());
         Assert.Null(await post.Completion);
         Assert.Null(await FaultOfAsync(queue));
         var test = await Posting.Begin(queue, Request with { IsTest = true }, Posting.Now).Completion.WaitAsync(TimeSpan.FromSeconds(10));

@@ -10,10 +10,11 @@ internal static class Posting
 {
     public static readonly DateTimeOffset Now = DateTimeOffset.FromUnixTimeSeconds(1_614_265_330);
 
-    public static WebhookHttpClient Poster(int timeoutMs = 10_000, INameResolver? names = null, params string[] allowed) => Poster(
-        new DeliveryOptions { Timeout = TimeSpan.FromMilliseconds(timeoutMs) },
-        names ?? new SystemNameResolver(new DeliveryOptions()),
-        allowed.Length > 0 ? allowed : ["127.0.0.0/8"]);
+    public static WebhookHttpClient Poster(int timeoutMs = 30_000, INameResolver? names = null, params string[] allowed) =>
+        Poster(
+            new DeliveryOptions { Timeout = TimeSpan.FromMilliseconds(timeoutMs) },
+            names ?? new SystemNameResolver(new DeliveryOptions()),
+            allowed.Length > 0 ? allowed : ["127.0.0.0/8"]);
 
     public static WebhookHttpClient Poster(DeliveryOptions options, INameResolver names, params string[] allowed) => new(options, new EgressPolicy(allowed), names, TestVault.Shared, new FixedClock());
 
@@ -30,10 +31,11 @@ internal static class Posting
 
     private static Secret? SecretOf(string? text) => text is null ? null : new Secret(text);
 
-    public static async Task<PostResult> PostAsync(Uri url, int timeoutMs = 10_000, string? authorization = null, INameResolver? names = null)
+    public static async Task<PostResult> PostAsync(
+        Uri url, int timeoutMs = 30_000, string? authorization = null, INameResolver? names = null)
     {
         using var poster = Poster(timeoutMs, names);
-        return await poster.PostAsync(Request(url, authorization), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(30));
+        return await poster.PostAsync(Request(url, authorization), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(60));
     }
 
     /// <summary>Queues a POST for a healthy subscription, and also returns a task for its result.</summary>

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
@@ -48,22 +49,31 @@ public sealed class ReusedConnectionTests
     [Fact]
     public async Task Resent_POST_keeps_the_original_deadline()
     {
+        var clock = new FakeTimeProvider();
+        var options = new DeliveryOptions { Timeout = TimeSpan.FromSeconds(90) };
+        var used = options.Timeout - TimeSpan.FromSeconds(3);
         var requests = 0;
         await using var endpoint = new RawEndpoint(async (stream, stop) =>
         {
             var request = Interlocked.Increment(ref requests);
-            if (request > 1)
+            if (request == 2)
             {
-                await Task.Delay(request == 2 ? 2_000 : Timeout.Infinite, stop);
+                // The client measures the time used on this clock, and waits for the rest in real time.
+                clock.Advance(used);
+            }
+            else if (request > 2)
+            {
+                await Task.Delay(Timeout.Infinite, stop);
             }
 
             await AnswerAsync(stream, request == 1 ? Ok : "closes", stop);
         });
-        using var client = Posting.Poster(3_000);
+        using var client = Client(options, new ScriptedNames(), clock);
         await client.PostAsync(Posting.Request(endpoint.Url), CancellationToken.None);
+        var watch = Stopwatch.StartNew();
         var result = await client.PostAsync(Posting.Request(endpoint.Url), CancellationToken.None);
-        Assert.Equal((true, 3), (result.TimedOut, endpoint.Requests.Count));
-        Assert.InRange(result.Duration.TotalSeconds, 2.95, 4.9);
+        Assert.Equal((true, 3, used), (result.TimedOut, endpoint.Requests.Count, result.Duration));
+        Assert.InRange(watch.Elapsed.TotalSeconds, 2.95, 30);
     }
 
     [Theory]

@@ -6,6 +6,8 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Delivery.Transformations;
 
+// The greedy expressions must not run while AbusiveEndpointTests measures the allocations of the whole process.
+[Collection("Allocations")]
 public class PayloadTransformerTests
 {
     /// <summary>Values that a detour over floating point numbers, dates or escapes would change.</summary>

@@ -10,7 +10,12 @@ namespace Webhook.Tests.Outbox;
 public sealed class CheckpointKeeperTests(ServiceDatabases databases) : IClassFixture<ServiceDatabases>
 {
     private static readonly TimeSpan Keep = TimeSpan.FromDays(2);
-    private static readonly DispatchTimes Fast = DispatchTimes.Default with { CheckpointInterval = TimeSpan.FromMilliseconds(200) };
+    private static readonly DispatchTimes Fast = DispatchTimes.Default with
+    {
+        CheckpointInterval = TimeSpan.FromMilliseconds(200),
+        CheckpointTimeout = TimeSpan.FromMinutes(1),
+    };
+
     private static readonly RestorableCluster.Backup Empty = new([], null, HasSubscriptions: false);
 
     private readonly RestorableCluster _cluster = new();

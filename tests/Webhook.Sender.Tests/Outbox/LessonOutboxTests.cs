@@ -288,6 +288,7 @@ public sealed class LessonOutboxTests(ServiceDatabases databases) : IClassFixtur
         await outbox.CreateTableAsync();
         await database.CommitAsync(outbox, Lessons.Sample("customer-1", "event-1"));
         await database.UntilHandedOverAsync();
+        await Eventually.TrueAsync(() => Lines().Count > 1, "the recovery is logged");
         await host.StopAsync();
         Assert.Equal([LogLevel.Warning, LogLevel.Information], Lines().Select(line => line.Level));
         Assert.Contains("LessonOutbox.CreateTableAsync", Lines()[0].Message, StringComparison.Ordinal);

@@ -90,7 +90,11 @@ public sealed class OutboxDispatcherTests(ServiceDatabases databases) : IClassFi
     private async Task<ServiceInstance> StartAsync()
     {
         var database = await databases.NewAsync(ServiceDatabases.Sqlite, Keep);
-        var times = DispatchTimes.Default with { CheckpointInterval = TimeSpan.FromHours(1) };
+        var times = DispatchTimes.Default with
+        {
+            CheckpointInterval = TimeSpan.FromHours(1),
+            CheckpointTimeout = TimeSpan.FromMinutes(1),
+        };
         var service = await ServiceInstance.StartAsync(database.Connect, _cluster, Keep, times: times);
         await Eventually.TrueAsync(() => service.Log.Collector.Count > 1, "the id and the first checkpoint are logged");
         return service;

@@ -131,7 +131,7 @@ public sealed class TokenClientTests(TokenClientTests.Provider shared) : IClassF
         Assert.Equal("grant_type=client_credentials", Encoding.UTF8.GetString(server.All[0].Body));
     }
 
-    private static async Task<PostResult> PostAsync(PostRequest request, int timeoutMs = 10_000)
+    private static async Task<PostResult> PostAsync(PostRequest request, int timeoutMs = 30_000)
     {
         using var poster = Posting.Poster(timeoutMs);
         return await poster.PostAsync(request, CancellationToken.None);

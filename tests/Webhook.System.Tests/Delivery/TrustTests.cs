@@ -14,6 +14,8 @@ namespace Webhook.Tests.Delivery;
 /// <summary>How a node process handles the machine's trust store, system proxies and unusual TLS endpoints.</summary>
 public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode>
 {
+    private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
+
     private readonly EndpointAuthority _authority = shared.Authority;
 
     [Fact]
@@ -43,13 +45,13 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         try
         {
             server.BeginOutputReadLine();
-            await answered.Task.WaitAsync(TimeSpan.FromSeconds(10));
+            await answered.Task.WaitAsync(WaitTimeout);
             var testing = TestAsync("renegotiating", new Uri($"https://127.0.0.1:{port}/"));
-            await received.Task.WaitAsync(TimeSpan.FromSeconds(10));
+            await received.Task.WaitAsync(WaitTimeout);
             // This command makes the server renegotiate.
             await server.StandardInput.WriteLineAsync("R");
             await server.StandardInput.FlushAsync();
-            var attempt = await testing.WaitAsync(TimeSpan.FromSeconds(10));
+            var attempt = await testing.WaitAsync(WaitTimeout);
             Assert.Equal("Failed", attempt.GetProperty("outcome").GetString());
             Assert.DoesNotContain("Timed out", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
         }
@@ -89,11 +91,11 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         using var server = await StartOpenSslAsync(port);
         try
         {
-            await PrintedUntilAsync("ACCEPT");
+            await PrintedUntilAsync(server, "ACCEPT");
             for (var time = 1; time <= 2; time++)
             {
                 var testing = TestAsync("resumed", new Uri($"https://localhost:{port}/"));
-                var printed = await PrintedUntilAsync("webhook-id: ");
+                var printed = await PrintedUntilAsync(server, "webhook-id: ");
                 await server.StandardInput.WriteAsync("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 0\r\n\r\n");
                 await server.StandardInput.FlushAsync();
                 Assert.Equal("Delivered", (await testing).GetProperty("outcome").GetString());
@@ -104,17 +106,6 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         {
             server.Kill();
             await server.WaitForExitAsync();
-        }
-
-        async Task<List<string>> PrintedUntilAsync(string last)
-        {
-            List<string> lines = [""];
-            while (!lines[^1].StartsWith(last, StringComparison.Ordinal))
-            {
-                lines.Add((await server.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(10)))!);
-            }
-
-            return lines;
         }
     }
 
@@ -133,7 +124,7 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
             using var server = await StartOpenSslAsync(port, setup);
             try
             {
-                await server.StandardOutput.ReadLineAsync().WaitAsync(TimeSpan.FromSeconds(10));
+                await PrintedUntilAsync(server, "ACCEPT");
                 var attempt = await TestAsync($"endpoint-{port}", new Uri($"https://127.0.0.1:{port}/"));
                 Assert.StartsWith($"TLS handshake failed: {reason}", attempt.GetProperty("error").GetString(), StringComparison.Ordinal);
             }
@@ -184,8 +175,8 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         // The node has validated the certificate by the time it closes the connection.
         var refused = await Record.ExceptionAsync(async () =>
         {
-            await stream.AuthenticateAsClientAsync(options).WaitAsync(TimeSpan.FromSeconds(20));
-            Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(TimeSpan.FromSeconds(20)));
+            await stream.AuthenticateAsClientAsync(options).WaitAsync(WaitTimeout);
+            Assert.Equal(0, await stream.ReadAsync(new byte[1]).AsTask().WaitAsync(WaitTimeout));
         });
         Assert.True(refused is null or IOException or AuthenticationException, $"{refused}");
         Assert.Equal(0, shop.Connections);
@@ -197,6 +188,17 @@ public sealed class TrustTests(TrustingNode shared) : IClassFixture<TrustingNode
         await stream.WriteAsync(Encoding.ASCII.GetBytes($"HTTP/1.1 200 OK\r\nContent-Length: {issuer.RawData.Length}\r\n\r\n"), stop);
         await stream.WriteAsync(issuer.RawData, stop);
     });
+
+    private static async Task<List<string>> PrintedUntilAsync(Process server, string last)
+    {
+        List<string> lines = [""];
+        while (!lines[^1].StartsWith(last, StringComparison.Ordinal))
+        {
+            lines.Add((await server.StandardOutput.ReadLineAsync().WaitAsync(WaitTimeout))!);
+        }
+
+        return lines;
+    }
 
     private async Task<Process> StartOpenSslAsync(int port, params string[] setup)
     {

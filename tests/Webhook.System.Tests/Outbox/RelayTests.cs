@@ -68,7 +68,10 @@ public sealed class RelayTests
         Assert.Equal(_committed.Count, endpoint.Distinct);
         var metrics = await second.Http.GetStringAsync("/metrics");
         Assert.Matches(@"\nwebhook_outbox_recovered_total\S* [1-9]", metrics);
-        Assert.Contains("webhook_outbox_oldest_age_seconds", metrics, StringComparison.Ordinal);
+        await Eventually.TrueAsync(
+            async () => (await second.Http.GetStringAsync("/metrics"))
+                .Contains("webhook_outbox_oldest_age_seconds", StringComparison.Ordinal),
+            "the backlog is measured again after the database outage");
         Assert.Equal(0, await second.StopAsync());
         Assert.Equal([""], await database.ReadAsync("SELECT event_id FROM lesson_outbox"));
     }

@@ -43,9 +43,11 @@ public sealed class PendingReceiptsTests : IDisposable
     {
         var idle = TimeSpan.FromMilliseconds(500);
         await Eventually.TrueAsync(() => _receipts.Silence >= idle, "nothing has come for a while");
-        var begin = TimeProvider.System.GetTimestamp();
+
+        // Silence uses this coarse clock, which can advance by more than a precise clock measures.
+        var begin = Environment.TickCount64;
         using var wait = await _receipts.AddAsync(Event, CancellationToken.None);
-        Assert.True(_receipts.Silence <= TimeProvider.System.GetElapsedTime(begin), "the silence begins with who waits");
+        Assert.True(_receipts.Silence.TotalMilliseconds <= Environment.TickCount64 - begin, "the silence starts with the call");
         await Eventually.TrueAsync(() => _receipts.Silence >= idle, "and goes on");
         using var other = await _receipts.AddAsync(Event with { EventId = "event-2" }, CancellationToken.None);
         Assert.True(_receipts.Silence >= idle, "whoever else comes meanwhile does not end it");

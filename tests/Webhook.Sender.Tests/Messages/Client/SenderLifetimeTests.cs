@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Testing;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
@@ -65,12 +66,7 @@ public abstract class SenderLifetimeTests(SenderTransport transport)
     [SystemTest]
     public async Task Lost_and_restored_connection_are_each_logged_once()
     {
-        int port;
-        await using (var node = await transport.StartNodeAsync(Accept))
-        {
-            port = node.Port;
-        }
-
+        var port = Ports.Free();
         var log = new FakeLogger<LessonEventSender>();
         await using var sender = LessonEventSender.Connect(OptionsFor(port), log);
         var sending = sender.SendAsync(Lessons.Sample(Id, "event-1"));
@@ -90,7 +86,11 @@ public abstract class SenderLifetimeTests(SenderTransport transport)
     {
         await using var node = await transport.StartNodeAsync(Accept);
         var log = new FailingLogger();
-        await using var sender = LessonEventSender.Connect(OptionsFor(node.Port), log);
+        var options = OptionsFor(node.Port);
+
+        // With short waits, a slow first connection would be logged as an outage.
+        options.FirstWait = options.LongestWait = WaitTimeout / 2;
+        await using var sender = LessonEventSender.Connect(options, log);
         for (var i = 0; log.Written.IsEmpty; i++)
         {
             Assert.IsType<Accepted>(await sender.SendAsync(Lessons.Sample(Id, $"event-{i}")).WaitAsync(WaitTimeout));

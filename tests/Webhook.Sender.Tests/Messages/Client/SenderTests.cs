@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Webhook.Harness.Nodes;
 using Webhook.Messages;
 using Webhook.Outbox;
 
@@ -151,7 +152,11 @@ public abstract class SenderTests(SenderTransport transport)
     public async Task A_subscriptions_events_arrive_in_the_order_of_the_calls()
     {
         await using var node = await StartNodeAsync(Accept);
-        await using var sender = Connect(node.Port, maxInFlight: 5_000);
+        var options = transport.OptionsFor(node.Port);
+
+        // Over remoting, a retry can overtake events that are still waiting for their batch.
+        (options.MaxInFlight, options.FirstWait, options.LongestWait) = (5_000, WaitTimeout / 2, WaitTimeout / 2);
+        await using var sender = LessonEventSender.Connect(options);
         await sender.SendAsync(Lessons.Sample("connects", "event-0")).WaitAsync(WaitTimeout);
         var lessons = Enumerable.Range(0, 1_500).Select(i => Lessons.Sample($"customer-{i % 3}", $"event-{i}")).ToList();
         await Task.WhenAll(lessons.Select(lesson => sender.SendAsync(lesson))).WaitAsync(WaitTimeout);
@@ -190,9 +195,13 @@ public abstract class SenderTests(SenderTransport transport)
         await using var node = await StartNodeAsync(e =>
         {
             _arrived.Enqueue(e);
-            return e.Payload.Span.SequenceEqual(_arrived.First().Payload.Span)
-                ? new Accepted(e.SubscriptionId, e.EventId)
-                : new Rejected(e.SubscriptionId, e.EventId, RejectReason.Conflict, null, "Another payload.");
+            if (!e.Payload.Span.SequenceEqual(_arrived.First().Payload.Span))
+            {
+                return new Rejected(e.SubscriptionId, e.EventId, RejectReason.Conflict, null, "Another payload.");
+            }
+
+            // Remoting matches receipts by id, so the second call could get the receipt for a retry of the first.
+            return _arrived.Count == 1 ? new Accepted(e.SubscriptionId, e.EventId) : null;
         });
         await using var sender = Connect(node.Port);
         var receipts = await Task.WhenAll(
@@ -274,12 +283,7 @@ public abstract class SenderTests(SenderTransport transport)
     [SystemTest]
     public async Task A_node_that_dies_and_comes_back_on_its_address_is_found_again()
     {
-        int port;
-        await using (var first = await StartNodeAsync(Accept))
-        {
-            port = first.Port;
-        }
-
+        var port = Ports.Free();
         await using var sender = Connect(port);
         var sending = sender.SendAsync(Lessons.Sample(Id, "event-1"));
         await using (await StartNodeAsync(Accept, port))

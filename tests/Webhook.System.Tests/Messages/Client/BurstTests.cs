@@ -44,7 +44,9 @@ public class BurstTests
         for (var i = 0; i < 3; i++)
         {
             var receipts = await Task.WhenAll(others.Select(other => SendAsync(other, i))).WaitAsync(WaitTimeout);
-            Assert.All(receipts, receipt => Assert.IsType<Accepted>(receipt));
+
+            // The sender retries an event whose receipt is slow, and may then get Duplicate.
+            Assert.All(receipts, receipt => Assert.IsNotType<Rejected>(receipt));
         }
 
         await Eventually.TrueAsync(() => arrived.Keys.Count(id => id.StartsWith("other", StringComparison.Ordinal)) == 300, "the others' events arrive meanwhile");

@@ -34,7 +34,7 @@ public sealed class CertificatePageTests(DashboardCluster cluster, Chromium chro
         await Window.By(AriaRole.Button, "Save").ClickAsync();
         await Window.SaysAsync("Changes saved");
         await Expect(Window.Page.Locator("section.status")).ToContainTextAsync("The client certificate expires on");
-        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.OpenDialogAsync("Send test");
         await Window.SaysAsync("Test delivered");
         await Window.LeaveDialogAsync("Close");
 

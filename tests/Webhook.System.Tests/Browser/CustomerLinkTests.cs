@@ -24,7 +24,7 @@ public sealed class CustomerLinkTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.By(AriaRole.Link, "Changes")).ToHaveCountAsync(0);
         await Window.AssertAccessibleAsync();
 
-        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.OpenDialogAsync("Send test");
         await Window.SaysAsync("Test delivered");
         await Window.LeaveDialogAsync("Close");
         await Window.OpenDialogAsync("Settings");

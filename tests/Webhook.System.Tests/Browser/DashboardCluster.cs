@@ -20,6 +20,8 @@ public sealed class DashboardCluster : IAsyncLifetime
     [
         "--Webhook:Delivery:Interval=00:00:02", "--Webhook:ApiKeys:1:Name=help-desk", $"--Webhook:ApiKeys:1:Key={SupportKey}", "--Webhook:ApiKeys:1:Role=support",
         "--Webhook:ApiKeys:2:Name=first-line", $"--Webhook:ApiKeys:2:Key={HelpdeskKey}", "--Webhook:ApiKeys:2:Role=helpdesk",
+        // A hanging request must outlast the test that looks at it.
+        "--Webhook:Delivery:Timeout=00:01:00",
     ];
 
     public IReadOnlyList<LocalNode> Nodes { get; private set; } = [];
@@ -34,6 +36,8 @@ public sealed class DashboardCluster : IAsyncLifetime
         {
             // On a busy machine, even a short replay would continue in the background and report an interim count.
             node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.FromMinutes(1);
+            // Likewise, a search would stop early and show a partial list.
+            node.Services.GetRequiredService<EventHistory>().SearchTimeout = TimeSpan.FromMinutes(1);
         }
     }
 

@@ -24,9 +24,12 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
 
         await TabToAsync(Window.Labelled("Search by learner, lesson, event ID or #number"));
         await Window.Page.Keyboard.TypeAsync("ann@");
+        // A prefix finds the same row, but the next search replaces that row and takes its focus.
+        await Expect(Window.Page.Locator("url-field.search")).ToHaveAttributeAsync("rendered", "ann@");
         await Expect(Rows).ToHaveCountAsync(1);
         await TabToAsync(Rows.GetByRole(AriaRole.Button, new() { Name = "Show event lesson-2" }));
         await Window.Page.Keyboard.PressAsync("Enter");
+        await Window.WaitForDialogAsync();
         await Window.SaysAsync("so it is parked");
         var attempts = Window.By(AriaRole.Table, "Attempts");
         await Expect(attempts.Locator("pre")).ToContainTextAsync("no such lesson here");

@@ -145,6 +145,8 @@ public sealed class OperatorPagesTests(DashboardCluster cluster, Chromium chromi
         {
             await Window.OpenMenuAsync($"Actions for {Cluster.Nodes[2].ContactPoint}");
             await Window.Page.GetByText($"{verb} …").ClickAsync();
+            // Otherwise the dialog could fade in while axe is measuring contrast.
+            await Window.Page.GetByRole(AriaRole.Dialog).WaitForAsync();
             await Window.AssertAccessibleAsync();
             await Window.LeaveDialogAsync("Cancel");
         }

@@ -148,7 +148,7 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await IsKeptAsync(true);
         Assert.DoesNotContain("half-typed", await Window.Page.EvaluateAsync<string>("JSON.stringify(sessionStorage)"), StringComparison.Ordinal);
         await Window.Page.ReloadAsync();
-        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync("https://example.com/half-typed", new() { Timeout = 20_000 });
+        await Expect(Window.Labelled("Callback URL")).ToHaveValueAsync("https://example.com/half-typed");
         await Window.LeaveDialogAsync("Cancel");
         await IsKeptAsync(false);
     }
@@ -241,12 +241,13 @@ public sealed class SessionPageTests(DashboardCluster cluster, Chromium chromium
         await ShowsAsync(tab, id);
     }
 
-    private static Task ShowsAsync(IPage tab, string id) => Expect(tab.GetByRole(AriaRole.Heading, new() { Name = id })).ToBeVisibleAsync(new() { Timeout = 20_000 });
+    private static Task ShowsAsync(IPage tab, string id) =>
+        Expect(tab.GetByRole(AriaRole.Heading, new() { Name = id })).ToBeVisibleAsync();
 
     private static async Task SignInAsync(IPage tab, string heading)
     {
         await tab.GetByLabel("API key").FillAsync(DashboardCluster.Key);
         await tab.GetByRole(AriaRole.Button, new() { Name = "Sign in" }).ClickAsync();
-        await Expect(tab.GetByRole(AriaRole.Heading, new() { Name = heading, Exact = true })).ToBeVisibleAsync(new() { Timeout = 20_000 });
+        await Expect(tab.GetByRole(AriaRole.Heading, new() { Name = heading, Exact = true })).ToBeVisibleAsync();
     }
 }

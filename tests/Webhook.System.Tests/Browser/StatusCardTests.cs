@@ -41,7 +41,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await Expect(window.Page.Locator(".mud-menu-item")).ToContainTextAsync(
             ["View queue", "View rejections", "Replace trusted CA", "Check my endpoint", "Pause", "portal link", "Cancel"]);
         await window.Page.Locator(".mud-menu-item", new() { HasText = "Replace trusted CA" }).ClickAsync();
-        await window.Page.Locator("[role=dialog]:focus-within").WaitForAsync();
+        await window.WaitForDialogAsync();
         await window.Labelled("Max concurrent requests").FillAsync("2");
         await window.LeaveDialogAsync("Save");
         await window.SaysAsync("Changes saved");

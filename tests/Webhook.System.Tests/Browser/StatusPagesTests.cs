@@ -15,7 +15,7 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.SignInAsync(DashboardCluster.Key);
         await Window.GoAsync("/subscriptions?search=sorted-&sort=nonsense&skip=many");
         var rows = Window.Page.Locator("tbody tr");
-        await Expect(rows.Last.Locator(".delivery")).ToContainTextAsync("ago", new() { Timeout = 30_000 });
+        await Expect(rows.Last.Locator(".delivery")).ToContainTextAsync("ago");
         Assert.InRange((await rows.First.BoundingBoxAsync())!.Height, 0, 48);
 
         await Window.By(AriaRole.Link, "Last delivery").ClickAsync();
@@ -36,7 +36,7 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.By(AriaRole.Button, "Open portal").ClickAsync();
         await Window.OpenTabAsync("Rejections");
         await Window.SaysAsync("Idempotency-Key", seconds: 60);
-        await Expect(Window.Page.Locator("section.status.tone-bad h2")).ToContainTextAsync("rejected", new() { Timeout = 30_000 });
+        await Expect(Window.Page.Locator("section.status.tone-bad h2")).ToContainTextAsync("rejected");
         await Window.AssertAccessibleAsync();
         Window.AssertQuiet();
 
@@ -47,7 +47,7 @@ public sealed class StatusPagesTests(DashboardCluster cluster, Chromium chromium
         await Window.SaysAsync("Events rejected");
         await Window.GoAsync("/subscriptions/rejected-1?tab=rejections");
         await Window.SaysAsync("Idempotency-Key");
-        await Window.By(AriaRole.Button, "Mark all as resolved …").ClickAsync();
+        await Window.OpenDialogAsync("Mark all as resolved …");
         await Window.By(AriaRole.Button, "Mark as resolved").ClickAsync();
         await Window.SaysAsync("Ready for the first event");
     }

@@ -42,7 +42,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.SaysAsync("All retries failed");
         await Expect(Window.By(AriaRole.Table, "Recent outages")).ToContainTextAsync("Ongoing");
 
-        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.OpenDialogAsync("Send test");
         await Window.SaysAsync("Test failed");
         await Window.LeaveDialogAsync("Close");
         await ChangeUrlAsync(Endpoint.UrlOf("well"));
@@ -53,7 +53,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.OpenDialogAsync("Show event lesson-1");
         await Window.SaysAsync("; last error: HTTP 500");
         await Window.LeaveDialogAsync("Close");
-        await Window.By(AriaRole.Button, "Send test").ClickAsync();
+        await Window.OpenDialogAsync("Send test");
         await Window.SaysAsync("Test delivered: HTTP 200");
         await Expect(Window.By(AriaRole.Region, "Request")).ToContainTextAsync("webhook-test: true");
         await Expect(Window.By(AriaRole.Region, "Response")).ToContainTextAsync("thank you");
@@ -67,10 +67,10 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Customers.CreateAsync("page-2", Endpoint.UrlOf("hangs"), events: 1);
         await Window.GoAsync("/subscriptions/page-2");
         await Window.SaysAsync("Delivering the first events");
-        await Window.By(AriaRole.Button, "Pause").ClickAsync();
+        await Window.OpenDialogAsync("Pause");
         await Window.LeaveDialogAsync("Cancel");
         Assert.Equal("Delivering", (await Customers.ViewAsync("page-2")).GetProperty("phase").GetString());
-        await Window.By(AriaRole.Button, "Pause").ClickAsync();
+        await Window.OpenDialogAsync("Pause");
         await Window.By(AriaRole.Dialog, "Pause?").GetByRole(AriaRole.Button, new() { Name = "Pause" }).ClickAsync();
         await Customers.WaitForPhaseAsync(Window, "page-2", "Paused");
         await Window.By(AriaRole.Button, "Resume").ClickAsync();
@@ -91,7 +91,7 @@ public sealed class SubscriptionPageTests(DashboardCluster cluster, Chromium chr
         await Window.SaysAsync("Set (hidden)");
         await Window.SaysAsync("Up to 4");
         Assert.DoesNotContain("of-this-test", await Window.Page.ContentAsync(), StringComparison.Ordinal);
-        await Window.By(AriaRole.Button, "Edit credentials").ClickAsync();
+        await Window.OpenDialogAsync("Edit credentials");
         await Expect(Window.Labelled("Authorization header")).ToBeFocusedAsync();
         await Window.By(AriaRole.Button, "Remove Authorization").ClickAsync();
         await Window.By(AriaRole.Button, "Save").ClickAsync();

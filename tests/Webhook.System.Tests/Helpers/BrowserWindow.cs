@@ -13,10 +13,15 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Width of a desk's screen.</summary>
     public const int Desk = 1440;
 
+    /// <summary>A list pauses its refreshes for nine times its last query's duration, so a stall of 5 s lasts 50 s.</summary>
+    public const int TimeoutSeconds = 60;
+
     /// <summary>All windows share it.</summary>
     private static readonly SemaphoreSlim Clipboard = new(1);
 
     private static readonly string Axe = new BundledAxeScriptProvider().GetScript();
+
+    private const string FocusedDialog = "[role=dialog]:focus-within";
 
     private const string SeriousViolations = """
         async () => {
@@ -55,7 +60,7 @@ public sealed class BrowserWindow : IAsyncDisposable
     public Task UnfoldAsync(string title) => Page.Locator("summary").GetByText(title, new() { Exact = true }).ClickAsync();
 
     /// <summary>Waits until the page says this somewhere.</summary>
-    public Task SaysAsync(string text, int seconds = 20) =>
+    public Task SaysAsync(string text, int seconds = TimeoutSeconds) =>
         Assertions.Expect(Page.GetByText(text).First).ToBeVisibleAsync(new LocatorAssertionsToBeVisibleOptions { Timeout = 1_000 * seconds });
 
     /// <summary>Goes to a page of the dashboard and waits until it is live.</summary>
@@ -63,7 +68,7 @@ public sealed class BrowserWindow : IAsyncDisposable
     {
         await Page.GotoAsync(path);
         await Page.Locator("h1").First.WaitForAsync();
-        await Assertions.Expect(Page.GetByRole(AriaRole.Progressbar)).ToHaveCountAsync(0, new LocatorAssertionsToHaveCountOptions { Timeout = 20_000 });
+        await Assertions.Expect(Page.GetByRole(AriaRole.Progressbar)).ToHaveCountAsync(0);
     }
 
     /// <summary>Selects a tab of the subscription page.</summary>
@@ -71,7 +76,7 @@ public sealed class BrowserWindow : IAsyncDisposable
     {
         var tab = By(AriaRole.Navigation, "Subscription").GetByRole(AriaRole.Link, new LocatorGetByRoleOptions { Name = title });
         await tab.ClickAsync();
-        await Assertions.Expect(tab).ToHaveAttributeAsync("aria-current", "page", new LocatorAssertionsToHaveAttributeOptions { Timeout = 20_000 });
+        await Assertions.Expect(tab).ToHaveAttributeAsync("aria-current", "page");
     }
 
     /// <summary>A menu stays open until its last action has ended. Until then, a click on its button would close it.</summary>
@@ -79,21 +84,20 @@ public sealed class BrowserWindow : IAsyncDisposable
     {
         var button = By(AriaRole.Button, name);
         await Assertions.Expect(button).ToHaveAttributeAsync("aria-expanded", "false");
-        await button.ClickAsync();
+        await OpenAsync(button, ".mud-menu-item");
     }
 
     /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
-    public async Task OpenDialogAsync(string button)
-    {
-        await By(AriaRole.Button, button).First.ClickAsync();
-        await Page.Locator("[role=dialog]:focus-within").WaitForAsync();
-    }
+    public Task OpenDialogAsync(string button) => OpenAsync(By(AriaRole.Button, button).First, FocusedDialog);
+
+    /// <summary>Waits until a dialog has taken the focus.</summary>
+    public Task WaitForDialogAsync() => Page.Locator(FocusedDialog).WaitForAsync();
 
     /// <summary>Presses a button of the open dialog and waits until that is gone: it takes a moment, and its buttons have names that others have, too.</summary>
     public async Task LeaveDialogAsync(string button)
     {
         await Page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new LocatorGetByRoleOptions { Name = button, Exact = true }).ClickAsync();
-        await Assertions.Expect(Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0, new LocatorAssertionsToHaveCountOptions { Timeout = 20_000 });
+        await Assertions.Expect(Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
     }
 
     /// <summary>What is on the clipboard after <paramref name="copy"/>.</summary>
@@ -132,10 +136,11 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Fails when axe finds something by which people are hindered seriously, once nothing on the page fades or moves.</summary>
     public async Task AssertAccessibleAsync()
     {
+        // Loading axe is slow, and a transition can start meanwhile.
+        await Page.EvaluateAsync(Axe);
         await Eventually.TrueAsync(
             () => Page.EvaluateAsync<bool>("document.getAnimations().every(a => a.playState !== 'running' || a.effect.getComputedTiming().endTime === Infinity)"),
             $"{Page.Url} is at rest");
-        await Page.EvaluateAsync(Axe);
         var found = await Page.EvaluateAsync<string[]>(SeriousViolations);
         Assert.True(found.Length == 0, $"{Page.Url}: {string.Join("; ", found)}");
     }
@@ -150,6 +155,30 @@ public sealed class BrowserWindow : IAsyncDisposable
     }
 
     public async ValueTask DisposeAsync() => await _context.DisposeAsync();
+
+    /// <summary>
+    /// Every render replaces a MudBlazor button's handler, so a busy server can drop a click that coincides with a render.
+    /// Clicks again only if Blazor reports a dropped event.
+    /// </summary>
+    private async Task OpenAsync(ILocator button, string openedSelector)
+    {
+        var wasTolerant = ToleratesDroppedEvents;
+        ToleratesDroppedEvents = true;
+        var repeatAt = 0;
+        await Eventually.TrueAsync(
+            async () =>
+            {
+                if (DroppedEvents >= repeatAt)
+                {
+                    repeatAt = DroppedEvents + 1;
+                    await button.ClickAsync();
+                }
+
+                return await Page.Locator(openedSelector).First.IsVisibleAsync();
+            },
+            () => $"{button} opens {openedSelector}. Browser errors: {string.Join("; ", _faults)}");
+        ToleratesDroppedEvents = wasTolerant;
+    }
 
     private void Keep(bool isFault, string text)
     {

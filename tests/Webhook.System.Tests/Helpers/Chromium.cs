@@ -27,7 +27,7 @@ public sealed class Chromium : IAsyncLifetime
             ReducedMotion = ReducedMotion.Reduce,
         });
         await context.GrantPermissionsAsync(["clipboard-read", "clipboard-write"]);
-        context.SetDefaultTimeout((float)TimeSpan.FromSeconds(20).TotalMilliseconds);
+        context.SetDefaultTimeout(1_000 * BrowserWindow.TimeoutSeconds);
         return new BrowserWindow(context, await context.NewPageAsync());
     }
     private static async Task<Running> StartAsync()
@@ -37,7 +37,7 @@ public sealed class Chromium : IAsyncLifetime
             ?? throw new FileNotFoundException($"chromium is missing; install the Debian package {Programs[0]}, as ./test does.");
 
         // Five seconds by default, which a browser beside other tests may need.
-        Assertions.SetDefaultExpectTimeout(20_000);
+        Assertions.SetDefaultExpectTimeout(1_000 * BrowserWindow.TimeoutSeconds);
         var playwright = await Playwright.CreateAsync();
         return new Running(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = program }));
     }

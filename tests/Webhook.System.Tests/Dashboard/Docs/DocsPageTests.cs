@@ -31,6 +31,8 @@ public sealed class DocsPageTests(KeyedNode keyed, Chromium chromium) : IClassFi
         await Expect(window.Page.GetByText("A learning record store (LRS)")).ToBeVisibleAsync();
         await window.Page.GetByText("PHP", new() { Exact = true }).First.ClickAsync();
         await window.Page.ReloadAsync();
+        // A timer would reset "Copied" after two seconds, possibly before the test has seen it.
+        await window.Page.EvaluateAsync("() => { window.setTimeout = () => 0; }");
         var code = window.Page.Locator("section .code:visible").First;
         var copied = await window.ClipboardAfterAsync(async () =>
         {

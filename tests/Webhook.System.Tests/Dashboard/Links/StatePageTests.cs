@@ -67,7 +67,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         var mail = Assert.Single(await server.MailsAsync());
         await window.Page.GotoAsync(LocalPart(mail.TextBody!.Split('\n').Single(line => line.StartsWith("https://", StringComparison.Ordinal)).Trim()));
         await window.By(AriaRole.Button, "Verify address").ClickAsync();
-        await Expect(window.Page.Locator(".contact")).ToHaveTextAsync("Verified", new() { Timeout = 20_000 });
+        await Expect(window.Page.Locator(".contact")).ToHaveTextAsync("Verified");
 
         await node.OkAsync(HttpMethod.Put, "/v1/subscriptions/customer-1", """{"contact_email":"imported@example.com"}""");
         await using var staff = await chromium.OpenAsync(node.Http.BaseAddress!);
@@ -75,7 +75,7 @@ public sealed class StatePageTests(KeyedNode keyed, Chromium chromium) : IClassF
         await staff.GoAsync("/subscriptions/customer-1");
         await staff.OpenDialogAsync("Mark as verified");
         await staff.LeaveDialogAsync("Mark as verified");
-        await Expect(staff.Page.Locator(".contact")).ToHaveTextAsync("Verified", new() { Timeout = 20_000 });
+        await Expect(staff.Page.Locator(".contact")).ToHaveTextAsync("Verified");
 
         // An invited customer gets the verification email without asking for it.
         await using var endpoint = await ScriptedEndpoint.StartAsync();

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Components.Authorization;
+using Microsoft.AspNetCore.Components.Server.Circuits;
 using MudBlazor.Services;
 using Webhook.Cluster.Dashboard.Branding;
 using Webhook.Cluster.Dashboard.Cluster;
@@ -31,6 +32,7 @@ internal static class DashboardSetup
                 s.GetRequiredService<DeliveryPolicy>(), s.GetRequiredService<DeliveryOptions>(),
                 s.GetRequiredService<MailOptions>())));
         services.AddRazorComponents().AddInteractiveServerComponents();
+        services.AddScoped<CircuitHandler, OrderedCircuitHandler>();
         services.AddMudServices();
         services.AddCascadingAuthenticationState();
         services.AddScoped<AuthenticationStateProvider, SessionRevalidator>();

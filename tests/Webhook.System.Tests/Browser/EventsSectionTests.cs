@@ -97,7 +97,6 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         await OpenAsync("events-3");
         await Expect(Rows).ToHaveCountAsync(25);
         // Both clicks of a double click can arrive before the page changes.
-        Window.ToleratesDroppedEvents = true;
         await DoubleClickAsync("Next", rows: 5);
         await DoubleClickAsync("Previous", rows: 25);
         await Window.Page.GetByRole(AriaRole.Link, new() { Name = "Parked" }).ClickAsync();
@@ -223,23 +222,12 @@ public sealed class EventsSectionTests(DashboardCluster cluster, Chromium chromi
         Assert.Equal(1, (await Customers.ViewAsync("events-6")).GetProperty("undelivered").GetInt32());
     }
 
-    /// <summary>Clicks again only if Blazor has dropped both clicks.</summary>
-    private async Task DoubleClickAsync(string button, int rows)
+    private async Task DoubleClickAsync(string name, int rows)
     {
-        var repeatAt = 0;
-        await Eventually.TrueAsync(
-            async () =>
-            {
-                if (Window.DroppedEvents >= repeatAt)
-                {
-                    repeatAt = Window.DroppedEvents + 2;
-                    await Window.By(AriaRole.Button, button)
-                        .EvaluateAllAsync<object>("all => all.forEach(b => { b.click(); b.click(); })");
-                }
-
-                return await Rows.CountAsync() == rows;
-            },
-            $"{button} shows {rows} rows");
+        var button = Window.By(AriaRole.Button, name);
+        await Expect(button).ToBeEnabledAsync();
+        await button.EvaluateAsync("button => { button.click(); button.click(); }");
+        await Expect(Rows).ToHaveCountAsync(rows);
     }
 
     private async Task OpenDialogAsync()

@@ -21,8 +21,6 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private static readonly string Axe = new BundledAxeScriptProvider().GetScript();
 
-    private const string FocusedDialog = "[role=dialog]:focus-within";
-
     private const string SeriousViolations = """
         async () => {
           const { violations } = await axe.run({ resultTypes: ['violations'] });
@@ -32,7 +30,6 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     private readonly IBrowserContext _context;
     private readonly ConcurrentQueue<string> _faults = new();
-    private int _droppedEvents;
 
     internal BrowserWindow(IBrowserContext context, IPage page)
     {
@@ -42,14 +39,6 @@ public sealed class BrowserWindow : IAsyncDisposable
     }
 
     public IPage Page { get; }
-
-    /// <summary>
-    /// On a busy server, Blazor can drop the second click of a double click, if a render has just removed its handler. Set this
-    /// to count such events in <see cref="DroppedEvents"/>, instead of as faults.
-    /// </summary>
-    public bool ToleratesDroppedEvents { get; set; }
-
-    public int DroppedEvents => Volatile.Read(ref _droppedEvents);
 
     /// <summary>The part that a person on a page looks for by its role and name.</summary>
     public ILocator By(AriaRole role, string name) => Page.GetByRole(role, new PageGetByRoleOptions { Name = name, Exact = true });
@@ -84,14 +73,18 @@ public sealed class BrowserWindow : IAsyncDisposable
     {
         var button = By(AriaRole.Button, name);
         await Assertions.Expect(button).ToHaveAttributeAsync("aria-expanded", "false");
-        await OpenAsync(button, ".mud-menu-item");
+        await button.ClickAsync();
     }
 
     /// <summary>Presses a button and waits until its dialog has taken the focus: what is typed at that moment goes into no field.</summary>
-    public Task OpenDialogAsync(string button) => OpenAsync(By(AriaRole.Button, button).First, FocusedDialog);
+    public async Task OpenDialogAsync(string button)
+    {
+        await By(AriaRole.Button, button).First.ClickAsync();
+        await WaitForDialogAsync();
+    }
 
     /// <summary>Waits until a dialog has taken the focus.</summary>
-    public Task WaitForDialogAsync() => Page.Locator(FocusedDialog).WaitForAsync();
+    public Task WaitForDialogAsync() => Page.Locator("[role=dialog]:focus-within").WaitForAsync();
 
     /// <summary>Presses a button of the open dialog and waits until that is gone: it takes a moment, and its buttons have names that others have, too.</summary>
     public async Task LeaveDialogAsync(string button)
@@ -156,37 +149,9 @@ public sealed class BrowserWindow : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _context.DisposeAsync();
 
-    /// <summary>
-    /// Every render replaces a MudBlazor button's handler, so a busy server can drop a click that coincides with a render.
-    /// Clicks again only if Blazor reports a dropped event.
-    /// </summary>
-    private async Task OpenAsync(ILocator button, string openedSelector)
-    {
-        var wasTolerant = ToleratesDroppedEvents;
-        ToleratesDroppedEvents = true;
-        var repeatAt = 0;
-        await Eventually.TrueAsync(
-            async () =>
-            {
-                if (DroppedEvents >= repeatAt)
-                {
-                    repeatAt = DroppedEvents + 1;
-                    await button.ClickAsync();
-                }
-
-                return await Page.Locator(openedSelector).First.IsVisibleAsync();
-            },
-            () => $"{button} opens {openedSelector}. Browser errors: {string.Join("; ", _faults)}");
-        ToleratesDroppedEvents = wasTolerant;
-    }
-
     private void Keep(bool isFault, string text)
     {
-        if (ToleratesDroppedEvents && text.Contains("exception invoking 'DispatchEventAsync'", StringComparison.Ordinal))
-        {
-            Interlocked.Increment(ref _droppedEvents);
-        }
-        else if (isFault)
+        if (isFault)
         {
             _faults.Enqueue(text);
         }

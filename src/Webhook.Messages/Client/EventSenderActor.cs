@@ -65,6 +65,8 @@ internal sealed class EventSenderActor : UntypedActor
                 break;
             case Retry retry:
                 ReplaceSilentClient();
+                // The retry must not overtake older events that are still waiting for their batch.
+                _batcher.Send();
                 Send([retry.Event]);
                 break;
             case Cancellation:

@@ -108,6 +108,24 @@ public sealed class EventSenderActorTests : TestKit
         Assert.Equal(first, _clients.Sender);
     }
 
+    [Fact]
+    public void Retry_does_not_overtake_events_that_are_waiting_for_their_batch()
+    {
+        var second = new RenderedEvent("customer-1", "event-2", "{}"u8.ToArray());
+        var actor = (IInternalActorRef)_actor;
+
+        // The retry arrives before the batch's Flush, as in a busy process.
+        actor.Suspend();
+        actor.Tell(second with { EventId = "event-1" });
+        actor.Tell(second);
+        actor.Tell(new EventSenderActor.Retry(second));
+        actor.Resume();
+
+        var batch = Assert.IsType<EventBatch>(_clients.ExpectMsg<ClusterClient.Send>().Message);
+        Assert.Equal(["event-1", "event-2"], batch.Events.Select(e => e.EventId));
+        Assert.Same(second, _clients.ExpectMsg<ClusterClient.Send>().Message);
+    }
+
     private void Pass(TimeSpan time)
     {
         _clock.Advance(time);

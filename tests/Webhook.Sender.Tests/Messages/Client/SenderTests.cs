@@ -152,11 +152,7 @@ public abstract class SenderTests(SenderTransport transport)
     public async Task A_subscriptions_events_arrive_in_the_order_of_the_calls()
     {
         await using var node = await StartNodeAsync(Accept);
-        var options = transport.OptionsFor(node.Port);
-
-        // Over remoting, a retry can overtake events that are still waiting for their batch.
-        (options.MaxInFlight, options.FirstWait, options.LongestWait) = (5_000, WaitTimeout / 2, WaitTimeout / 2);
-        await using var sender = LessonEventSender.Connect(options);
+        await using var sender = Connect(node.Port, maxInFlight: 5_000);
         await sender.SendAsync(Lessons.Sample("connects", "event-0")).WaitAsync(WaitTimeout);
         var lessons = Enumerable.Range(0, 1_500).Select(i => Lessons.Sample($"customer-{i % 3}", $"event-{i}")).ToList();
         await Task.WhenAll(lessons.Select(lesson => sender.SendAsync(lesson))).WaitAsync(WaitTimeout);

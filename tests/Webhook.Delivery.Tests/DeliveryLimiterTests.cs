@@ -20,7 +20,7 @@ public sealed class DeliveryLimiterTests
     [Theory]
     [InlineData(PerHost)]
     [InlineData(null)]
-    public void Permits_are_granted_as_a_naive_model_gives_them(int? perHost) => Steps.Sample(steps =>
+    public void Permits_are_granted_as_a_naive_model_gives_them(int? perHost) => Steps.Seeded().Sample(steps =>
     {
         var clock = new FakeTimeProvider();
         using var limiter = new DeliveryLimiter(PerNode, perHost, clock);

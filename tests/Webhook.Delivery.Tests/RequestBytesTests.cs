@@ -53,8 +53,10 @@ public sealed class RequestBytesTests
     }
 
     [Fact]
-    public void Invalid_URL_characters_are_percent_encoded_like_Uri_does() =>
-        Gen.Char.Where(c => c is not ('.' or '%' or '#') && !char.IsControl(c)).Array[0, 20].Select(c => new string(c)).Sample(text =>
+    public void Invalid_URL_characters_are_percent_encoded_like_Uri_does()
+    {
+        var characters = Gen.Char.Where(c => c is not ('.' or '%' or '#') && !char.IsControl(c));
+        characters.Array[0, 20].Select(c => new string(c)).Seeded().Sample(text =>
         {
             foreach (var start in new[] { "/a", "/a?b" })
             {
@@ -63,6 +65,7 @@ public sealed class RequestBytesTests
                 Assert.Equal($"/%7E{url.PathAndQuery[2..]}", RequestTarget.From(url).PathAndQuery);
             }
         });
+    }
 
     [Theory]
     [InlineData("{\"name\":\"Zoë Müller ✓ 😀\"}", "{\"name\":\"Zo\\u00eb M\\u00fcller \\u2713 \\ud83d\\ude00\"}", "application/json")]

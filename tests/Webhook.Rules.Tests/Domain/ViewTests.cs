@@ -114,16 +114,17 @@ public class ViewTests
     }
 
     [Fact]
-    public void Only_the_last_20_attempts_of_a_large_batch_are_kept() => Gen.Select(Gen.Int[0, 25], Gen.Int[1, 64]).Sample((before, together) =>
-    {
-        var alone = Enumerable.Range(0, before).Select(i => new EventsDelivered([Delivery(i)], TestSubscription.Epoch));
-        var all = new EventsDelivered([.. Enumerable.Range(before, together).Select(Delivery)], TestSubscription.Epoch);
-        var state = alone.Append(all).Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
-        Assert.Equal(Enumerable.Range(0, before + together).TakeLast(20).Select(i => $"e{i}"), state.Attempts.Select(a => a.EventId));
-        Assert.Equal(before + together, state.Delivered);
+    public void Only_the_last_20_attempts_of_a_large_batch_are_kept() =>
+        Gen.Select(Gen.Int[0, 25], Gen.Int[1, 64]).Seeded().Sample((before, together) =>
+        {
+            var alone = Enumerable.Range(0, before).Select(i => new EventsDelivered([Delivery(i)], TestSubscription.Epoch));
+            var all = new EventsDelivered([.. Enumerable.Range(before, together).Select(Delivery)], TestSubscription.Epoch);
+            var state = alone.Append(all).Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
+            Assert.Equal(Enumerable.Range(0, before + together).TakeLast(20).Select(i => $"e{i}"), state.Attempts.Select(a => a.EventId));
+            Assert.Equal(before + together, state.Delivered);
 
-        static EventDelivered Delivery(int i) => new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
-    });
+            static EventDelivered Delivery(int i) => new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
+        });
 
     [Fact]
     public void The_latest_twenty_attempts_are_kept_whatever_their_outcome()

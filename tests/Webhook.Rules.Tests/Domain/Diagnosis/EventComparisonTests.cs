@@ -122,7 +122,7 @@ public sealed class EventComparisonTests
     }
 
     [Fact]
-    public void Every_reported_difference_is_true() => Gen.Select(Fields.Array[0, 8], Fields.Array[0, 12]).Sample(
+    public void Every_reported_difference_is_true() => Gen.Select(Fields.Array[0, 8], Fields.Array[0, 12]).Seeded().Sample(
         (refused, accepted) =>
         {
             var found = EventComparison.Find(Of(refused), Of(accepted));
@@ -145,22 +145,23 @@ public sealed class EventComparisonTests
         iter: 2_000, threads: 1);
 
     [Fact]
-    public void A_missing_field_is_found_among_other_differences() => Gen.Select(Fields.Array[2, 8], Fields.Array[5, 12], Gen.Int[0, 3]).Sample(
-        (refused, accepted, field) =>
-        {
-            foreach (var (i, e) in refused.Index())
+    public void A_missing_field_is_found_among_other_differences() =>
+        Gen.Select(Fields.Array[2, 8], Fields.Array[5, 12], Gen.Int[0, 3]).Seeded().Sample(
+            (refused, accepted, field) =>
             {
-                e[field] = null;
-            }
+                foreach (var (i, e) in refused.Index())
+                {
+                    e[field] = null;
+                }
 
-            foreach (var e in accepted)
-            {
-                e[field] ??= "7";
-            }
+                foreach (var e in accepted)
+                {
+                    e[field] ??= "7";
+                }
 
-            return EventComparison.Find(Of(refused), Of(accepted)).Any(d => d.Field == $"{(char)('a' + field)}" && d.Events == refused.Length);
-        },
-        iter: 2_000, threads: 1);
+                return EventComparison.Find(Of(refused), Of(accepted)).Any(d => d.Field == $"{(char)('a' + field)}" && d.Events == refused.Length);
+            },
+            iter: 2_000, threads: 1);
 
     private static List<JsonElement> Of(IEnumerable<string?[]> events) =>
         [.. events.Select(e => JsonSerializer.SerializeToElement(e.Index().Where(f => f.Item is not null).ToDictionary(f => $"{(char)('a' + f.Index)}", f => f.Item)))];

@@ -47,7 +47,7 @@ public class SubscriptionPropertyTests
     }
 
     private static void Sample(Gen<int> width, bool jumps, int times) =>
-        Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Sample(
+        Gen.Select(width, Gen.Int[0, 3], Gen.Bool, Steps).Seeded().Sample(
             (inFlight, retries, waits, steps) =>
             {
                 var life = new RandomLife(inFlight, retries, jumps, waits);

@@ -48,19 +48,20 @@ public class DeduplicationWindowTests
     }
 
     [Fact]
-    public void A_window_restored_from_a_snapshot_continues_like_the_original() => Gen.Select(Gen.Int[0, 1_500], Gen.Int[0, 15]).List[1, 8].Sample(bursts =>
-    {
-        var (original, restored, count, at) = (DeduplicationWindow.None, DeduplicationWindow.None, 0, TestSubscription.Epoch);
-        foreach (var (events, minutes) in bursts)
+    public void A_window_restored_from_a_snapshot_continues_like_the_original() =>
+        Gen.Select(Gen.Int[0, 1_500], Gen.Int[0, 15]).List[1, 8].Seeded().Sample(bursts =>
         {
-            at = at.AddMinutes(minutes);
-            original = Remember(original, count, events, at);
-            restored = Remember(DeduplicationWindow.Restore([.. restored.ByAge]), count, events, at);
-            count += events;
-        }
+            var (original, restored, count, at) = (DeduplicationWindow.None, DeduplicationWindow.None, 0, TestSubscription.Epoch);
+            foreach (var (events, minutes) in bursts)
+            {
+                at = at.AddMinutes(minutes);
+                original = Remember(original, count, events, at);
+                restored = Remember(DeduplicationWindow.Restore([.. restored.ByAge]), count, events, at);
+                count += events;
+            }
 
-        return original.ByAge.SequenceEqual(restored.ByAge);
-    }, iter: 30);
+            return original.ByAge.SequenceEqual(restored.ByAge);
+        }, iter: 30);
 
     [Fact]
     public void The_window_keeps_at_most_50000_ids()
@@ -112,33 +113,34 @@ public class DeduplicationWindowTests
 
     [Fact]
     [SystemTest]
-    public void Windows_that_share_a_log_do_not_see_each_others_ids() => Gen.Select(Gen.Int[0, 9], Gen.Int[0, 400]).List[1, 60].Sample(steps =>
-    {
-        // Each step extends any earlier instance, although the actor only ever extends the latest.
-        var values = new List<(DeduplicationWindow Ids, List<string> Known)> { (DeduplicationWindow.None, []) };
-        foreach (var (from, count) in steps)
+    public void Windows_that_share_a_log_do_not_see_each_others_ids() =>
+        Gen.Select(Gen.Int[0, 9], Gen.Int[0, 400]).List[1, 60].Seeded().Sample(steps =>
         {
-            var (ids, known) = values[^(1 + (from % values.Count))];
-            known = [.. known];
-            for (var i = 0; i < count; i++)
+            // Each step extends any earlier instance, although the actor only ever extends the latest.
+            var values = new List<(DeduplicationWindow Ids, List<string> Known)> { (DeduplicationWindow.None, []) };
+            foreach (var (from, count) in steps)
             {
-                // Ids recur long after they have expired, including in branches.
-                var id = $"e{(known.Count * 7) % 2_500}";
-                ids = ids.Add(new DeduplicationEntry(id, default, TestSubscription.Epoch.AddHours(known.Count), known.Count));
-                known.Add(id);
+                var (ids, known) = values[^(1 + (from % values.Count))];
+                known = [.. known];
+                for (var i = 0; i < count; i++)
+                {
+                    // Ids recur long after they have expired, including in branches.
+                    var id = $"e{(known.Count * 7) % 2_500}";
+                    ids = ids.Add(new DeduplicationEntry(id, default, TestSubscription.Epoch.AddHours(known.Count), known.Count));
+                    known.Add(id);
+                }
+
+                values.Add((ids, known));
             }
 
-            values.Add((ids, known));
-        }
-
-        return values.TrueForAll(v =>
-        {
-            var expected = v.Known.Select((id, at) => (id, at)).TakeLast(1_000).ToList();
-            var latest = expected.GroupBy(e => e.id).ToDictionary(g => g.Key, g => (long)g.Last().at);
-            return v.Ids.ByAge.Select(r => (r.EventId, (int)r.PayloadRecord)).SequenceEqual(expected)
-                && Enumerable.Range(0, 2_500).All(i => v.Ids.Find($"e{i}")?.PayloadRecord == (latest.TryGetValue($"e{i}", out var at) ? at : null));
-        });
-    }, iter: 60);
+            return values.TrueForAll(v =>
+            {
+                var expected = v.Known.Select((id, at) => (id, at)).TakeLast(1_000).ToList();
+                var latest = expected.GroupBy(e => e.id).ToDictionary(g => g.Key, g => (long)g.Last().at);
+                return v.Ids.ByAge.Select(r => (r.EventId, (int)r.PayloadRecord)).SequenceEqual(expected)
+                    && Enumerable.Range(0, 2_500).All(i => v.Ids.Find($"e{i}")?.PayloadRecord == (latest.TryGetValue($"e{i}", out var at) ? at : null));
+            });
+        }, iter: 60);
 
     [Theory]
     [InlineData(1)]

@@ -10,7 +10,7 @@ public class EventQueueTests
     private static readonly Gen<(int[] Refused, int[] Delivered)> Lives = Gen.Select(Gen.Int[0, 29].Array[0, 10], Gen.Int[0, 35].Array[0, 20]);
 
     [Fact]
-    public void Removing_a_batch_equals_removing_its_events_one_by_one() => Lives.Sample((refused, delivered) =>
+    public void Removing_a_batch_equals_removing_its_events_one_by_one() => Lives.Seeded().Sample((refused, delivered) =>
     {
         var held = Enumerable.Range(0, 30).Aggregate(EventQueue.None, (held, i) => held.Enqueue(Event(i)));
         held = refused.Aggregate(held, (held, i) => held.Refuse($"e{i}", i % 2 == 0 ? null : new Backoff(TestSubscription.Epoch, TestSubscription.Epoch.AddMinutes(5)), 0));

@@ -39,7 +39,7 @@ public sealed class StatusRulesTests
         });
 
     [Fact]
-    public void Parked_deferred_and_unresolved_events_are_listed_whatever_else_is_wrong() => Facts.Sample(
+    public void Parked_deferred_and_unresolved_events_are_listed_whatever_else_is_wrong() => Facts.Seeded().Sample(
         facts =>
         {
             var problems = StatusRules.FindProblems(facts, Policy, Now);
@@ -49,7 +49,7 @@ public sealed class StatusRulesTests
             Assert.Equal(problems.Select(p => p.Kind).Order().Distinct(), problems.Select(p => p.Kind));
             Assert.DoesNotContain(problems, p => p.Message.Contains("Ann Lee", StringComparison.Ordinal));
         },
-        seed: "0N0XIzNsQ0O2", iter: 2_000, threads: 1);
+        iter: 2_000, threads: 1);
 
     [Theory]
     [InlineData("Idle", true, StatusRules.Healthy)]

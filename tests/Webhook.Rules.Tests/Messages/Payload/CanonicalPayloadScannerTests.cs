@@ -53,7 +53,7 @@ public sealed class CanonicalPayloadScannerTests
     public void Payload_accepted_by_the_scanner_is_unchanged_by_the_full_reader()
     {
         var plain = 0;
-        Payload.Sample(
+        Payload.Seeded().Sample(
             json =>
             {
                 if (Check(Encoding.UTF8.GetBytes(json)))
@@ -67,7 +67,7 @@ public sealed class CanonicalPayloadScannerTests
 
     [Fact]
     public void Mutated_payload_accepted_by_the_scanner_is_unchanged_by_the_full_reader() =>
-        Gen.Select(Payload, Gen.Select(Gen.Int[0, 1_000], Gen.Byte[32, 127]).Array[1, 3]).Sample(
+        Gen.Select(Payload, Gen.Select(Gen.Int[0, 1_000], Gen.Byte[32, 127]).Array[1, 3]).Seeded().Sample(
             (json, changes) =>
             {
                 var bytes = Encoding.UTF8.GetBytes(json);

@@ -27,7 +27,7 @@ public sealed class PayloadProperties
         });
 
     [Fact]
-    public void Rendered_payload_is_canonical() => Lesson.Sample(lesson =>
+    public void Rendered_payload_is_canonical() => Lesson.Seeded().Sample(lesson =>
     {
         var rendered = LessonPayload.Render(lesson);
         Assert.Null(LessonPayload.Parse(rendered, out var canonical));
@@ -35,7 +35,7 @@ public sealed class PayloadProperties
     });
 
     [Fact]
-    public void Arbitrary_bytes_are_checked_without_an_exception() => Gen.Byte.Array[0, 300].Sample(bytes =>
+    public void Arbitrary_bytes_are_checked_without_an_exception() => Gen.Byte.Array[0, 300].Seeded().Sample(bytes =>
     {
         var fault = LessonPayload.Parse(bytes, out var canonical);
         return (fault is null) == (canonical is not null);
@@ -43,7 +43,7 @@ public sealed class PayloadProperties
 
     [Fact]
     public void Mutated_payloads_are_checked_without_an_exception_and_what_passes_is_stable() =>
-        Gen.Select(Gen.Int[0, Sample.Length - 1], Gen.Byte, Gen.Int[0, 30]).Array[1, 4].Sample(
+        Gen.Select(Gen.Int[0, Sample.Length - 1], Gen.Byte, Gen.Int[0, 30]).Array[1, 4].Seeded().Sample(
             mutations =>
             {
                 var bytes = Sample.ToList();
@@ -63,7 +63,7 @@ public sealed class PayloadProperties
             iter: 20_000);
 
     [Fact]
-    public void Valid_ids_contain_only_allowed_characters() => Gen.String.Sample(id =>
+    public void Valid_ids_contain_only_allowed_characters() => Gen.String.Seeded().Sample(id =>
     {
         var fine = id.Length is >= 1 and <= 128 && id.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' or '-') && char.IsAsciiLetterOrDigit(id[0]);
         return (Ids.CheckSubscriptionId(id) is null) == fine;

@@ -12,7 +12,7 @@ public sealed class EventBatchTests
         (subscription, id, payload, trace) => new RenderedEvent(subscription, id, payload) { TraceParent = trace });
 
     [Fact]
-    public void A_batch_arrives_with_every_event_in_its_order_and_byte_for_byte() => Event.List[0, 20].Sample(events =>
+    public void A_batch_arrives_with_every_event_in_its_order_and_byte_for_byte() => Event.List[0, 20].Seeded().Sample(events =>
     {
         var read = (EventBatch)MessagesSerializer.Table.Read(MessagesSerializer.Table.Write(new EventBatch(events)), "lb1");
         return read.Events.SequenceEqual(events) && read.Events.Select(e => e.TraceParent).SequenceEqual(events.Select(e => e.TraceParent));

@@ -5,13 +5,13 @@ using Webhook.Messages;
 
 namespace Webhook.Tests.Messages;
 
-public sealed class ActorBatcherTests : TestKit
+public sealed class ActorBatcherTests() : TestKit("akka.test.single-expect-default = 30s")
 {
     private readonly FakeTimeProvider _clock = new();
 
     [Fact]
     public void Every_item_is_sent_once_in_order_and_no_batch_is_over_its_limits() =>
-        Gen.Int[1, 150].List[0, 60].Sample(sizes =>
+        Gen.Int[1, 150].List[0, 60].Seeded().Sample(sizes =>
         {
             var batches = new List<IReadOnlyList<int>>();
             var batcher = new ActorBatcher<int>(8, 100, size => size, batches.Add, _clock);

@@ -67,8 +67,10 @@ public sealed class MessagesSerializerTests : TestKit
     }
 
     [Fact]
-    public void Hostile_bytes_raise_a_SerializationException_and_nothing_else() =>
-        Gen.Select(Gen.OneOf(Gen.OneOf("lc1", "lb1", "ra1", "rd1", "rr1", "rb1", "kq1", "ks1", "kr1"), Gen.String[0, 5]), Gen.Byte.Array[0, 200]).Sample((manifest, bytes) =>
+    public void Hostile_bytes_raise_a_SerializationException_and_nothing_else()
+    {
+        var manifests = Gen.OneOf(Gen.OneOf("lc1", "lb1", "ra1", "rd1", "rr1", "rb1", "kq1", "ks1", "kr1"), Gen.String[0, 5]);
+        Gen.Select(manifests, Gen.Byte.Array[0, 200]).Seeded().Sample((manifest, bytes) =>
         {
             try
             {
@@ -80,6 +82,7 @@ public sealed class MessagesSerializerTests : TestKit
                 return true;
             }
         });
+    }
 
     [Fact]
     public void Default_JSON_serializer_is_disabled_in_both_directions()

@@ -402,8 +402,10 @@ public sealed class JournalRecordTests
     }
 
     [Fact]
-    public void Hostile_bytes_raise_a_SerializationException_and_nothing_else() =>
-        Gen.Select(Gen.OneOf(JournalRecords.Table.Manifests.ToArray()), Gen.Byte.Array[0, 200]).Sample((manifest, bytes) =>
+    public void Hostile_bytes_raise_a_SerializationException_and_nothing_else()
+    {
+        var manifests = Gen.OneOf(JournalRecords.Table.Manifests.ToArray());
+        Gen.Select(manifests, Gen.Byte.Array[0, 200]).Seeded().Sample((manifest, bytes) =>
         {
             try
             {
@@ -415,6 +417,7 @@ public sealed class JournalRecordTests
                 return true;
             }
         });
+    }
 
     [Fact]
     public void An_unknown_manifest_is_refused() =>

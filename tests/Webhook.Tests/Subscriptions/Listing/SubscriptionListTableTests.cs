@@ -56,7 +56,7 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
         var rows = Gen.Select(Gen.Int[0, 2], Gen.Int[1, 3], Gen.Long[1, 4], Gen.Int[0, 1000])
             .Select(t => Row($"id-{t.Item1}", t.Item2, t.Item3, "Idle") with { Undelivered = t.Item4 });
         var run = 0;
-        await rows.Array[1, 6].Array[1, 6].SampleAsync(
+        await rows.Array[1, 6].Array[1, 6].Seeded().SampleAsync(
             async batches =>
             {
                 var prefix = $"{Interlocked.Increment(ref run)}-";

@@ -15,7 +15,7 @@ public sealed class RequestQueueTests : IDisposable
 
     [Fact]
     public void Each_subscriptions_events_complete_once_and_in_order_whichever_requests_fail() =>
-        Gen.Select(Gen.Int[0, 9], Gen.Int[0, 3], Gen.Int[1, 65_000]).List[0, 200].Sample(steps =>
+        Gen.Select(Gen.Int[0, 9], Gen.Int[0, 3], Gen.Int[1, 65_000]).List[0, 200].Seeded().Sample(steps =>
         {
             var queue = new RequestQueue(_clock);
             List<PendingReceipt> added = [], completed = [];

@@ -160,6 +160,7 @@ public sealed class ApiKeyTests
     private static async Task<HttpStatusCode> PutAsync(ApiNode node, string? key)
     {
         node.Http.DefaultRequestHeaders.Authorization = key is null ? null : new AuthenticationHeaderValue("Bearer", key);
-        return (await node.CallAsync(HttpMethod.Put, "/v1/subscriptions/keys-1", """{"callback_url":"https://example.com/hook"}""")).Status;
+        const string body = """{"callback_url":"http://127.0.0.1:9/hook"}""";
+        return (await node.CallAsync(HttpMethod.Put, "/v1/subscriptions/keys-1", body)).Status;
     }
 }

@@ -35,7 +35,7 @@ internal static class PlainRole
         var posts = await Task.WhenAll(Enumerable.Range(0, AtOnce).Select(_ => Task.Run(async () =>
         {
             var done = 0L;
-            for (; Stopwatch.GetElapsedTime(begin).TotalSeconds < order.Seconds; done++)
+            for (; done == 0 || Stopwatch.GetElapsedTime(begin).TotalSeconds < order.Seconds; done++)
             {
                 using var content = new ReadOnlyMemoryContent(payload);
                 content.Headers.TryAddWithoutValidation("Content-Type", "application/json");

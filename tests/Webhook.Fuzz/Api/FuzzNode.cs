@@ -30,7 +30,7 @@ internal sealed class FuzzNode : IDisposable
         _node.StartAsync().GetAwaiter().GetResult();
         var address = _node.Urls.Single();
         Http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, ActivityHeadersPropagator = null, RequestHeaderEncodingSelector = static (_, _) => Encoding.Latin1 }) { BaseAddress = new Uri(address) };
-        Eventually.TrueAsync(IsReadyAsync, () => "the node is ready", TimeSpan.FromSeconds(60)).GetAwaiter().GetResult();
+        Eventually.TrueAsync(IsReadyAsync, () => "the node is ready", seconds: 60).GetAwaiter().GetResult();
     }
 
     /// <summary>Reaches its HTTP port.</summary>

@@ -1,5 +1,3 @@
-using Microsoft.Extensions.DependencyInjection;
-using Webhook.Cluster.Subscriptions.History;
 using Webhook.Harness.Nodes;
 
 namespace Webhook.Tests.Browser;
@@ -32,13 +30,6 @@ public sealed class DashboardCluster : IAsyncLifetime
         var setups = Enumerable.Range(0, 3).Select(_ => new NodeSetup { Database = database, OperatorKey = Key, Settings = Settings }).ToList();
         Nodes = setups.ConvertAll(setup => new LocalNode(setup with { SeedNodes = setups.ConvertAll(s => s.ContactPoint) }));
         await Task.WhenAll(Nodes.Select(node => node.StartAsync()));
-        foreach (var node in Nodes)
-        {
-            // On a busy machine, even a short replay would continue in the background and report an interim count.
-            node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.FromMinutes(1);
-            // Likewise, a search would stop early and show a partial list.
-            node.Services.GetRequiredService<EventHistory>().SearchTimeout = TimeSpan.FromMinutes(1);
-        }
     }
 
     public Task DisposeAsync() => Task.WhenAll(Nodes.Select(node => node.DisposeAsync().AsTask()));

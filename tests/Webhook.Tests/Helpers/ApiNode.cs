@@ -5,8 +5,10 @@ using System.Text.Json;
 using Akka.Actor;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using OpenTelemetry.Metrics;
 using Webhook.Cluster.Hosting;
 using Webhook.Cluster.Subscriptions.History;
+using Webhook.Cluster.Subscriptions.Learners;
 using Webhook.Messages;
 
 namespace Webhook.Tests;
@@ -14,6 +16,9 @@ namespace Webhook.Tests;
 /// <summary>A node in this process, wired as in production, on a throw-away SQLite file.</summary>
 public sealed class ApiNode : IAsyncDisposable
 {
+    /// <summary>On a busy machine, searches, replays and erasures would otherwise return partial results.</summary>
+    private static readonly TimeSpan TimeLimit = TimeSpan.FromMinutes(1);
+
     private readonly TempFolder? _ownFolder;
     private readonly WebApplication _node;
 
@@ -27,7 +32,7 @@ public sealed class ApiNode : IAsyncDisposable
             $"--Webhook:Persistence:ConnectionString=Data Source={(folder ?? _ownFolder)!.File}",
             "--Logging:LogLevel:Default=Warning",
             .. settings,
-        ], replace);
+        ], services => replace(AddTestLimits(services)));
     }
 
     public HttpClient Http { get; private set; } = new();
@@ -55,8 +60,9 @@ public sealed class ApiNode : IAsyncDisposable
     {
         var node = new ApiNode(folder, replace, settings);
         await node._node.StartAsync();
-        // On a busy machine, a replay would otherwise return its count so far, and continue in the background.
-        node.Services.GetRequiredService<Replayer>().MaxWait = TimeSpan.FromMinutes(1);
+        node.Services.GetRequiredService<Replayer>().MaxWait = TimeLimit;
+        node.Services.GetRequiredService<MissedEvents>().MaxWait = TimeLimit;
+        node.Services.GetRequiredService<EventHistory>().SearchTimeout = TimeLimit;
         var url = node._node.Urls.Single();
         node.Http = new HttpClient { BaseAddress = new Uri(url) };
         await Eventually.TrueAsync(
@@ -69,6 +75,13 @@ public sealed class ApiNode : IAsyncDisposable
             seconds: 60);
         return node;
     }
+
+    private static IServiceCollection AddTestLimits(IServiceCollection services) => services
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerFinder>(s, TimeLimit))
+        .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerErasure>(s, TimeLimit))
+        // Libraries keep stopped nodes in memory, and most of a node is the room for 2,000 series of each metric.
+        .ConfigureOpenTelemetryMeterProvider(
+            metrics => metrics.AddView("*", new MetricStreamConfiguration { CardinalityLimit = 200 }));
 
     /// <summary>Makes a call; the answer's status and JSON.</summary>
     public async Task<(HttpStatusCode Status, JsonElement Body)> CallAsync(

@@ -50,7 +50,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await Window.SaysAsync("left out 2 events");
         await Window.LeaveDialogAsync("Replay 2 events");
         await Customers.UntilAsync("picky-1", v => v.GetProperty("delivered").GetInt64() == 4, "only the missed events are delivered");
-        await Window.SaysAsync("Nothing is left to catch up", seconds: 60);
+        await Window.SaysAsync("Nothing is left to catch up");
         Window.AssertQuiet();
     }
 
@@ -63,7 +63,7 @@ public sealed class FilterTests(DashboardCluster cluster, Chromium chromium) : O
         await SetFilterAsync("");
         await Window.SignInAsync(DashboardCluster.SupportKey);
         await Window.GoAsync("/subscriptions/picky-2");
-        await Window.SaysAsync("Replay by", seconds: 60);
+        await Window.SaysAsync("Replay by");
         await Expect(Window.Page.Locator(".catch-up local-time")).Not.ToBeEmptyAsync();
         await Expect(Window.Page.Locator(".status button:not(.daily button)")).ToHaveCountAsync(0);
 

@@ -28,19 +28,19 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Expect(Window.Page.Locator("h1")).ToBeFocusedAsync();
 
         await SearchAsync("Ines Okafor");
-        await Window.SaysAsync("Names are not searched", seconds: 60);
+        await Window.SaysAsync("Names are not searched");
         await Window.Labelled("Subscription ID").FillAsync("learners-unknown");
         await SearchAsync(ines.Email!);
-        await Window.SaysAsync("No subscription has this id", seconds: 60);
+        await Window.SaysAsync("No subscription has this id");
         await Window.Labelled("Subscription ID").FillAsync(" learners-1 ");
         await SearchAsync(ines.Email!);
-        await Window.SaysAsync("Searched learners-1 for", seconds: 60);
+        await Window.SaysAsync("Searched learners-1 for");
         await Expect(Window.Page.Locator(".learner-events .phase")).ToHaveCountAsync(2);
         await Window.ShootAsync("learners-one-subscription");
         await Window.Labelled("Subscription ID").ClearAsync();
         await SearchAsync("Ines Okafor <INES@learners.example.com>");
         await Expect(Window.Page.GetByText("Searched learners-1 for")).ToBeHiddenAsync();
-        await Window.SaysAsync("no such lesson here", seconds: 60);
+        await Window.SaysAsync("no such lesson here");
         await Window.SaysAsync("ID learners-7");
         await Expect(Window.Page.GetByText("never sent")).ToBeHiddenAsync();
         await Window.ShootAsync("learners-found");
@@ -51,7 +51,7 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.AssertAccessibleAsync();
 
         await Window.By(AriaRole.Link, "lesson-4").ClickAsync();
-        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("was rejected", new() { Timeout = 60_000 });
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync("was rejected");
 
         // The first Back closes the dialog.
         await Window.Page.GoBackAsync();
@@ -66,7 +66,7 @@ public sealed class LearnersPageTests(DashboardCluster cluster, Chromium chromiu
         await Window.ShootAsync("learners-found-phone");
 
         await Window.GoAsync("/subscriptions/learners-1?search=ines@learners.example.com");
-        await Expect(Window.By(AriaRole.Table, "Matching rejected events")).ToContainTextAsync("lesson-4", new() { Timeout = 60_000 });
+        await Expect(Window.By(AriaRole.Table, "Matching rejected events")).ToContainTextAsync("lesson-4");
         Window.AssertQuiet();
 
         async Task SearchAsync(string text)

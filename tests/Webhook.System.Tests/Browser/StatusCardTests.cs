@@ -24,7 +24,7 @@ public sealed class StatusCardTests(Chromium chromium) : IClassFixture<Chromium>
         await using var window = await chromium.OpenAsync(node.Http.BaseAddress!);
         await window.Page.SetViewportSizeAsync(1366, 850);
         await window.GoAsync($"/subscriptions/{Id}");
-        await window.SaysAsync("Suspended +3", seconds: 60);
+        await window.SaysAsync("Suspended +3");
         var others = window.By(AriaRole.List, "Other problems");
         await Expect(window.Page.Locator(".status button:visible")).ToHaveTextAsync(["Retry now", "Send test", "More"]);
         await Expect(window.Page.Locator(".events tbody tr").First).ToBeInViewportAsync(new() { Ratio = 0.99f });

@@ -32,7 +32,7 @@ public sealed class UrlFieldTests(DashboardCluster cluster, Chromium chromium) :
         await Window.By(AriaRole.Button, "Check my endpoint").ClickAsync();
         await Window.Page.GetByRole(AriaRole.Dialog).WaitForAsync();
         await (key == "Back" ? Window.Page.GoBackAsync() : Window.Page.Keyboard.PressAsync(key));
-        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0, new() { Timeout = 60_000 });
+        await Expect(Window.Page.GetByRole(AriaRole.Dialog)).ToHaveCountAsync(0);
         Assert.EndsWith($"/subscriptions/closed-{key}", Window.Page.Url, StringComparison.Ordinal);
     }
 

@@ -13,9 +13,6 @@ public sealed class BrowserWindow : IAsyncDisposable
     /// <summary>Width of a desk's screen.</summary>
     public const int Desk = 1440;
 
-    /// <summary>A list pauses its refreshes for nine times its last query's duration, so a stall of 5 s lasts 50 s.</summary>
-    public const int TimeoutSeconds = 60;
-
     /// <summary>All windows share it.</summary>
     private static readonly SemaphoreSlim Clipboard = new(1);
 
@@ -49,8 +46,7 @@ public sealed class BrowserWindow : IAsyncDisposable
     public Task UnfoldAsync(string title) => Page.Locator("summary").GetByText(title, new() { Exact = true }).ClickAsync();
 
     /// <summary>Waits until the page says this somewhere.</summary>
-    public Task SaysAsync(string text, int seconds = TimeoutSeconds) =>
-        Assertions.Expect(Page.GetByText(text).First).ToBeVisibleAsync(new LocatorAssertionsToBeVisibleOptions { Timeout = 1_000 * seconds });
+    public Task SaysAsync(string text) => Assertions.Expect(Page.GetByText(text).First).ToBeVisibleAsync();
 
     /// <summary>Goes to a page of the dashboard and waits until it is live.</summary>
     public async Task GoAsync(string path)

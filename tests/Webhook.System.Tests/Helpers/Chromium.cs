@@ -5,6 +5,9 @@ namespace Webhook.Tests;
 /// <summary>The system's own Chromium, driven by Playwright; nothing is downloaded. All tests share one, and have windows of their own.</summary>
 public sealed class Chromium : IAsyncLifetime
 {
+    /// <summary>After a query that stalls for 5 s, a list waits another 45 s before it refreshes.</summary>
+    private const int TimeoutMilliseconds = 60_000;
+
     /// <summary>The first is the same engine without tabs and toolbars, and opens a window for far less processor time.</summary>
     private static readonly string[] Programs = ["chromium-headless-shell", "chromium"];
 
@@ -27,7 +30,7 @@ public sealed class Chromium : IAsyncLifetime
             ReducedMotion = ReducedMotion.Reduce,
         });
         await context.GrantPermissionsAsync(["clipboard-read", "clipboard-write"]);
-        context.SetDefaultTimeout(1_000 * BrowserWindow.TimeoutSeconds);
+        context.SetDefaultTimeout(TimeoutMilliseconds);
         return new BrowserWindow(context, await context.NewPageAsync());
     }
     private static async Task<Running> StartAsync()
@@ -36,8 +39,7 @@ public sealed class Chromium : IAsyncLifetime
         var program = Programs.SelectMany(name => folders.Select(folder => Path.Combine(folder, name))).FirstOrDefault(File.Exists)
             ?? throw new FileNotFoundException($"chromium is missing; install the Debian package {Programs[0]}, as ./test does.");
 
-        // Five seconds by default, which a browser beside other tests may need.
-        Assertions.SetDefaultExpectTimeout(1_000 * BrowserWindow.TimeoutSeconds);
+        Assertions.SetDefaultExpectTimeout(TimeoutMilliseconds);
         var playwright = await Playwright.CreateAsync();
         return new Running(playwright, await playwright.Chromium.LaunchAsync(new BrowserTypeLaunchOptions { ExecutablePath = program }));
     }

@@ -35,6 +35,7 @@ internal static class PlainRole
         var posts = await Task.WhenAll(Enumerable.Range(0, AtOnce).Select(_ => Task.Run(async () =>
         {
             var done = 0L;
+            // Send at least one POST, even if a stall has used up a short run.
             for (; done == 0 || Stopwatch.GetElapsedTime(begin).TotalSeconds < order.Seconds; done++)
             {
                 using var content = new ReadOnlyMemoryContent(payload);

@@ -120,10 +120,12 @@ public class ViewTests
             var alone = Enumerable.Range(0, before).Select(i => new EventsDelivered([Delivery(i)], TestSubscription.Epoch));
             var all = new EventsDelivered([.. Enumerable.Range(before, together).Select(Delivery)], TestSubscription.Epoch);
             var state = alone.Append(all).Aggregate(SubscriptionState.Initial, SubscriptionRules.Apply);
-            Assert.Equal(Enumerable.Range(0, before + together).TakeLast(20).Select(i => $"e{i}"), state.Attempts.Select(a => a.EventId));
+            Assert.Equal(
+                Enumerable.Range(0, before + together).TakeLast(20).Select(i => $"e{i}"), state.Attempts.Select(a => a.EventId));
             Assert.Equal(before + together, state.Delivered);
 
-            static EventDelivered Delivery(int i) => new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
+            static EventDelivered Delivery(int i) =>
+                new(new AttemptRecord($"e{i}", i, TestSubscription.Epoch, 1, Outcome.Delivered, 200, null, "", false), true);
         });
 
     [Fact]

@@ -60,7 +60,7 @@ public sealed class PrerequisitesTests
             Assert.Contains("database migrate", await response.Content.ReadAsStringAsync(), StringComparison.Ordinal);
         }
 
-        // A check that overlaps the change has still listed the table, and describes it differently.
+        // Wait for a schema check that started after the change. An earlier check reports a different message.
         await node.UntilHealthAsync("webhook_audit is missing");
         Assert.Matches("^Unhealthy\n.*webhook_audit.*snapshot.*database migrate", await node.UntilHealthAsync("manifest"));
         Assert.Contains("manifest", await node.RunAsync(1, "migrate"), StringComparison.Ordinal);

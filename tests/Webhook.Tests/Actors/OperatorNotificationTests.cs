@@ -94,7 +94,9 @@ public sealed class OperatorNotificationTests : ActorSpec
     }
 
     private (AcceptEvent OperatorNotification, TaskCompletionSource<Receipt> Answer) Next() =>
-        _handedOver.TryTake(out var next, TimeSpan.FromSeconds(30)) ? next : throw new TimeoutException("A notification was expected; none came within 30 s.");
+        _handedOver.TryTake(out var next, TimeSpan.FromSeconds(30))
+            ? next
+            : throw new TimeoutException("A notification was expected; none came within 30 s.");
 
     private AcceptEvent Answer(Func<AcceptEvent, Receipt> answer)
     {

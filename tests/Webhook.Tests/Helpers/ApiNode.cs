@@ -13,7 +13,7 @@ using Webhook.Messages;
 
 namespace Webhook.Tests;
 
-/// <summary>A node in this process, wired as in production, on a throw-away SQLite file.</summary>
+/// <summary>A node in this process, on a throw-away SQLite file. It has longer time limits than in production.</summary>
 public sealed class ApiNode : IAsyncDisposable
 {
     /// <summary>On a busy machine, searches, replays and erasures would otherwise return partial results.</summary>
@@ -79,7 +79,7 @@ public sealed class ApiNode : IAsyncDisposable
     private static IServiceCollection AddTestLimits(IServiceCollection services) => services
         .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerFinder>(s, TimeLimit))
         .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerErasure>(s, TimeLimit))
-        // Libraries keep stopped nodes in memory, and most of a node is the room for 2,000 series of each metric.
+        // Libraries keep stopped nodes in memory, and by default each node preallocates 2,000 series per metric.
         .ConfigureOpenTelemetryMeterProvider(
             metrics => metrics.AddView("*", new MetricStreamConfiguration { CardinalityLimit = 200 }));
 

@@ -159,7 +159,8 @@ public sealed class EventComparisonTests
                     e[field] ??= "7";
                 }
 
-                return EventComparison.Find(Of(refused), Of(accepted)).Any(d => d.Field == $"{(char)('a' + field)}" && d.Events == refused.Length);
+                return EventComparison.Find(Of(refused), Of(accepted))
+                    .Any(d => d.Field == $"{(char)('a' + field)}" && d.Events == refused.Length);
             },
             iter: 2_000, threads: 1);
 

@@ -138,7 +138,8 @@ public class DeduplicationWindowTests
                 var expected = v.Known.Select((id, at) => (id, at)).TakeLast(1_000).ToList();
                 var latest = expected.GroupBy(e => e.id).ToDictionary(g => g.Key, g => (long)g.Last().at);
                 return v.Ids.ByAge.Select(r => (r.EventId, (int)r.PayloadRecord)).SequenceEqual(expected)
-                    && Enumerable.Range(0, 2_500).All(i => v.Ids.Find($"e{i}")?.PayloadRecord == (latest.TryGetValue($"e{i}", out var at) ? at : null));
+                    && Enumerable.Range(0, 2_500).All(
+                        i => v.Ids.Find($"e{i}")?.PayloadRecord == (latest.TryGetValue($"e{i}", out var at) ? at : null));
             });
         }, iter: 60);
 

@@ -127,7 +127,6 @@ public sealed class RollbackTests
         }
     }
 
-    /// <summary>Only this version's verdict on secrets counts: 0.10.0 and 0.11.0 call those of an expired key corrupt.</summary>
     private static async Task VerifyWithBothVersionsAsync(string released, NodeDatabase database, TempFolder folder)
     {
         string[] verify = ["database", "verify", .. new NodeSetup { Database = database }.Arguments(folder.Path)];
@@ -135,11 +134,8 @@ public sealed class RollbackTests
         Assert.True(code == 0, output + error);
 
         (code, output, error) = await CommandRunner.RunProgramAsync("dotnet", folder.Path, [released, .. verify]);
-        Assert.True(code is 0 or 1, output + error);
+        Assert.True(code == 0, output + error);
         Assert.Matches($@"Subscriptions +{Busy.Length + Resting.Length}\b", output);
-        Assert.All(
-            output.Split('\n').Where(line => line.StartsWith("Damaged", StringComparison.Ordinal)),
-            line => Assert.EndsWith("cannot be decrypted: the stored value is corrupt.", line, StringComparison.Ordinal));
     }
 
     private static async Task UseStoredFeaturesAsync(LocalNode node, ScriptedEndpoint endpoint)

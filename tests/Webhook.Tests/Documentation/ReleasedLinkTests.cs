@@ -17,6 +17,7 @@ public sealed class ReleasedLinkTests
     [Theory]
     [InlineData("recovery.md", "Repeat missing changes")]
     [InlineData("recovery.md", "If an id has a new owner")]
+    [InlineData("troubleshooting.md", "A learner's result is missing")]
     [InlineData("production.md", "Go live")]
     [InlineData("production.md", "Use a database that already has data")]
     public void A_heading_that_a_message_quotes_exists(string page, string heading) =>
@@ -34,7 +35,7 @@ public sealed class ReleasedLinkTests
             "webhookoutboxincomplete", "webhookoutboxrecoveredevents", "webhookoutboxsilent", "webhookoutboxstuck",
             "webhookrelaydown", "webhookretentionoverdue", "webhookshardingstuck", "webhooksubscriptionsbehind",
             "webhooksubscriptionsmisconfigured", "webhooksubscriptionssuspended", "webhooksummarylagging",
-            "webhookundeliveredgrowing",
+            "webhookundeliveredgrowing", "webhookdeduplicationmemoryfull", "webhooknoderestarting",
         ];
         Assert.Empty(anchors.Except(GetPage("monitoring.md").Anchors));
     }

@@ -32,7 +32,7 @@ public sealed class Database
     private readonly PostgreSqlStatements? _postgreSql;
     private readonly TimelineGuard? _timelines;
     private readonly SqliteWipe? _sqliteWipe;
-    private readonly DataOptions? _sqliteOptions;
+    private readonly DataOptions _factoryOptions;
     private readonly PrimarySelector? _selector;
     private readonly PrimaryRouter? _router;
     private readonly ConnectionOpener _opener;
@@ -55,14 +55,6 @@ public sealed class Database
             _writeThrottle = new WriteThrottle();
             _sqliteWrites = new SqliteWriteQueue(this, WriterIdleTimeout);
             _sqliteWipe = new SqliteWipe(_sqliteWrites, () => Log);
-            // linq2db compiles each query once per connection string. With a factory, all instances share the compiled queries.
-            _sqliteOptions = options.WithOptions(options.ConnectionOptions with
-            {
-                ConnectionString = null,
-                DataProvider = DataConnection.GetDataProvider(engine.Provider, connectionString),
-                ConnectionFactory = _ => new SqliteConnection(connectionString),
-                DisposeConnection = true,
-            });
         }
         else if (engine is PostgreSqlEngine)
         {
@@ -85,6 +77,7 @@ public sealed class Database
             Options = Options.UseInterceptor(new MySqlCaFile.Interceptor());
         }
 
+        _factoryOptions = UseConnectionFactory(Options, connectionString);
         _opener = new ConnectionOpener(
             Connect, _timeout, _selector is { HasExplicitTimeout: false }, engine.IsEmbedded ? null : main?._opener);
     }
@@ -172,7 +165,7 @@ public sealed class Database
     /// Creates a connection for one unit of work. The first statement opens it. Write only in a transaction: on PostgreSQL, a
     /// statement outside of one is not necessarily durable.
     /// </summary>
-    public DataConnection Connect() => Engine.Connect(_sqliteOptions ?? Options);
+    public DataConnection Connect() => Engine.Connect(_factoryOptions);
 
     /// <summary>Like <see cref="Connect"/>, but opens the connection.</summary>
     /// <exception cref="DbException">The database is unavailable.</exception>
@@ -349,6 +342,21 @@ public sealed class Database
         var result = await DatabaseRetry.RunAsync(work, timeout, OnFailure, cancellationToken);
         _latestFailure = null;
         return result;
+    }
+
+    /// <summary>
+    /// linq2db compiles and keeps each query once per connection string. With a factory, all instances share those queries.
+    /// </summary>
+    private static DataOptions UseConnectionFactory(DataOptions options, string connectionString)
+    {
+        var provider = DataConnection.GetDataProvider(options.ConnectionOptions.ProviderName!, connectionString)!;
+        return options.WithOptions(options.ConnectionOptions with
+        {
+            ConnectionString = null,
+            DataProvider = provider,
+            ConnectionFactory = _ => provider.CreateConnection(connectionString),
+            DisposeConnection = true,
+        });
     }
 
     private void OnFailure(Exception failure)

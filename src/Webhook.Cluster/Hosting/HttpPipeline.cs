@@ -25,7 +25,7 @@ internal static class HttpPipeline
         app.UsePageClosing();
         app.UseAuthentication();
         // Rate limiting needs the authenticated key, and must run before any work is done for the request.
-        app.UseRateLimiter();
+        app.Use(app.Services.GetRequiredService<RequestLimiter>().InvokeAsync);
         app.UseTrailingPunctuationRedirect();
         app.UseAuthorization();
         app.UseAntiforgery();

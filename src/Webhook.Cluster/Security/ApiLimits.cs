@@ -1,8 +1,3 @@
-using System.Globalization;
-using System.Threading.RateLimiting;
-using Microsoft.AspNetCore.RateLimiting;
-using Webhook.Cluster.Problems;
-
 namespace Webhook.Cluster.Security;
 
 /// <summary>
@@ -46,72 +41,4 @@ internal static class ApiLimits
         var limiter = new ConnectionLimiter(MaxConnectionsPerNetwork);
         kestrel.ConfigureEndpointDefaults(endpoint => endpoint.Use(next => connection => limiter.ServeAsync(connection, next)));
     }
-
-    /// <summary>
-    /// Configures the rate limiter. Exceeding the request rate returns 429; exceeding the concurrency limit returns 503.
-    /// </summary>
-    public static void Configure(RateLimiterOptions options)
-    {
-        options.GlobalLimiter = Create();
-        options.OnRejected = async (rejected, _) =>
-        {
-            var context = rejected.HttpContext;
-            if (rejected.Lease.TryGetMetadata(MetadataName.RetryAfter, out var wait))
-            {
-                context.Response.Headers.RetryAfter = Math.Max(1, (int)Math.Ceiling(wait.TotalSeconds))
-                    .ToString(CultureInfo.InvariantCulture);
-                await Problem
-                    .Create(
-                        StatusCodes.Status429TooManyRequests, null,
-                        "Rate limit exceeded for this API key or IP address. Retry after the delay in Retry-After.",
-                        ProblemType.TooManyCalls)
-                    .ExecuteAsync(context);
-                return;
-            }
-
-            await Problem
-                .Create(
-                    StatusCodes.Status503ServiceUnavailable, null,
-                    $"More than {MaxConcurrency} concurrent requests for this API key or IP address. Reduce concurrency.",
-                    ProblemType.TooManyCalls)
-                .ExecuteAsync(context);
-        };
-    }
-
-    /// <summary>Creates the limiter. Health checks are exempt, because they must stay accurate during a flood.</summary>
-    public static PartitionedRateLimiter<HttpContext> Create() =>
-        PartitionedRateLimiter.CreateChained(
-            PartitionedRateLimiter.Create<HttpContext, Caller>(context =>
-                GetCaller(context) is not { } caller
-                    ? RateLimitPartition.GetNoLimiter(default(Caller))
-                    : RateLimitPartition.GetTokenBucketLimiter(caller, Bucket)),
-            PartitionedRateLimiter.Create<HttpContext, Caller>(context =>
-                GetCaller(context) is not { } caller
-                    ? RateLimitPartition.GetNoLimiter(default(Caller))
-                    : RateLimitPartition.GetConcurrencyLimiter(caller, _ => new ConcurrencyLimiterOptions
-                    {
-                        PermitLimit = MaxConcurrency,
-                    })));
-
-    private static TokenBucketRateLimiterOptions Bucket(Caller caller) => new()
-    {
-        TokenLimit = caller.HasKey ? KeyRequestsPerSecond : AnonymousBurst,
-        TokensPerPeriod = caller.HasKey ? KeyRequestsPerSecond : AnonymousRequestsPerSecond,
-        ReplenishmentPeriod = TimeSpan.FromSeconds(1),
-    };
-
-    private static Caller? GetCaller(HttpContext context)
-    {
-        if (context.Request.Path.StartsWithSegments("/healthz", StringComparison.Ordinal))
-        {
-            return null;
-        }
-
-        return context.User.Identity is { IsAuthenticated: true, Name: { } name }
-            ? new Caller(true, name)
-            : new Caller(false, ConnectionLimiter.GetNetwork(context.Connection.RemoteIpAddress));
-    }
-
-    /// <summary>A rate limit partition: an API key's name, or an IP address.</summary>
-    private readonly record struct Caller(bool HasKey, string Name);
 }

@@ -39,9 +39,11 @@ internal sealed class TokenCache(Func<OAuthClient, Task<TokenResult>> fetch, Tim
         }
         else
         {
+            // The timer can outlive this cache, and must not keep its HTTP client and its node in memory.
+            var tokens = _tokens;
             _ = Task.Delay(token.Lifetime, clock).ContinueWith(
-                _ => Forget(client, request), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
-                TaskScheduler.Default);
+                _ => tokens.TryRemove(KeyValuePair.Create(client, request)), CancellationToken.None,
+                TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
         }
 
         return token;

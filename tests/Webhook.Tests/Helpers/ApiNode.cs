@@ -79,7 +79,7 @@ public sealed class ApiNode : IAsyncDisposable
     private static IServiceCollection AddTestLimits(IServiceCollection services) => services
         .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerFinder>(s, TimeLimit))
         .AddSingleton(s => ActivatorUtilities.CreateInstance<LearnerErasure>(s, TimeLimit))
-        // Libraries keep stopped nodes in memory, and by default each node preallocates 2,000 series per metric.
+        // Each node preallocates 2,000 series per metric by default, also for the other nodes' meters in this process.
         .ConfigureOpenTelemetryMeterProvider(
             metrics => metrics.AddView("*", new MetricStreamConfiguration { CardinalityLimit = 200 }));
 
@@ -131,8 +131,7 @@ public sealed class ApiNode : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Http.Dispose();
-        await _node.StopAsync();
-        await _node.DisposeAsync();
+        await _node.StopAndReleaseAsync();
         _ownFolder?.Dispose();
     }
 }

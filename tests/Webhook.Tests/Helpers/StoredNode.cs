@@ -47,8 +47,7 @@ internal sealed class StoredNode : INode, IAsyncDisposable
     {
         if (Interlocked.Exchange(ref _node, null) is { } node)
         {
-            await node.StopAsync();
-            await node.DisposeAsync();
+            await node.StopAndReleaseAsync();
         }
     }
 

@@ -80,8 +80,14 @@ internal sealed class TestNode : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        await _host.StopAsync();
-        _host.Dispose();
+        var system = System;
+        await _host.StopAndReleaseAsync();
+        foreach (var counter in Lives.Keys.Where(counter => counter.System == system))
+        {
+            Awake.TryRemove(counter, out _);
+            Failed.TryRemove(counter, out _);
+            Lives.TryRemove(counter, out _);
+        }
     }
 
     internal sealed record Add(string Id, int Count, string Text = "one");

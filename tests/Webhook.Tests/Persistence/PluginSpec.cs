@@ -61,8 +61,7 @@ public abstract class PluginSpec : IAsyncLifetime
     {
         foreach (var host in _hosts)
         {
-            await host.StopAsync();
-            host.Dispose();
+            await host.StopAndReleaseAsync();
         }
     }
 

@@ -7,7 +7,7 @@ using Webhook.Cluster.Security;
 
 namespace Webhook.Tests.Security;
 
-public sealed class ApiLimitTests
+public sealed class ApiLimitTests(SharedNode shared) : IClassFixture<SharedNode>
 {
     private const string Key = "operator-key-of-this-test";
 
@@ -61,42 +61,45 @@ public sealed class ApiLimitTests
     }
 
     [Fact]
-    public void Each_key_has_its_own_concurrency_and_rate_limit()
+    public async Task Each_key_has_its_own_concurrency_limit()
     {
-        using var limiter = ApiLimits.Create();
-        var leases = Enumerable.Range(0, ApiLimits.MaxConcurrency).Select(_ => limiter.AttemptAcquire(Caller("a"))).ToList();
-        Assert.All(leases, l => Assert.True(l.IsAcquired));
-        using var beyond = limiter.AttemptAcquire(Caller("a"));
-        using var other = limiter.AttemptAcquire(Caller("b"));
-        Assert.Equal((false, true), (beyond.IsAcquired, other.IsAcquired));
-        leases.ForEach(l => l.Dispose());
-        using var again = limiter.AttemptAcquire(Caller("a"));
-        Assert.True(again.IsAcquired);
+        using var limiter = new RequestLimiter();
+        var work = new TaskCompletionSource();
+        var inFlight = Enumerable.Range(0, ApiLimits.MaxConcurrency)
+            .Select(_ => limiter.InvokeAsync(Caller("a"), _ => work.Task)).ToList();
+        Assert.DoesNotContain(inFlight, request => request.IsCompleted);
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, await GetStatusAsync(limiter, Caller("a")));
+        Assert.Equal(HttpStatusCode.OK, await GetStatusAsync(limiter, Caller("b")));
+
+        work.SetResult();
+        await Task.WhenAll(inFlight);
+        Assert.Equal(HttpStatusCode.OK, await GetStatusAsync(limiter, Caller("a")));
     }
 
     [Fact]
-    public void Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix()
+    public async Task Anonymous_callers_are_limited_per_IPv4_address_or_IPv6_prefix()
     {
-        using var limiter = ApiLimits.Create();
+        using var limiter = new RequestLimiter();
         var watch = Stopwatch.StartNew();
-        var admitted = Enumerable.Range(0, 10_000).TakeWhile(i => IsAdmitted($"2001:db8:1:2:{i % 16:x}fff::{i:x}")).Count();
-        Assert.True(IsAdmitted("2001:db8:1:3::1"));
+        var admitted = 0;
+        while (admitted < 10_000 && await IsAdmittedAsync($"2001:db8:1:2:{admitted % 16:x}fff::{admitted:x}"))
+        {
+            admitted++;
+        }
+
+        Assert.True(await IsAdmittedAsync("2001:db8:1:3::1"));
 
         // The bucket refills on the real clock while it is being emptied.
         var refilled = (int)Math.Ceiling(watch.Elapsed.TotalSeconds) * ApiLimits.AnonymousRequestsPerSecond;
         Assert.InRange(admitted, ApiLimits.AnonymousBurst, ApiLimits.AnonymousBurst + refilled);
 
-        bool IsAdmitted(string address)
-        {
-            using var lease = limiter.AttemptAcquire(Stranger(address));
-            return lease.IsAcquired;
-        }
+        async Task<bool> IsAdmittedAsync(string address) => await GetStatusAsync(limiter, Stranger(address)) == HttpStatusCode.OK;
     }
 
     [Fact]
     public async Task Every_response_has_the_security_headers()
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         foreach (var path in new[] { "/v1/subscriptions", "/v1/subscriptions/nobody", "/nowhere" })
         {
             using var answer = await node.Http.GetAsync(new Uri(path, UriKind.Relative));
@@ -110,9 +113,16 @@ public sealed class ApiLimitTests
     [Fact]
     public async Task Blocked_URL_is_accepted_with_a_warning()
     {
-        await using var node = await ApiNode.StartAsync();
+        var node = shared.Node;
         Assert.Contains("169.254.169.254", (await node.CreateAsync("warned-1", "https://169.254.169.254/")).GetProperty("warning").GetString(), StringComparison.Ordinal);
         Assert.False((await node.CreateAsync("warned-1", "https://example.com/")).TryGetProperty("warning", out _));
+    }
+
+    private async Task<HttpStatusCode> GetStatusAsync(RequestLimiter limiter, HttpContext request)
+    {
+        request.RequestServices = shared.Node.Services;
+        await limiter.InvokeAsync(request, _ => Task.CompletedTask);
+        return (HttpStatusCode)request.Response.StatusCode;
     }
 
     private static async Task<HttpResponseMessage> CallAsync(ApiNode node, string key)

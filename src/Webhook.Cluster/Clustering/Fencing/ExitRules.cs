@@ -41,7 +41,7 @@ internal static class ExitRules
             await actor.WatchAsync();
             return actor;
         }));
-        await Task.Delay(StopGracePeriod);
+        await Task.WhenAny(Task.Delay(StopGracePeriod), system.WhenTerminated);
         if (shutdown.ShutdownReason is null && !system.WhenTerminated.IsCompleted)
         {
             await shutdown.Run(new StoppedActorReason(stopped.Path.ToStringWithoutAddress()));

@@ -24,7 +24,7 @@ internal static class SecuritySetup
         services.AddSingleton<AuditTable>().AddSingleton<AuditWriter>()
             .AddHostedService(s => s.GetRequiredService<AuditWriter>());
         services.DisableAutomaticForwarding();
-        services.AddRateLimiter(ApiLimits.Configure);
+        services.AddSingleton<RequestLimiter>();
         services.AddWebhookAuthentication();
         services.AddWebhookPolicies();
         return services.AddSingleton<IAuthorizationHandler, CustomerAccessHandler>();

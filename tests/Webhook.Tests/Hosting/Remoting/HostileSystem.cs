@@ -24,7 +24,8 @@ internal static class HostileSystem
     /// <summary>A system whose <see cref="Raw"/> messages claim to come from the serializer <paramref name="identifier"/>.</summary>
     public static ActorSystem Claiming(int identifier) => ActorSystem.Create("hostile", ActorSystemSetup.Create(
         BootstrapSetup.Create().WithConfig(Remote),
-        SerializationSetup.Create(system => [SerializerDetails.Create("raw", new RawSerializer(system, identifier), [typeof(Raw)])])));
+        SerializationSetup.Create(system => [SerializerDetails.Create("raw", new RawSerializer(system, identifier), [typeof(Raw)])])))
+        .ReleaseOnTermination();
 
     /// <summary>A system with Akka's own serializers; with TLS when it is given.</summary>
     /// <param name="tls">Its certificate.</param>
@@ -34,7 +35,7 @@ internal static class HostileSystem
     {
         var config = ConfigurationFactory.ParseString($"{more}\nakka.remote.dot-netty.tcp.enable-ssl = {(tls is null ? "false" : "true")}").WithFallback(Remote);
         var setup = ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
-        return ActorSystem.Create(name, tls is null ? setup : setup.And(tls));
+        return ActorSystem.Create(name, tls is null ? setup : setup.And(tls)).ReleaseOnTermination();
     }
 
     private sealed class RawSerializer(ExtendedActorSystem system, int identifier) : SerializerWithStringManifest(system)

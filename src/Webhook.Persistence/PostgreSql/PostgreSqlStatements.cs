@@ -186,33 +186,3 @@ public sealed class PostgreSqlStatements(Database database, ConnectionSlots slot
         }
     }
 }
-
-/// <summary>
-/// A semaphore with one slot per pooled connection. Slots for which the server has no connection are closed temporarily.
-/// </summary>
-public sealed class ConnectionSlots(int count) : SemaphoreSlim(count)
-{
-    private static readonly TimeSpan ClosedFor = TimeSpan.FromSeconds(30);
-
-    private int _open = count;
-
-    /// <summary>Closes the caller's slot temporarily, unless it is the last open slot.</summary>
-    public bool TryClose()
-    {
-        if (Interlocked.Decrement(ref _open) == 0)
-        {
-            Interlocked.Increment(ref _open);
-            return false;
-        }
-
-        _ = ReopenAsync();
-        return true;
-    }
-
-    private async Task ReopenAsync()
-    {
-        await Task.Delay(ClosedFor);
-        Interlocked.Increment(ref _open);
-        Release();
-    }
-}

@@ -64,13 +64,6 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
         await ExecuteAsync($"GRANT CREATE ON SCHEMA public TO {_role}");
         var database = Database.Open(DatabaseProvider.PostgreSql, $"{_own};Command Timeout=3");
         await DatabaseSchema.CreateAsync(Database.Open(DatabaseProvider.PostgreSql, $"{_own};Pooling=false"), []);
-        // Open both connections first. The server can refuse all concurrent logins, which would leave only one slot open.
-        using var pools = PostgresPools.Keep();
-        foreach (var connection in await Task.WhenAll(database.OpenAsync(), database.OpenAsync()))
-        {
-            await connection.DisposeAsync();
-        }
-
         await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 2");
         var journal = new JournalTable(database);
         // Demand twenty connections concurrently, for longer than the command timeout.
@@ -85,6 +78,35 @@ public sealed class DatabaseFaultTests(SharedPostgres postgres) : IAsyncLifetime
                 await journal.InsertAsync([new SerializedRecord($"subscription-{writer}", number, 1, [1], "m", 1, "writer")]);
             }
         }));
+    }
+
+    /// <summary>PostgreSQL counts logins in progress, so it can also refuse every login of a cold pool.</summary>
+    [Fact]
+    public async Task Writes_run_concurrently_again_after_the_server_has_refused_every_login()
+    {
+        await ExecuteAsync($"""
+            CREATE SEQUENCE writers;
+            CREATE TABLE records (number int);
+            GRANT ALL ON writers, records TO {_role};
+            CREATE FUNCTION await_second_writer() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN
+                PERFORM nextval(''writers'');
+                WHILE (SELECT last_value FROM writers) < 2 LOOP PERFORM pg_sleep(0.05); END LOOP;
+                RETURN NEW;
+            END';
+            CREATE TRIGGER together BEFORE INSERT ON records FOR EACH ROW EXECUTE FUNCTION await_second_writer();
+            ALTER ROLE {_role} CONNECTION LIMIT 0
+            """);
+        var slots = new ConnectionSlots(3);
+        await Assert.ThrowsAnyAsync<Exception>(() => WriteAsync($"{_own};Command Timeout=3"));
+
+        await ExecuteAsync($"ALTER ROLE {_role} CONNECTION LIMIT 2");
+
+        var rows = await Task.WhenAll(WriteAsync($"{_own}"), WriteAsync($"{_own}"));
+        Assert.Equal([1, 1], rows);
+
+        Task<int> WriteAsync(string connectionString) =>
+            new PostgreSqlStatements(Database.Open(DatabaseProvider.PostgreSql, connectionString), slots)
+                .ExecuteAsync(() => [new("INSERT INTO records VALUES (1)")]);
     }
 
     private async Task FailsAsync(string expected, Action<NpgsqlConnectionStringBuilder> spoil)

@@ -53,8 +53,10 @@ internal sealed class FaultInjector(
         var lag = lagging is null ? new LagTraffic([], []) : await lagging;
         var unrepairable = restore is not null ? DirectSubscriptions.All : lag.SubscriptionsOn(fleet.Nodes.Except(survivors).Select(node => node.ContactPoint));
         List<EventKey> due = [.. direct.StopQueueing(), .. lag.Events.Where(e => !unrepairable.Contains(e.Subscription))];
+        var isAttributable = fault.Kind.HitsOnlyNodes() && fleet.Network is not null;
         var record = new FaultRecord(fault.Kind, fault.Name, began, outcomes.Max(o => o.Ended), healed, affected)
         {
+            Hosts = isAttributable ? targets.ConvertAll(target => $"{target.Node.Process.Setup.Address}") : null,
             Untouched = untouchedIds,
             NewerSnapshots = affected.Select(SubscriptionActor.PersistenceIdOf).Count(id => newer.GetValueOrDefault(id) > snapshots.GetValueOrDefault(id)),
             LostRecords = restore?.LostRecords ?? databaseFault?.LostRecords,

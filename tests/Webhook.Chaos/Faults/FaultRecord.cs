@@ -1,3 +1,5 @@
+using Webhook.Chaos.Endpoints;
+
 namespace Webhook.Chaos.Faults;
 
 /// <summary>A fault that was injected.</summary>
@@ -18,6 +20,9 @@ internal sealed record FaultRecord(
 
     /// <summary>A subscription notices lost records on its next write, which can follow a sender's longest backoff.</summary>
     private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(15);
+
+    /// <summary>The targeted nodes' IP addresses; null if the fault affects every node, or all nodes are on loopback.</summary>
+    public IReadOnlyCollection<string>? Hosts { get; init; }
 
     /// <summary>The subscriptions that had an event queued when the fault began, and got no request or event afterwards.</summary>
     public IReadOnlyCollection<string> Untouched { get; init; } = [];
@@ -46,4 +51,10 @@ internal sealed record FaultRecord(
     public DateTimeOffset AffectsUntil => Kind.HitsOnlyNodes() ? Ended
         : Healed > Ended + SettlingTime ? Healed.Value
         : Ended + SettlingTime;
+
+    /// <summary>
+    /// Whether the fault hit the node that sent this request. <see cref="Subscriptions"/> is only the fallback: it is listed
+    /// before the fault begins, while shards may still be moving to a restarted node.
+    /// </summary>
+    public bool HitSenderOf(Arrival request) => Hosts?.Contains(request.Caller) ?? Subscriptions.Contains(request.Subscription);
 }

@@ -25,7 +25,7 @@ internal static class Duplicates
                 var readBy = ReadBy(previous, requests[previous.Subscription], evidence.Timeout);
                 found.Add(new DuplicateDelivery(
                     deliveries.Key,
-                    FindFault(evidence.Faults, previous.Subscription, responded, readBy),
+                    FindFault(evidence.Faults, previous, responded, readBy),
                     previous.Took >= evidence.Timeout || evidence.UnplannedTimeouts.Any(t => t.Event == deliveries.Key && t.IsNear(previous, evidence.Timeout)),
                     evidence.UnplannedExits.Any(e => e.Host == previous.Caller && responded >= e.At - ExitTime && responded <= e.At)));
             }
@@ -38,12 +38,15 @@ internal static class Duplicates
     private static DateTimeOffset ReadBy(Arrival delivery, IEnumerable<Arrival> requests, TimeSpan timeout) =>
         requests.Select(a => a.At).Where(at => at > delivery.At + delivery.Took).Append(delivery.At + timeout).Min();
 
-    /// <summary>Returns the index of the last fault that affected the subscription at that time, or null.</summary>
-    private static int? FindFault(IReadOnlyList<FaultRecord> faults, string subscription, DateTimeOffset responded, DateTimeOffset readBy)
+    /// <summary>Returns the index of the last fault that affected the delivering node at that time, or null.</summary>
+    private static int? FindFault(
+        IReadOnlyList<FaultRecord> faults, Arrival delivery, DateTimeOffset responded, DateTimeOffset readBy)
     {
         for (var i = faults.Count - 1; i >= 0; i--)
         {
-            if (faults[i].Subscriptions.Contains(subscription) && readBy >= faults[i].Began - RecordingTime && responded <= faults[i].AffectsUntil + RecordingTime)
+            if (faults[i].HitSenderOf(delivery)
+                && readBy >= faults[i].Began - RecordingTime
+                && responded <= faults[i].AffectsUntil + RecordingTime)
             {
                 return i;
             }

@@ -21,7 +21,9 @@ internal static class FaultFindings
         var repeated = duplicates.Where(d => d.Fault == index).Select(d => d.Event).ToHashSet();
         var inFlight = deliveries
             .Where(a => repeated.Contains(Reconciliation.KeyOf(a))
-                || (fault.Subscriptions.Contains(a.Subscription) && a.At + a.Took >= fault.Began - Duplicates.RecordingTime && a.At <= fault.AffectsUntil))
+                || (fault.HitSenderOf(a)
+                    && a.At + a.Took >= fault.Began - Duplicates.RecordingTime
+                    && a.At <= fault.AffectsUntil))
             .GroupBy(a => a.Subscription)
             .Sum(s => Math.Min(s.DistinctBy(a => a.EventId).Count(), maxUnrecorded + Behaviours.MaxInFlight(s.Key)));
         var untouched = Reconciliation.FirstDeliveries(deliveries.Where(a => fault.Untouched.Contains(a.Subscription) && a.At <= fault.UntouchedDeadline)).ToList();

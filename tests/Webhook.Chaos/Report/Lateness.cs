@@ -22,7 +22,8 @@ internal static class Lateness
     private static bool WasDisturbed(Evidence evidence, Arrival failed, Arrival next)
     {
         var (from, to) = (failed.At - Duplicates.RecordingTime, next.At);
-        return evidence.Faults.Any(f => f.Subscriptions.Contains(failed.Subscription) && f.Began <= to && f.AffectsUntil + Duplicates.ExitTime >= from)
+        return evidence.Faults.Any(f => (f.HitSenderOf(failed) || f.Subscriptions.Contains(failed.Subscription))
+                && f.Began <= to && f.AffectsUntil + Duplicates.ExitTime >= from)
             || evidence.UnplannedExits.Any(e => e.At >= from && e.At - Duplicates.ExitTime <= to)
             || evidence.UnplannedTimeouts.Any(t => t.IsNear(failed, evidence.Timeout));
     }

@@ -69,6 +69,13 @@ internal sealed class EvidenceBuilder
         return this;
     }
 
+    /// <summary>Names the node that the last fault hit.</summary>
+    public EvidenceBuilder Targeting(string host)
+    {
+        _faults[^1] = _faults[^1] with { Hosts = [host] };
+        return this;
+    }
+
     public EvidenceBuilder ExitsUnplanned(double second, string host = Host)
     {
         _unplannedExits.Add(new UnplannedExit($"{host}:1", At(second)));

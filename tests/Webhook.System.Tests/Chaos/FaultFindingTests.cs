@@ -29,6 +29,18 @@ public sealed class FaultFindingTests
     }
 
     [Theory]
+    [InlineData(10.5, "127.0.0.1", Slow, true)]
+    [InlineData(10.5, "127.0.0.2", Healthy, false)]
+    [InlineData(14, "127.0.0.1", Slow, false)]
+    public void A_duplicate_is_attributed_to_the_node_that_POSTed_it_wherever_its_subscription_was_listed(
+        double first, string target, string listed, bool explained)
+    {
+        var run = new EvidenceBuilder().Receipt(Healthy, 0).Arrives(first, Healthy, 0).Arrives(35, Healthy, 0)
+            .Fault(FaultKind.NoDatabase, 10, 11, healed: 40, [listed]).Targeting(target);
+        Assert.Equal(explained, run.Failures().Count == 0);
+    }
+
+    [Theory]
     [InlineData(9.9, true)]
     [InlineData(6.6, false)]
     public void A_delivery_seconds_before_a_kill_may_be_repeated_only_if_the_node_stalled_after_it(double nextRequest, bool explained)

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Cluster.Tools.Client;
+using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using Npgsql;
 using Webhook.Cluster.Clustering;
@@ -73,14 +74,14 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
     {
         using var folder = new TempFolder();
         var setups = Plan(2, NodeDatabase.Sqlite(folder.File));
-        await using LocalNode leader = new(setups[0]), other = new(setups[1]);
-        await leader.StartAsync();
+        await using var leader = await ApiNode.StartAsync(folder, AddObservingPhase, [.. setups[0].Arguments(folder.Path)]);
+        await using var other = new LocalNode(setups[1]);
         await other.StartAsync();
-        await AwaitMembersAsync(leader, 2);
+        await AwaitMembersAsync(other, 2);
         var view = Akka.Cluster.Cluster.Get(other.Services.GetRequiredService<ActorSystem>());
-        var shutdown = CoordinatedShutdown.Get(leader.Services.GetRequiredService<ActorSystem>());
+        var shutdown = CoordinatedShutdown.Get(leader.System);
         List<MemberStatus> seen = [];
-        shutdown.AddTask(CoordinatedShutdown.PhaseClusterExitingDone, "observe", () =>
+        shutdown.AddTask("observe", "observe", () =>
         {
             seen.AddRange(view.State.Members.Select(member => member.Status));
             return Task.FromResult(Akka.Done.Instance);
@@ -88,8 +89,22 @@ public sealed class EvictionTests(SharedPostgres postgres) : IClassFixture<Share
 
         await shutdown.Run(CoordinatedShutdown.ClrExitReason.Instance);
 
-        // Akka confirms the exit in the same phase, so the other member may already have removed the leader.
-        Assert.True(seen is [MemberStatus.Exiting, MemberStatus.Up] or [MemberStatus.Up], string.Join(", ", seen));
+        Assert.Equal([MemberStatus.Exiting, MemberStatus.Up], seen);
+
+        // The phase comes just before Akka confirms the exit, after which the other member would remove the leader.
+        static void AddObservingPhase(IServiceCollection services)
+        {
+            const string phases = "akka.coordinated-shutdown.phases";
+            const string dependencies = $"{phases}.{CoordinatedShutdown.PhaseClusterExitingDone}.depends-on";
+            var create = services.Single(service => service.ServiceType == typeof(AkkaConfigurationBuilder));
+            services.AddSingleton(provider =>
+            {
+                var akka = (AkkaConfigurationBuilder)create.ImplementationFactory!(provider);
+                var previous = akka.Configuration.Value.GetStringList(dependencies).Single();
+                return akka.AddHocon(
+                    $"{phases}.observe.depends-on = [{previous}]\n{dependencies} = [observe]", HoconAddMode.Prepend);
+            });
+        }
     }
 
     [Fact]

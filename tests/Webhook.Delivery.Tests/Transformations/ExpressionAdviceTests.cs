@@ -227,7 +227,7 @@ public class ExpressionAdviceTests
             "`[1, null]`", "`{}`", "`true`", "['a', x]", "{a: score}", "lower(x)", "contains(score, `1`)", "*", "[?@]", "7", "é",
         ];
         string[] joints = [" == ", " != ", " < ", " && ", " || ", " | ", ".", "-", " ", "", " == !", " = ", "'", "“"];
-        var random = new Random(1);
+        var random = Generators.CreateRandom(1);
         Assert.All(Enumerable.Range(0, 2_000), _ =>
         {
             var text = random.GetItems(parts, random.Next(2, 5)).Aggregate((a, b) => a + random.GetItems(joints, 1)[0] + b);

@@ -24,7 +24,7 @@ public sealed class SurfaceTests
             Assert.True(fault is null, $"{name}/{file}: {fault}");
         }
 
-        Mutation.Of([.. seeds.Select(s => s.Value)]).Seeded().Sample(surface.Try, iter: inputs, threads: name == "api" ? 1 : -1);
+        Mutation.Of([.. seeds.Select(s => s.Value)]).Seeded().Sample(surface.Try, iter: inputs);
     }
 
     [Fact]

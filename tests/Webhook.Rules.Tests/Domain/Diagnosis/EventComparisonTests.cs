@@ -142,7 +142,7 @@ public sealed class EventComparisonTests
                 bool Separates(int at, Func<string?, bool> trait) => !accepted.Any(e => trait(e[at])) && refused.Count(e => trait(e[at])) == events;
             }
         },
-        iter: 2_000, threads: 1);
+        iter: 2_000);
 
     [Fact]
     public void A_missing_field_is_found_among_other_differences() =>
@@ -162,7 +162,7 @@ public sealed class EventComparisonTests
                 return EventComparison.Find(Of(refused), Of(accepted))
                     .Any(d => d.Field == $"{(char)('a' + field)}" && d.Events == refused.Length);
             },
-            iter: 2_000, threads: 1);
+            iter: 2_000);
 
     private static List<JsonElement> Of(IEnumerable<string?[]> events) =>
         [.. events.Select(e => JsonSerializer.SerializeToElement(e.Index().Where(f => f.Item is not null).ToDictionary(f => $"{(char)('a' + f.Index)}", f => f.Item)))];

@@ -98,7 +98,7 @@ public abstract class LivenessTests(bool hasQuickRetries)
 
     private string? RunRandom(int seed)
     {
-        var random = new Random(seed);
+        var random = Generators.CreateRandom(seed);
         var at = TimeSpan.Zero;
         var events = Arrivals(random.Next(1, 14), 0)
             .ConvertAll(e => e with { At = at += TimeSpan.FromSeconds(Pick(0, 0, 0, 0, 1, 70, 299, 300, 900, 3_600)) });

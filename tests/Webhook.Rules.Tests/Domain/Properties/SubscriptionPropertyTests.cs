@@ -39,7 +39,7 @@ public class SubscriptionPropertyTests
         ];
         Assert.All(Enumerable.Range(0, 200), seed =>
         {
-            var random = new Random(seed);
+            var random = Generators.CreateRandom(seed);
             var life = new RandomLife(random.Next(1, 4), random.Next(4), jumps: seed % 4 == 0, waits: seed % 3 == 0);
             life.Through(Enumerable.Range(0, random.Next(40)).Select(_ => new Step(random.Next(100), random.Next(10_000))));
             life.WithoutRecovery(random.GetItems(errors, random.Next(1, 4)));
@@ -55,6 +55,5 @@ public class SubscriptionPropertyTests
                 life.ToItsEnd();
             },
             iter: times,
-            threads: 1,
             print: life => $"width {life.Item1}, retries {life.Item2}, waits {life.Item3}: {string.Join(' ', life.Item4.Select(s => $"{s.Kind}/{s.Number}"))}");
 }

@@ -149,7 +149,7 @@ public class DeduplicationWindowTests
     [InlineData(3)]
     public void A_window_behaves_like_a_plain_list_with_every_kind_of_id(int seed)
     {
-        var random = new Random(seed);
+        var random = Generators.CreateRandom(seed);
         var window = DeduplicationWindow.None;
         var list = new List<DeduplicationEntry>();
         var now = TestSubscription.Epoch;

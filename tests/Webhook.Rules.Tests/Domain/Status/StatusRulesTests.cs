@@ -49,7 +49,7 @@ public sealed class StatusRulesTests
             Assert.Equal(problems.Select(p => p.Kind).Order().Distinct(), problems.Select(p => p.Kind));
             Assert.DoesNotContain(problems, p => p.Message.Contains("Ann Lee", StringComparison.Ordinal));
         },
-        iter: 2_000, threads: 1);
+        iter: 2_000);
 
     [Theory]
     [InlineData("Idle", true, StatusRules.Healthy)]

@@ -16,7 +16,7 @@ public sealed class RepairPropertyTests
         var seen = new HashSet<string>();
         for (var seed = 0; seed < 1_500; seed++)
         {
-            var cluster = new ModelCluster(new Random(seed), seen);
+            var cluster = new ModelCluster(Generators.CreateRandom(seed), seen);
             var failure = Record.Exception(cluster.Run);
             Assert.True(failure is null, $"Seed {seed}: {string.Join(", ", cluster.Steps)}\n{failure}");
         }

@@ -27,7 +27,7 @@ public sealed class StatementPropertyTests
 
     private sealed class RandomHistory(SimulatedJournal journal, int seed)
     {
-        private readonly Random _random = new(seed);
+        private readonly Random _random = Generators.CreateRandom(seed);
 
         /// <summary>The current owner's events by sequence number.</summary>
         private readonly SortedDictionary<long, ModelEvent> _model = [];

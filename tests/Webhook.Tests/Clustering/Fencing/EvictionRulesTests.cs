@@ -104,7 +104,7 @@ public sealed class EvictionRulesTests
     private static string? FindViolation(string scenario, string? withoutClause = null) => Enumerable.Range(0, Seeds)
         .Select(seed =>
         {
-            var random = new Random(seed);
+            var random = Generators.CreateRandom(seed);
             var hasOlderNode = seed % 10 == 0
                 && scenario is not (nameof(Any_one_node_takes_over_from_dead_nodes) or nameof(Database_stall_or_slow_mark_delays_an_eviction_but_no_survivor_exits));
             var cluster = new SimulatedCluster(

@@ -36,7 +36,7 @@ public sealed class LearnerJournalTests : IDisposable
         string[] ids = ["a", "A", "a-1", "a.1", "a_1", "b", "Zeta", "0"];
         foreach (var (seed, id) in ids.Index())
         {
-            await WriteHistoryAsync(database, id, new Random(seed), steps: seed % 3 == 0 ? 120 : 4 * seed);
+            await WriteHistoryAsync(database, id, Generators.CreateRandom(seed), steps: seed % 3 == 0 ? 120 : 4 * seed);
         }
 
         var reader = new JournalReader(database);

@@ -55,28 +55,27 @@ public sealed class SubscriptionListTableTests : IAsyncLifetime, IDisposable
     {
         var rows = Gen.Select(Gen.Int[0, 2], Gen.Int[1, 3], Gen.Long[1, 4], Gen.Int[0, 1000])
             .Select(t => Row($"id-{t.Item1}", t.Item2, t.Item3, "Idle") with { Undelivered = t.Item4 });
-        var run = 0;
-        await rows.Array[1, 6].Array[1, 6].Seeded().SampleAsync(
-            async batches =>
+        foreach (var (run, batches) in rows.Array[1, 6].Array[1, 6].Array[60].Seeded().Single().Index())
+        {
+            var prefix = $"{run}-";
+            var table = new SubscriptionListTable(_database);
+            var newest = new Dictionary<string, SubscriptionListRow>();
+            foreach (var batch in batches.Select(b => b.Select(r => r with { Id = prefix + r.Id }).ToArray()))
             {
-                var prefix = $"{Interlocked.Increment(ref run)}-";
-                var table = new SubscriptionListTable(_database);
-                var newest = new Dictionary<string, SubscriptionListRow>();
-                foreach (var batch in batches.Select(b => b.Select(r => r with { Id = prefix + r.Id }).ToArray()))
+                await table.UpsertAsync(batch);
+                foreach (var row in batch)
                 {
-                    await table.UpsertAsync(batch);
-                    foreach (var row in batch)
-                    {
-                        var isOlder = newest.TryGetValue(row.Id, out var kept)
-                            && (row.Generation, row.SequenceNumber).CompareTo((kept.Generation, kept.SequenceNumber)) < 0;
-                        newest[row.Id] = isOlder ? kept! : row;
-                    }
+                    var isOlder = newest.TryGetValue(row.Id, out var kept)
+                        && (row.Generation, row.SequenceNumber).CompareTo((kept.Generation, kept.SequenceNumber)) < 0;
+                    newest[row.Id] = isOlder ? kept! : row;
                 }
+            }
 
-                var stored = (await new SubscriptionListSearch(table).PageAsync(new SubscriptionListFilter(), after: prefix, before: null, 1000)).Where(r => r.Id.StartsWith(prefix, StringComparison.Ordinal));
-                return newest.Values.OrderBy(r => r.Id, StringComparer.Ordinal).SequenceEqual(stored);
-            },
-            iter: 60);
+            var page = await new SubscriptionListSearch(table).PageAsync(new(), after: prefix, before: null, 1000);
+            Assert.Equal(
+                newest.Values.OrderBy(r => r.Id, StringComparer.Ordinal),
+                page.Where(r => r.Id.StartsWith(prefix, StringComparison.Ordinal)));
+        }
     }
 
     [Fact]
